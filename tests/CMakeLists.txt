@@ -55,18 +55,16 @@ set_source_files_properties(scenarios/simulator/streams_client.cc PROPERTIES COM
 dohle_batch(dohle_simulator)
 # The lint allows it to read files, and no other source of the simulator.
 set_source_files_properties(scenarios/simulator/main.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# The same with bugs that can be planted: the batches that have some (cmake/Batches.cmake) stand before the libraries, which are then not asked for them. A new one is
-# a line of mutants.list, and that has CMake look for such files again.
+# The simulator with the bugs of scenarios/planted. cmake/Batches.cmake adds the objects that have them; the linker prefers those to the libraries.
 if(NOT DOHLE_SANITIZE)
   add_executable(dohle_planted $<TARGET_OBJECTS:dohle_simulator>)
   set_target_properties(dohle_planted PROPERTIES OUTPUT_NAME dohle_sim_planted RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} LINKER_LANGUAGE CXX)
   target_link_libraries(dohle_planted PRIVATE dohle_sim dohle_broker dohle_client dohle_streams)
-  # This source is in no batch (cmake/Library.cmake), so the planner does not see its planted bug.
-  dohle_plant(dohle_base ${PROJECT_SOURCE_DIR}/src/base/buffer.cc)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS scenarios/mutants.list)
 endif()
 add_test(NAME checkers COMMAND ${Python3_EXECUTABLE} -m unittest tests.scenarios.checkers.self_test tests.scenarios.swarm.self_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(checkers PROPERTIES TIMEOUT 60 LABELS unit)
+add_test(NAME planted_bugs COMMAND ${Python3_EXECUTABLE} -m unittest tests.scenarios.planted.self_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(planted_bugs PROPERTIES TIMEOUT 60 LABELS unit)
 add_test(NAME bench_tables COMMAND ${Python3_EXECUTABLE} -m unittest tests.bench.harness.self_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(bench_tables PROPERTIES TIMEOUT 60 LABELS unit)
 add_test(NAME batches COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/batches -p plan_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

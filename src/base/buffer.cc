@@ -6,7 +6,6 @@
 
 #include <base/check.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle {
 namespace {
@@ -88,8 +87,6 @@ ForeignSlice::~ForeignSlice() {
   if (block_ == nullptr) return;
   if (block_->is_home()) {
     BufferHome::release_now(block_);
-  } else if (DOHLE_MUTANT("base.buffer_freed_elsewhere")) {
-    if (block_->drop()) BufferBlock::destroy(block_);
   } else {
     block_->home()->release_from_foreign(block_);
   }

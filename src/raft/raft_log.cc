@@ -4,7 +4,6 @@
 #include <limits>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 #include <records/batch.h>
@@ -84,9 +83,7 @@ OffsetAndEpoch RaftLog::end() const {
   return {offset, LeaderEpoch(0)};
 }
 
-Offset RaftLog::flushed() const {
-  return DOHLE_MUTANT("raft.committed_before_flush") ? log_->log_end() : log_->flushed_end();
-}
+Offset RaftLog::flushed() const { return log_->flushed_end(); }
 
 OffsetAndEpoch RaftLog::end_offset_for_epoch(LeaderEpoch epoch) const {
   if (has_unwritten()) {

@@ -4,7 +4,6 @@
 
 #include <base/check.h>
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <records/batch.h>
 
@@ -332,9 +331,7 @@ void RaftNodeImpl::start_commit() {
 
 runtime::Task<void> RaftNodeImpl::commit_loop() {
   const auto pass = gate_.enter();
-  bool planted = DOHLE_MUTANT("raft.committed_before_flush");
-  if (planted) core_.on_flushed(now());
-  while (!failed_ && (std::exchange(planted, false) || log_->flushed() < log_->written_end())) {
+  while (!failed_ && log_->flushed() < log_->written_end()) {
     const Offset target = log_->written_end();
     if (auto done = co_await log_->commit(target); !done) {
       fail_stop(done.error());
@@ -372,7 +369,7 @@ void RaftNodeImpl::publish() {
     wake_fetches();
   }
   start_delivery();
-  if (core_.is_done_leading() && !DOHLE_MUTANT("raft.removed_leader_leads_on")) {
+  if (core_.is_done_leading()) {
     log::info("raft", "this node is no longer a voter and resigns epoch {}", core_.epoch().value());
     resign(core_.epoch());
   }

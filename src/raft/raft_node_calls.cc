@@ -3,7 +3,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <protocol/error_code.h>
@@ -251,7 +250,7 @@ runtime::Task<Result<>> RaftNodeImpl::follow(FollowerStep step, Offset high_wate
 runtime::Task<Result<>> RaftNodeImpl::append_as_follower(Bytes records, Offset high_watermark) {
   if (!records.empty()) {
     const Offset before = log_->end().offset;
-    if (!DOHLE_MUTANT("raft.late_fetch_response_applied")) DOHLE_CO_TRY(check_continues_log(records, before));
+    DOHLE_CO_TRY(check_continues_log(records, before));
     DOHLE_CO_TRY(log_->append_as_follower(Slice::copy_of(records), core_.epoch()));
     if (log_->has_unwritten()) become_passive();
     const Offset end = log_->end().offset;
@@ -259,7 +258,7 @@ runtime::Task<Result<>> RaftNodeImpl::append_as_follower(Bytes records, Offset h
       // Without a pause in between: a voter set is in force as soon as it is in the log.
       DOHLE_CO_TRY(note_control_batches(records, end));
       compare_static_voters();
-      if (config_.can_vote && !DOHLE_MUTANT("raft.told_before_flush")) DOHLE_CO_TRY(co_await log_->commit(end));
+      if (config_.can_vote) DOHLE_CO_TRY(co_await log_->commit(end));
     }
   }
   core_.on_follower_appended(high_watermark);

@@ -8,7 +8,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "raft_node.h"
 
@@ -20,8 +19,7 @@ constexpr std::size_t kBatchesPerTurn = 256;
 }  // namespace
 
 bool RaftNodeImpl::can_leave_to_others(const Error& error) const {
-  return error.code == Errc::kNoSpace && !core_.history().voters().is_only_voter(core_.self()) &&
-         !DOHLE_MUTANT("full_controller_stays_active");
+  return error.code == Errc::kNoSpace && !core_.history().voters().is_only_voter(core_.self());
 }
 
 void RaftNodeImpl::resign_for_lack_of_space(const Error& error) {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <base/mutant.h>
-
 namespace dohle::replication {
 
 Offset end_in_common(storage::EpochEndOffset leader, storage::EpochEndOffset own, Offset log_end) {
@@ -11,7 +9,7 @@ Offset end_in_common(storage::EpochEndOffset leader, storage::EpochEndOffset own
   if (own.epoch == kNoLeaderEpoch) return std::min(leader.end_offset, log_end);
   // The leader has an epoch that the follower has never seen: what the follower has of older ones may still be too
   // much, and its next fetch tells.
-  if (own.epoch != leader.epoch || DOHLE_MUTANT("replication.cut_to_own_end")) return std::min(own.end_offset, log_end);
+  if (own.epoch != leader.epoch) return std::min(own.end_offset, log_end);
   return std::min({leader.end_offset, own.end_offset, log_end});
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle::replication {
 namespace {
@@ -84,7 +83,7 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
     // very end.
     follower.caught_up_at = std::max(follower.caught_up_at.value_or(follower.asked_at), follower.asked_at);
   }
-  follower.end = DOHLE_MUTANT("replication.counted_when_asked") ? at.log_end : from;
+  follower.end = from;
   follower.log_start = fetch.log_start;
   follower.broker_epoch = fetch.broker_epoch;
   follower.asked_at = at.now;
@@ -93,8 +92,7 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
 }
 
 std::size_t InSyncSet::needed(std::int32_t min_in_sync_replicas) const {
-  const std::int32_t least = min_in_sync_replicas - (DOHLE_MUTANT("replication.min_isr_without_leader") ? 1 : 0);
-  return std::min(static_cast<std::size_t>(std::max(least, 0)), replica_count());
+  return std::min(static_cast<std::size_t>(std::max(min_in_sync_replicas, 0)), replica_count());
 }
 
 bool InSyncSet::has_caught_up(const Follower& follower, const Circumstances& at) {
@@ -106,7 +104,7 @@ bool InSyncSet::has_caught_up(const Follower& follower, const Circumstances& at)
 bool InSyncSet::may_join(const Follower& follower, const Circumstances& at) {
   // Its last fetch says nothing about a disk that has failed or filled up since.
   const ReplicaDirectory directory = at.cluster.directory_of(at.partition, follower.id);
-  if (directory == ReplicaDirectory::kOffline && !DOHLE_MUTANT("failed_replica_stays_in_isr")) return false;
+  if (directory == ReplicaDirectory::kOffline) return false;
   if (directory == ReplicaDirectory::kWithdrawn && follower.end != at.log_end) return false;
   const auto live = at.cluster.live(follower.id);
   return live && live->may_join && follower.broker_epoch &&
@@ -117,10 +115,8 @@ std::optional<Offset> InSyncSet::replicated_end(Offset own_end, std::int32_t min
                                                 const Circumstances& at) const {
   if (!has_enough(min_in_sync_replicas)) return std::nullopt;
   Offset lowest = own_end;
-  if (DOHLE_MUTANT("replication.high_watermark_ahead_of_isr")) return lowest;
   for (const Follower& follower : followers_) {
     if (follower.end >= lowest) continue;
-    if (DOHLE_MUTANT("replication.one_follower_is_enough") && follower.id != followers_.front().id) continue;
     // Who is about to join would never reach a watermark that runs before it.
     if (counts(follower.id) || (has_caught_up(follower, at) && may_join(follower, at))) lowest = follower.end;
   }

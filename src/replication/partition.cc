@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle::replication {
 namespace {
@@ -156,7 +155,7 @@ runtime::Task<Result<>> Partition::wait_visible(Offset end, runtime::Duration ti
 }
 
 Offset Partition::fetchable_end(Isolation isolation) const {
-  if (isolation == Isolation::kLogEnd || DOHLE_MUTANT("replication.fetch_past_high_watermark")) return log_->log_end();
+  if (isolation == Isolation::kLogEnd) return log_->log_end();
   return isolation == Isolation::kReadCommitted ? log_->last_stable_offset() : log_->high_watermark();
 }
 
@@ -175,7 +174,7 @@ Result<PartitionRead> Partition::describe_read(const ReadRequest& request) {
     if (end.end_offset == kNoOffset || end.epoch == kNoLeaderEpoch) return fail(Errc::kOffsetOutOfRange);
     if (request.from < out.log_start) return fail(Errc::kOffsetOutOfRange);
     const bool diverges = end.epoch < request.last_fetched_epoch || end.end_offset < request.from;
-    if (diverges && !DOHLE_MUTANT("replication.divergence_not_noticed")) out.diverging = end;
+    if (diverges) out.diverging = end;
   }
   if (!out.diverging) {
     if (request.from < out.log_start || request.from > out.log_end) return fail(Errc::kOffsetOutOfRange);
@@ -312,8 +311,7 @@ runtime::Task<void> Partition::close(Error reason) {
 
 void Partition::advance_high_watermark() {
   if (!is_leader()) return;
-  const Offset own =
-      DOHLE_MUTANT("replication.high_watermark_ahead_of_flush") ? log_->log_end() : log_->acknowledged_end();
+  const Offset own = log_->acknowledged_end();
   if (own <= log_->high_watermark()) return;
   if (!in_sync_.has_followers()) return move_high_watermark(own);
   const auto replicated = in_sync_.replicated_end(own, log_->config().min_insync_replicas, circumstances());
@@ -323,7 +321,7 @@ void Partition::advance_high_watermark() {
 void Partition::move_high_watermark(Offset target) {
   if (target <= log_->high_watermark()) return;
   const Offset after = log_->set_high_watermark(target);
-  waiters_.reached(after + (DOHLE_MUTANT("replication.acknowledged_one_record_early") ? 1 : 0));
+  waiters_.reached(after);
   if (on_high_watermark_) on_high_watermark_(after);
   wake(watches_);
   for (Watch* at = end_watches_.first; at != nullptr;) {
@@ -361,8 +359,7 @@ void Partition::end_waits(const Error& reason) {
 }
 
 void Partition::watch(Offset seen, Watch& watch) {
-  const bool has_news = high_watermark() > seen && !DOHLE_MUTANT("replication.watched_without_looking");
-  if (role_ == Role::kNone || failed_ || has_news) return watch.wake();
+  if (role_ == Role::kNone || failed_ || high_watermark() > seen) return watch.wake();
   watch.hears_high_watermark_ = false;
   if (watches_.first == nullptr && end_watches_.first == nullptr) watched_start_ = log_->log_start();
   place(watches_, watch);

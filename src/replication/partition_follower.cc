@@ -4,7 +4,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <records/batch.h>
 #include <replication/partition.h>
 
@@ -24,9 +23,7 @@ void Partition::follow(LeaderEpoch epoch) {
 FetchPosition Partition::position() const {
   return {.leader_epoch = epoch_,
           .from = log_->log_end(),
-          .last_epoch = DOHLE_MUTANT("replication.asked_under_the_leaders_epoch")
-                            ? epoch_
-                            : log_->latest_epoch().value_or(kNoLeaderEpoch),
+          .last_epoch = log_->latest_epoch().value_or(kNoLeaderEpoch),
           .log_start = log_->log_start()};
 }
 
@@ -92,8 +89,7 @@ Task<Result<>> Partition::secure() {
   auto keep = shared_from_this();
   const auto pass = gate_.enter();
   if (failed_) co_return fail(*failed_);
-  if (log_->acknowledged_end() == log_->log_end() || DOHLE_MUTANT("replication.told_before_flush"))
-    co_return Result<>{};
+  if (log_->acknowledged_end() == log_->log_end()) co_return Result<>{};
   const storage::Log* const log = log_;
   auto done = co_await log_->commit(log_->log_end());
   if (log != log_) co_return Result<>{};  // what took its place was durable before that
@@ -125,7 +121,7 @@ Task<Result<>> Partition::cut_to(FetchPosition asked, Offset end) {
 // of their keys, which the leader still has and which are the latest again: so the whole log is fetched again.
 Task<Result<>> Partition::discard_from(FetchPosition asked, Offset end) {
   const Offset compacted_end = std::max(log_->cleaned_end(), log_->config().cleanup_compact ? high_watermark() : end);
-  if (end >= compacted_end || end <= log_->log_start() || DOHLE_MUTANT("truncation_keeps_cleaner_offset")) {
+  if (end >= compacted_end || end <= log_->log_start()) {
     co_return co_await cut_to(asked, end);
   }
   DOHLE_MARK("replication.compacted_log_fetched_again");

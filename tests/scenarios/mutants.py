@@ -13,15 +13,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
 
 from tests.scenarios import simulate  # noqa: E402
+from tests.scenarios.planted import plant  # noqa: E402
 
 BY_ITSELF = re.compile(r'C15: (crashed: |log: (invariant broken|runtime error:|ERROR: AddressSanitizer))')
-
-
-def planted():
-    for line in (HERE / 'mutants.list').read_text().splitlines():
-        words = line.split('#')[0].split()
-        if words:
-            yield words[0], set(words[1].split(',')), words[2].split(',')
 
 
 def reported(outcome, checkers):
@@ -56,7 +50,7 @@ def misplaced(program, product, mutants):
     there, clean = pathlib.Path(program).read_bytes(), pathlib.Path(product).read_bytes()
     for mutant in mutants:
         if mutant.encode() not in there:
-            yield f'{mutant} is not in {program}: CMake has not looked for it yet, or no file has it'
+            yield f'{mutant} is not in {program}: the program is out of date, or does not link the code that has the bug'
         if mutant.encode() in clean:
             yield f'{mutant} is in {product}'
 
@@ -68,18 +62,19 @@ def main():
     parser.add_argument('--mutant', action='append')
     parser.add_argument('--tries', type=int, default=500)
     options = parser.parse_args()
-    faults = list(misplaced(options.program, options.product, [mutant for mutant, _, _ in planted()]))
+    bugs = plant.load()
+    faults = list(misplaced(options.program, options.product, [bug.name for bug in bugs]))
     if faults:
         print('\n'.join(faults))
         return 1
-    wanted = [entry for entry in planted() if not options.mutant or entry[0] in options.mutant]
+    wanted = [bug for bug in bugs if not options.mutant or bug.name in options.mutant]
     caught = 0
     with concurrent.futures.ProcessPoolExecutor(os.cpu_count()) as pool:
-        for mutant, checkers, names in wanted:
-            scenarios = [simulate.named(name) for name in names]
-            hit = hunt(pool, options.program, mutant, checkers, scenarios, options.tries)
+        for bug in wanted:
+            scenarios = [simulate.named(name) for name in bug.scenarios]
+            hit = hunt(pool, options.program, bug.name, set(bug.checkers), scenarios, options.tries)
             caught += hit is not None
-            print(f'{mutant:45} ' + (f'caught by {", ".join(hit[2])} in {hit[0]}, seed {hit[1]}' if hit else 'NOT CAUGHT'), flush=True)
+            print(f'{bug.name:45} ' + (f'caught by {", ".join(hit[2])} in {hit[0]}, seed {hit[1]}' if hit else 'NOT CAUGHT'), flush=True)
     print(f'{caught} passed, {len(wanted) - caught} failed, 0 skipped')
     print(f'{len(wanted)} planted, {caught} caught')
     return 0 if caught == len(wanted) else 1

@@ -13,7 +13,7 @@ def private(declarations, public=''):
 
 
 class Plan(unittest.TestCase):
-    def units(self, *sources, header=''):
+    def units(self, *sources, header='', planted=()):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
@@ -22,7 +22,8 @@ class Plan(unittest.TestCase):
         for path, text in zip(paths, sources):
             path.write_text(text)
         root = str(self.root)
-        return subprocess.run([sys.executable, PLANNER, '--root', root, '--folder', root, '--out', f'{root}/out', '--size', '8', *paths],
+        return subprocess.run([sys.executable, PLANNER, '--root', root, '--folder', root, '--out', f'{root}/out', '--size', '8', *paths,
+                               '--planted', *(paths[number] for number in planted)],
                               check=True, capture_output=True, text=True).stdout.splitlines()
 
     def test_unrelated_sources_share_a_batch(self):
@@ -51,8 +52,7 @@ class Plan(unittest.TestCase):
         self.assertEqual(len(self.units(private('using testing::Field;'), '#include "shared.h"\n', header='namespace dohle { struct Field; }')), 2)
 
     def test_planted_bugs_stay_among_themselves(self):
-        planted = 'bool {} = DOHLE_MUTANT("x");'
-        units = self.units(planted.format('a'), 'int b;', planted.format('c'))
+        units = self.units('int a;', 'int b;', 'int c;', planted=(0, 2))
         self.assertEqual([unit.startswith('planted ') for unit in units], [True, False])
 
     def test_sources_with_a_conventional_name_each_call_their_own(self):

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include <base/mutant.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -78,7 +77,7 @@ struct Waiting {
   void tell() {
     if (home->is_current()) {
       news.try_set(true);
-    } else if (!DOHLE_MUTANT("broker.lost_wake_between_shards")) {
+    } else {
       home->post([told = news]() mutable { told.try_set(true); });
     }
   }

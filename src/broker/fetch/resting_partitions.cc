@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include <base/mutant.h>
 #include <replication/partition.h>
 #include <runtime/shard.h>
 
@@ -108,7 +107,6 @@ void RestingPartitions::tell_news() {
     if (watch != watches->second.end() && watch->second.has_news()) watches->second.erase(watch);
     if (watches->second.empty()) by_session_.erase(watches);
   }
-  if (DOHLE_MUTANT("broker.resting_partition_never_wakes")) return;
   on_their_shards(
       here_, std::move(news),
       [this](const News& one) { return FetchSessions::shard_of(one.session_id, here_.broker().shard_count()); },

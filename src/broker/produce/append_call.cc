@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include <base/mutant.h>
 #include <protocol/error_map.h>
 
 #include "shard/broker.h"
@@ -80,9 +79,8 @@ runtime::Task<Appended> append_in_turn(BrokerShard& shard, replication::Partitio
 
 runtime::Task<AppendOutcome> answer_when_reached(PartitionRef partition, Offset end, std::chrono::milliseconds timeout,
                                                  AppendOutcome out) {
-  if (DOHLE_MUTANT("produce.acknowledged_before_replication") && co_await partition->log().commit(end)) co_return out;
   const auto replicated = co_await partition->wait_high_watermark(end, timeout);
-  if (!replicated && !DOHLE_MUTANT("produce.acknowledged_when_leadership_ended")) {
+  if (!replicated) {
     out.error = protocol::error_code_of(replicated.error(), protocol::ErrorFamily::kPartition);
   } else if (!partition->has_enough_in_sync()) {
     out.error = ErrorCode::kNotEnoughReplicasAfterAppend;
@@ -99,9 +97,7 @@ runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& i
   out.log_append_time_ms = appended->log_append_time;
   out.log_start = appended->log_start;
   const Offset end = appended->last_offset.next();
-  if (item.acks != kAllReplicas || partition.has_reached(end) || DOHLE_MUTANT("produce.acknowledged_before_flush"))
-    return out;
-  if (DOHLE_MUTANT("produce.duplicate_acknowledged_early") && appended->duplicate) return out;
+  if (item.acks != kAllReplicas || partition.has_reached(end)) return out;
   return answer_when_reached(partition.shared_from_this(), end, std::chrono::milliseconds(std::max(item.timeout_ms, 0)),
                              std::move(out));
 }

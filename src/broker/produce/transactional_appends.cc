@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 #include <protocol/error_map.h>
@@ -143,7 +142,6 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, std::str
   }
   if (in_question.empty()) co_return out;
   const EnlistmentErrors errors = co_await enlist_patiently(here, request, how);
-  if (DOHLE_MUTANT("transactions.partition_not_confirmed")) co_return out;
   for (const auto& [partition, item] : in_question) {
     if (const auto error = errors.find(partition); error != errors.end()) out[item] = refusal(error->second, how);
   }

@@ -5,7 +5,6 @@
 #include <memory>
 #include <string>
 
-#include <base/mutant.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -48,7 +47,7 @@ runtime::Task<Offset> query_cleaned_end(BrokerShard* here, TopicIdPartition id,
   const auto* registration = image->topics().find(id);
   const auto own = here->replica_of(id);
   if (registration == nullptr || !own) co_return Offset(0);
-  if (registration->replicas.size() == 1 || DOHLE_MUTANT("tombstone_ignores_absent_replica")) {
+  if (registration->replicas.size() == 1) {
     co_return Offset(storage::kMaxLong);
   }
   if (registration->isr.size() < registration->replicas.size()) co_return Offset(0);

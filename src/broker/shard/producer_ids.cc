@@ -1,7 +1,6 @@
 #include "shard/producer_ids.h"
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
 #include <protocol/messages/allocate_producer_ids_response.h>
 
@@ -24,7 +23,7 @@ runtime::Task<std::expected<ProducerId, protocol::ErrorCode>> ProducerIds::next(
       log::warn("broker", "Failed to get a block of producer ids from the controller: {}", protocol::name(error));
       co_return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);  // clients try again
     }
-    next_ = DOHLE_MUTANT("broker.producer_ids_reused") ? 0 : block->producer_id_start;
+    next_ = block->producer_id_start;
     end_ = next_ + block->producer_id_len;
   }
   co_return ProducerId(next_++);

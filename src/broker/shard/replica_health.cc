@@ -7,7 +7,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <metadata/features.h>
 #include <storage/log_manager.h>
 
@@ -134,8 +133,7 @@ ReplicaStatus ReplicaHealth::status_of(const TopicIdPartition& id, Partition* pa
   // Records behind damage that is not replicated exist only here, and a damaged leader can still take records: it hands
   // over only to followers that have everything.
   const bool others_have_it = is_damaged && watched.damage_end <= log.high_watermark() && (is_drained || !is_overdue);
-  out.is_unfit_to_lead = (is_full && !DOHLE_MUTANT("full_leader_keeps_leading")) ||
-                         (others_have_it && !DOHLE_MUTANT("damaged_replica_keeps_leading"));
+  out.is_unfit_to_lead = is_full || others_have_it;
   out.may_hand_over = is_drained || is_overdue;
   out.is_healthy = !is_full && !is_damaged;
   return out;

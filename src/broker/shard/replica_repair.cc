@@ -10,7 +10,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 
@@ -83,10 +82,6 @@ Task<Result<>> ReplicaRepair::repair_segment(Offset base, const std::vector<stor
 Task<Result<storage::Replacement>> ReplicaRepair::fetch_replacement(storage::DamagedRange range) {
   DOHLE_CO_TRY(check_wanted());
   if (range.end <= log_->log_start()) co_return storage::Replacement{.end = range.end};
-  if (DOHLE_MUTANT("damaged_replica_keeps_leading")) {
-    if (!partition_->is_leader() || partition_->in_sync().isr_size() > 1) co_return fail(Errc::kCorrupt, "no repair");
-    co_return storage::Replacement{.end = range.end, .is_lost = true};
-  }
   const metadata::ImageRef image = here_.image();
   const auto* registration = image->topics().find(partition_->id());
   if (registration == nullptr) co_return fail(Errc::kClosed, "the topic was deleted");

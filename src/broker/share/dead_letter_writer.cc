@@ -9,7 +9,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
@@ -238,7 +237,6 @@ Task<ErrorCode> DeadLetterWriter::produce(std::string topic, std::int32_t source
     const auto outcomes = co_await call_partitions(here_, std::move(items), &append_on_partition);
     co_return outcomes.front().error;
   }
-  if (DOHLE_MUTANT("share.remote_dead_letter_dropped")) co_return ErrorCode::kNone;
   const auto peer = peers_.to(registration->leader);
   if (peer == nullptr) co_return ErrorCode::kLeaderNotAvailable;
   protocol::ProduceRequest request;

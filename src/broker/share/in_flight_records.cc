@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle::broker {
 namespace {
@@ -47,15 +46,13 @@ Result<> InFlightRecords::restore(std::int64_t start_offset, std::span<const Sto
       return fail(Errc::kCorrupt, "a state batch is invalid or out of order");
     }
     extend_to(each.first - 1);
-    const bool is_forgotten = each.state == DeliveryState::kAcknowledged && DOHLE_MUTANT("share.accepted_not_restored");
-    ranges_.push_back(
-        {.first = each.first,
-         .last = each.last,
-         .unit_first = each.first,
-         .unit_size = each.last - each.first + 1,
-         .delivery_count = std::max<std::int16_t>(each.delivery_count, 0),
-         .state = each.state == DeliveryState::kAcquired || is_forgotten ? DeliveryState::kAvailable : each.state,
-         .is_rejected = each.delivery_count < limits_.delivery_count});  // the cause is not stored
+    ranges_.push_back({.first = each.first,
+                       .last = each.last,
+                       .unit_first = each.first,
+                       .unit_size = each.last - each.first + 1,
+                       .delivery_count = std::max<std::int16_t>(each.delivery_count, 0),
+                       .state = each.state == DeliveryState::kAcquired ? DeliveryState::kAvailable : each.state,
+                       .is_rejected = each.delivery_count < limits_.delivery_count});  // the cause is not stored
   }
   drop_completed();
   return {};
@@ -307,7 +304,7 @@ void InFlightRecords::begin_transition(Range& range, AcknowledgeType type) const
 void InFlightRecords::release(std::string_view member) {
   for (Range& range : ranges_) {
     if (!range.is_held()) continue;
-    if (*range.member == member || DOHLE_MUTANT("share.close_releases_all_members")) {
+    if (*range.member == member) {
       begin_transition(range, AcknowledgeType::kRelease);
     }
   }
@@ -318,8 +315,7 @@ std::int64_t InFlightRecords::expire_locks(runtime::MonotonicTime now) {
   for (Range& range : ranges_) {
     if (!range.is_held() || range.expires_at > now) continue;
     DOHLE_MARK("share.lock_expired");
-    begin_transition(range,
-                     DOHLE_MUTANT("share.expired_lock_accepts") ? AcknowledgeType::kAccept : AcknowledgeType::kRelease);
+    begin_transition(range, AcknowledgeType::kRelease);
     count += range.size();
   }
   return count;

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/mutant.h>
 #include <base/topic_name.h>
 #include <coordinator/core/turn.h>
 #include <protocol/error_map.h>
@@ -48,8 +47,7 @@ ErrorCode offsets_error(ErrorCode error) {
 Slice marker_batch(const coordinator::TransactionEnd& end, std::int64_t now_ms) {
   records::BatchBuilder builder(
       {.producer_id = end.producer_id, .producer_epoch = end.producer_epoch, .transactional = true, .control = true});
-  const bool committed = end.committed || DOHLE_MUTANT("transactions.aborted_records_committed");
-  builder.append_control(now_ms, committed ? records::ControlType::kCommit : records::ControlType::kAbort,
+  builder.append_control(now_ms, end.committed ? records::ControlType::kCommit : records::ControlType::kAbort,
                          records::encode_end_transaction_marker({end.coordinator_epoch}));
   return builder.build();
 }

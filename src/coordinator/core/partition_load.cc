@@ -4,7 +4,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <coordinator/core/partition_runtime.h>
 #include <records/builder.h>
 #include <records/control.h>
@@ -29,7 +28,7 @@ runtime::Task<void> PartitionRuntime::load() {
   undo_.set_recording(false);
   auto loaded = co_await load_records();
   if (state_ == State::kClosed) co_return;
-  if (!loaded && !DOHLE_MUTANT("coordinator.aborted_load_complete")) {
+  if (!loaded) {
     log::error("coordinator", "partition {} cannot be loaded: {}", partition_, loaded.error().message);
     state_ = State::kFailed;
     co_return;
@@ -49,10 +48,6 @@ runtime::Task<Result<>> PartitionRuntime::load_records() {
     for (;;) {
       DOHLE_CO_ASSIGN(auto batch, cursor.next());
       if (!batch) break;
-      if (DOHLE_MUTANT("coordinator.loaded_partially") && batch->base_offset() > Offset(20)) {
-        next_offset_ = batch->next_offset();
-        continue;
-      }
       // Its offsets lie outside of what a batch's checksum covers.
       const bool begins = next_offset_ == before;
       if ((!begins && batch->base_offset() < next_offset_) || batch->next_offset() > chunk->log_end) {

@@ -6,7 +6,6 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <protocol/error_map.h>
 
 #include "core/timer_table.h"
@@ -102,7 +101,6 @@ Decision<void> PartitionRuntime::submit(Turn turn, Waiter waiter) {
     }
     return result;
   }
-  if (DOHLE_MUTANT("coordinator.answered_before_append") && waiter) std::exchange(waiter, nullptr)(ErrorCode::kNone);
   if (!pending_.empty()) {
     attach(pending_.back(), turn.take_outcome(), std::move(waiter));
     return result;
@@ -138,8 +136,6 @@ Decision<void> PartitionRuntime::queue_records(const Turn& turn) {
     if (auto replayed = replay_records(turn, kNoProducerId, marks); !replayed) return replayed;
   }
   for (std::size_t i = 0; i < turn.records().size(); ++i) {
-    if (!turn.records()[i].value && DOHLE_MUTANT("coordinator.tombstone_lost")) continue;
-    if (!turn.atomic() && DOHLE_MUTANT("coordinator.expiry_not_written")) continue;
     queue_record(turn.records()[i], encoded_bytes(turn.records()[i]), marks[i]);
   }
   schedule_append();

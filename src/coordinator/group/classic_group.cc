@@ -4,7 +4,6 @@
 
 #include <base/check.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <base/reader.h>
 
 #include "group/record_codec.h"
@@ -104,7 +103,7 @@ CommitValidation ClassicGroup::validate_commit(const Committer& committer) const
     if (committer.epoch != generation_) return std::unexpected(ErrorCode::kIllegalGeneration);
     return PartitionCheck{};
   }
-  if (committer.epoch != generation_ && !DOHLE_MUTANT("coordinator.old_generation_commits")) {
+  if (committer.epoch != generation_) {
     DOHLE_MARK("coordinator.old_generation_refused");
     return std::unexpected(ErrorCode::kIllegalGeneration);
   }
@@ -275,7 +274,7 @@ void ClassicGroup::transition_to(GroupState state, std::int64_t now_ms) {
 }
 
 void ClassicGroup::begin_next_generation(std::int64_t now_ms) {
-  if (!DOHLE_MUTANT("coordinator.generation_reused")) ++generation_;
+  ++generation_;
   if (members_.empty()) {
     protocol_name_.reset();
     compute_subscribed_topics();

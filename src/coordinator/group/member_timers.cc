@@ -1,7 +1,6 @@
 #include "group/member_timers.h"
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "core/retried_timer.h"
 
@@ -13,7 +12,6 @@ std::string member_timer_key(std::string_view kind, std::string_view group_id, s
 }
 
 void schedule_removal(Turn& turn, const std::string& key, std::int64_t delay_ms, TimerAction action) {
-  if (DOHLE_MUTANT("coordinator.expiry_not_retried")) return turn.timers().schedule(key, delay_ms, std::move(action));
   schedule_with_retry(turn.timers(), key, delay_ms, std::move(action));
 }
 

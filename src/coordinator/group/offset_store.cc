@@ -3,8 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include <base/mutant.h>
-
 namespace dohle::coordinator {
 namespace {
 
@@ -93,7 +91,7 @@ void OffsetStore::end_transaction(ProducerId producer, bool committed, UndoLog& 
   auto node = pending_.extract(producer);
   if (node.empty()) return;
   for (const auto& [group, by_topic] : node.mapped()) {
-    if (!committed && !DOHLE_MUTANT("coordinator.aborted_offsets_kept")) break;
+    if (!committed) break;
     for (const auto& [topic, by_partition] : by_topic) {
       for (const auto& [partition, pending] : by_partition) {
         // The later record wins, whether it was part of a transaction or not.

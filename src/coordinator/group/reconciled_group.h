@@ -12,7 +12,6 @@
 #include <utility>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <coordinator/core/undo_log.h>
 #include <fmt/format.h>
 
@@ -97,14 +96,12 @@ class ReconciledGroup : public Group {
     if (committer.transactional && committer.epoch == -1 && committer.is_anonymous()) return PartitionCheck{};
     const Ref member = find(committer.member_id);
     if (member == nullptr) {
-      if (DOHLE_MUTANT("coordinator.fenced_member_commits")) return PartitionCheck{};
       DOHLE_MARK("coordinator.fenced_member_refused");
       return std::unexpected(ErrorCode::kUnknownMemberId);
     }
     if (!committer.knows_member_epochs && !is_classic(*member)) return std::unexpected(ErrorCode::kUnsupportedVersion);
     if (committer.epoch == member->epoch) return PartitionCheck{};
     if (committer.epoch > member->epoch) return std::unexpected(reject_commit(*member));
-    if (DOHLE_MUTANT("coordinator.old_epoch_commits")) return PartitionCheck{};
     // A member that has moved to a later epoch may still commit the partitions that it has owned since the given one.
     return
         [this, member, epoch = committer.epoch](std::string_view topic, const Uuid& topic_id, std::int32_t partition) {

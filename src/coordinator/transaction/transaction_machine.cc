@@ -6,7 +6,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <base/reader.h>
 #include <protocol/messages/transaction_log_key.h>
 
@@ -80,9 +79,7 @@ void TransactionMachine::on_loaded(Turn& turn) {
     if (transaction.is_ending()) decided.push_back(id);
   }
   if (!decided.empty()) DOHLE_MARK("transactions.ended_after_load");
-  if (!DOHLE_MUTANT("transactions.markers_lost_at_move")) {
-    tell_when_committed(turn, std::move(decided), std::make_shared<bool>(false));
-  }
+  tell_when_committed(turn, std::move(decided), std::make_shared<bool>(false));
   turn.timers().schedule(std::string(kAbortTimer), config_.abort_check_interval_ms,
                          [this](Turn& later) { look_for_timed_out(later); });
   turn.timers().schedule(std::string(kExpiryTimer), config_.expiry_check_interval_ms,
@@ -96,8 +93,6 @@ void TransactionMachine::tell_when_committed(Turn& turn, std::vector<std::string
   if (transactional_ids.empty()) return;
   turn.on_outcome([this, ids = std::move(transactional_ids), undone = std::move(undone)](Turn& later, ErrorCode error) {
     if (*undone || error == ErrorCode::kNotCoordinator) return;
-    const bool is_rejected = error != ErrorCode::kNone && error != ErrorCode::kRequestTimedOut;
-    if (is_rejected && DOHLE_MUTANT("transactions.decision_forgotten")) return;
     if (error != ErrorCode::kNone) return tell_when_committed(later, ids, undone);
     for (const std::string& id : ids) {
       const Transaction* known = find(id);
@@ -136,7 +131,7 @@ ProducerIdentity TransactionMachine::init(Turn& turn, const InitProducer& reques
     next.epoch = 0;
   } else if (is_current || next.epoch == -1) {
     next.last_epoch = request.known ? next.epoch : static_cast<std::int16_t>(-1);
-    if (!DOHLE_MUTANT("transactions.producer_not_fenced") || next.epoch == -1) ++next.epoch;
+    ++next.epoch;
   } else if (request.known->epoch != next.last_epoch) {
     return refuse(ErrorCode::kProducerFenced);
   }  // else it asks again for what it has been given
@@ -198,7 +193,7 @@ ProducerIdentity TransactionMachine::end_with_epochs_raised(Turn& turn, const Tr
     return refuse(ErrorCode::kInvalidProducerIdMapping);
   }
   const bool is_late = known.epoch != request.epoch && !is_again;
-  if (is_late && !DOHLE_MUTANT("transactions.stale_end_applied")) {
+  if (is_late) {
     DOHLE_MARK("transactions.late_end_refused");
     return refuse(ErrorCode::kProducerFenced);
   }
@@ -296,7 +291,6 @@ void TransactionMachine::complete(Turn& turn, const std::string& transactional_i
 void TransactionMachine::look_for_timed_out(Turn& turn) {
   turn.timers().schedule(std::string(kAbortTimer), config_.abort_check_interval_ms,
                          [this](Turn& later) { look_for_timed_out(later); });
-  if (DOHLE_MUTANT("transactions.never_time_out")) return;
   std::vector<std::pair<std::string, Transaction>> due;
   for (const auto& [id, transaction] : transactions_) {
     if (transaction.status != TransactionStatus::kOngoing || transaction.has_no_timeout()) continue;

@@ -3,7 +3,6 @@
 #include <set>
 #include <utility>
 
-#include <base/mutant.h>
 #include <controller/partition_control.h>
 #include <image/partition_records.h>
 
@@ -51,7 +50,7 @@ bool all_eligible(const ClusterImage& cluster, const NewIsr& isr) {
 // A leader may not know that a follower's directory has failed since its last fetch. A replica that is assigned to LOST
 // has withdrawn from leadership only, and may still catch up.
 bool adds_offline_replica(const ClusterImage& cluster, const PartitionRegistration& partition, const ReplicaIds& isr) {
-  return !DOHLE_MUTANT("failed_replica_stays_in_isr") && std::ranges::any_of(isr, [&](std::int32_t id) {
+  return std::ranges::any_of(isr, [&](std::int32_t id) {
     const BrokerRegistration* broker = cluster.broker(id);
     const Uuid directory = partition.directory(id);
     return !partition.is_in_sync(id) && directory != kDirectoryLost && broker != nullptr &&

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include <base/mutant.h>
 #include <image/partition_records.h>
 
 namespace dohle::metadata {
@@ -35,7 +34,7 @@ bool is_unclean_election(const PartitionRegistration& before, const PartitionReg
 
 bool has_lost_directory(const PartitionRegistration& partition, std::int32_t broker, const BrokerRegistration* previous,
                         std::span<const Uuid> directories) {
-  if (directories.empty() || DOHLE_MUTANT("empty_replica_is_elected")) return false;
+  if (directories.empty()) return false;
   const auto is_missing = [directories](const Uuid& id) { return std::ranges::count(directories, id) == 0; };
   const Uuid directory = partition.directory(broker);
   if (!is_reserved_directory(directory)) return is_missing(directory);
@@ -98,14 +97,14 @@ void PartitionChange::plan_elr() {
 
 bool PartitionChange::is_valid_leader(std::int32_t replica) const {
   const bool eligible = contains(isr_, replica) || (isr_.empty() && contains(elr_, replica));
-  return (eligible || DOHLE_MUTANT("metadata.led_by_any_replica")) && setting_.may_lead(replica);
+  return eligible && setting_.may_lead(replica);
 }
 
 bool PartitionChange::may_elect_last_known_leader() const {
   const ReplicaIds& last = setting_.partition.last_known_elr;
   if (!setting_.elr_enabled || !elr_.empty() || !isr_.empty() || last.size() != 1) return false;
   // With other replicas, unclean recovery compares the logs first.
-  return (last == replicas_ || DOHLE_MUTANT("empty_replica_is_elected")) && setting_.may_lead(last.front());
+  return last == replicas_ && setting_.may_lead(last.front());
 }
 
 PartitionChange::Elected PartitionChange::elect() const {
@@ -121,7 +120,7 @@ PartitionChange::Elected PartitionChange::elect() const {
   if (online != kNoLeader) return {online, false};
   if (recovered_ && setting_.may_lead(recovered_->leader)) return *recovered_;
   if (may_elect_last_known_leader()) return {setting_.partition.last_known_elr.front(), true};
-  if (election_ == Election::kUnclean || DOHLE_MUTANT("metadata.elected_uncleanly")) {
+  if (election_ == Election::kUnclean) {
     const std::int32_t any = first_valid([this](std::int32_t id) { return setting_.may_lead(id); });
     if (any != kNoLeader) return {any, true};
   }
@@ -132,7 +131,7 @@ void PartitionChange::run_election(protocol::PartitionChangeRecord& record) {
   const auto [leader, unclean] = elect();
   if (leader == setting_.partition.leader) return;
   const bool lossless_recovery = recovered_ && recovered_->leader == leader && !unclean;
-  if ((contains(elr_, leader) || lossless_recovery) && !DOHLE_MUTANT("metadata.elected_without_isr")) {
+  if (contains(elr_, leader) || lossless_recovery) {
     isr_ = {leader};
     elr_ = setting_.min_isr <= 1 ? ReplicaIds{} : without(elr_, {leader});
   }
@@ -159,7 +158,7 @@ void PartitionChange::put_isr(protocol::PartitionChangeRecord& record) {
 }
 
 void PartitionChange::put_last_known_leader(protocol::PartitionChangeRecord& record) const {
-  if (!setting_.elr_enabled || DOHLE_MUTANT("metadata.last_leader_forgotten")) return;
+  if (!setting_.elr_enabled) return;
   const PartitionRegistration& before = setting_.partition;
   ReplicaIds last = before.last_known_elr;
   if (record.leader == kNoLeader && last.empty() && before.has_leader()) last = {before.leader};

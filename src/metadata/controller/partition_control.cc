@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/mutant.h>
 #include <controller/recovery_tracker.h>
 #include <fmt/format.h>
 
@@ -60,8 +59,7 @@ void PartitionControl::update_one(const ControlView& view, const Update& update,
     return !leaves(broker) && (broker == update.add || view.is_active(broker));
   });
   // With the ELR, unclean recovery makes unclean elections, after comparing the logs.
-  const bool compares_logs =
-      view.elr_enabled() && partition.replicas.size() > 1 && !DOHLE_MUTANT("empty_replica_is_elected");
+  const bool compares_logs = view.elr_enabled() && partition.replicas.size() > 1;
   if (!compares_logs && configs_.unclean_leader_election(view.image, topic.name)) builder.election(Election::kUnclean);
   if (update.lost_data != kNoLeader) builder.unclean_shutdown(update.lost_data);
   if (update.lost_directory) builder.lost_directory(update.lost_data);
@@ -86,12 +84,7 @@ void PartitionControl::broker_stops_leading(const ControlView& view, std::int32_
 }
 
 void PartitionControl::broker_may_lead(const ControlView& view, std::int32_t broker, RecordList& out) const {
-  update_leaders_and_isrs(
-      view, {.add = broker},
-      [](const PartitionRegistration& p) {
-        return !p.has_leader() && !DOHLE_MUTANT("metadata.return_without_election");
-      },
-      out);
+  update_leaders_and_isrs(view, {.add = broker}, [](const PartitionRegistration& p) { return !p.has_leader(); }, out);
 }
 
 void PartitionControl::brokers_stop_leading(const ControlView& view, const ReplicaIds& brokers, RecordList& out) const {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/mutant.h>
 #include <controller/partition_change.h>
 
 namespace dohle::metadata {
@@ -22,18 +21,11 @@ bool needs_recovery(const PartitionRegistration& partition) {
   return !is_in_isr_or_elr(partition, partition.replicas.front()) && partition.last_known_elr != partition.replicas;
 }
 
-// Recovery would hide these planted bugs, or is the very thing that they lack.
-bool is_recovery_disabled() {
-  return DOHLE_MUTANT("empty_replica_is_elected") || DOHLE_MUTANT("metadata.last_leader_forgotten") ||
-         DOHLE_MUTANT("metadata.return_without_election");
-}
-
 }  // namespace
 
 RecoveryTracker::RecoveryTracker(const ConfigurationControl& configs, const MetadataImage& image,
                                  CompleteReplicas complete)
     : configs_(configs), complete_(std::move(complete)) {
-  if (is_recovery_disabled()) return;
   for (auto [id, topic] : image.topics().by_id()) {
     for (auto [index, partition] : topic->partitions) {
       if (needs_recovery(*partition)) leaderless_.try_emplace({id, index});
@@ -43,7 +35,6 @@ RecoveryTracker::RecoveryTracker(const ConfigurationControl& configs, const Meta
 
 void RecoveryTracker::on_change(const MetadataImage& before, const MetadataImage& after,
                                 const MetadataChanges& changes) {
-  if (is_recovery_disabled()) return;
   complete_.on_change(before, after, changes);
   for (const auto& [topic, partitions] : changes.topics) {
     for (const std::int32_t index : partitions) {

@@ -7,8 +7,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <base/hash_map.h>
-#include <base/mutant.h>
 #include <image/partition_records.h>
 #include <protocol/messages/remove_topic_record.h>
 #include <protocol/messages/topic_record.h>
@@ -174,7 +172,7 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
   if (error.failed()) return error;
   if (ApiError over = view.take_partitions(placements.size()); over.failed()) return over;
 
-  const TopicId id{DOHLE_MUTANT("metadata.topic_id_reused") ? Uuid{1, fixed_hash(topic.name)} : random_.uuid()};
+  const TopicId id{random_.uuid()};
   result.topic_id = id.uuid;
   result.num_partitions = static_cast<std::int32_t>(placements.size());
   result.replication_factor = static_cast<std::int16_t>(placements.front().replicas.size());

@@ -1,6 +1,5 @@
 #include <image/partition_records.h>
 
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::metadata {
@@ -62,7 +61,7 @@ Result<PartitionRegistration> merge_partition(const PartitionRegistration& befor
   if (change.last_known_elr) out.last_known_elr = *change.last_known_elr;
   if (change.leader != kNoLeaderChange) {
     out.leader = change.leader;
-    if (!DOHLE_MUTANT("metadata.leader_epoch_not_raised")) ++out.leader_epoch;
+    ++out.leader_epoch;
   }
   if (change.leader_recovery_state != kNoRecoveryStateChange) {
     DOHLE_ASSIGN(out.leader_recovery_state, recovery_state(change.leader_recovery_state));

@@ -1,6 +1,5 @@
 #include <utility>
 
-#include <base/mutant.h>
 #include <image/record_codec.h>
 #include <metadata/delta.h>
 
@@ -63,7 +62,6 @@ Result<std::optional<MetadataUpdate>> MetadataReplayer::replay_batch(Offset base
       DOHLE_TRY(replay_marker(frame.type, offset, end));
     } else {
       DOHLE_TRY(delta_->replay(record));
-      if (DOHLE_MUTANT("metadata.record_replayed_twice")) DOHLE_TRY(delta_->replay(record));
     }
     offset = offset.next();
   }

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "core/core.h"
 
@@ -47,12 +46,11 @@ std::vector<VoterEndpoint> Core::endpoints_of(NodeId leader, const std::vector<V
 // nothing, so it may be given by anyone who has not heard from a leader.
 bool Core::can_grant(const VoteCall& call) const {
   const bool up_to_date =
-      std::pair(call.last.epoch, call.last.offset) >= std::pair(log_.end().epoch, log_.end().offset) ||
-      DOHLE_MUTANT("raft.vote_for_a_shorter_log");
+      std::pair(call.last.epoch, call.last.offset) >= std::pair(log_.end().epoch, log_.end().offset);
   if (is_leader() || (is_catching_up() && call.last.offset > Offset(0))) return false;
   if (const auto* state = std::get_if<Following>(&role_)) return call.pre_vote && !state->fetched && up_to_date;
   if (std::holds_alternative<Candidate>(role_) || std::holds_alternative<Resigned>(role_))
-    return (call.pre_vote || DOHLE_MUTANT("raft.own_vote_forgotten")) && up_to_date;
+    return call.pre_vote && up_to_date;
   if (call.pre_vote) return up_to_date;
   if (const auto key = voted()) {
     return key->id == call.candidate.id && (!key->directory || key->directory == call.candidate.directory);
@@ -72,7 +70,7 @@ VoteReply Core::handle(const VoteCall& call, TimeMs now) {
   if (!meant_for_us(call.voter)) return {head(ErrorCode::kInvalidVoterKey), false};
   const bool granted = can_grant(call);
   if (granted && !call.pre_vote) end_catching_up();  // a majority has empty logs: the cluster is new
-  if (granted && !call.pre_vote && !voted() && !DOHLE_MUTANT("raft.vote_forgotten")) {
+  if (granted && !call.pre_vote && !voted()) {
     // The candidate has at least as good a chance as we have: give it a full election time-out.
     if (const auto* state = std::get_if<Unattached>(&role_)) {
       enter(epoch_,

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "core/core.h"
 
@@ -86,7 +85,7 @@ void Core::on_reply(NodeId from, std::uint64_t correlation, const EndEpochReply&
 // fetches in flight asked from a position that this reply is about to change, so their replies must not be applied.
 void Core::begin_applying() {
   applying_ = true;
-  if (!DOHLE_MUTANT("raft.late_fetch_response_applied")) connections_.abandon_in_flight();
+  connections_.abandon_in_flight();
 }
 
 FollowerStep Core::on_reply(NodeId from, std::uint64_t correlation, const FetchReply& reply, TimeMs now) {

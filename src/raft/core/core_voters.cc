@@ -1,7 +1,6 @@
 // Who votes, and how that changes (KIP-853, KIP-1186): what a leader allows, and what a follower asks it for.
 #include <algorithm>
 
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -142,7 +141,6 @@ Allowed<std::optional<VoterSet>> Core::upgrade(std::int16_t version) const {
 }
 
 void Core::on_voters_changed(TimeMs now) {
-  if (DOHLE_MUTANT("raft.voters_count_from_the_next_epoch_on")) return;
   if (auto* state = std::get_if<Leading>(&role_)) state->progress.update_voters(history_.voters(), now);
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <base/check.h>
-#include <base/mutant.h>
 
 namespace dohle::raft {
 
@@ -119,9 +118,8 @@ bool LeaderProgress::advance() {
   for (const auto& [id, progress] : voters_) ends.push_back(progress.end.value_or(kNoOffset));
   std::ranges::sort(ends, std::greater{});
   if (ends.empty()) return false;
-  std::size_t majority = ends.size() / 2;
-  if (majority > 0 && !voters_.contains(self_.id) && DOHLE_MUTANT("raft.removed_leader_leads_on")) --majority;
-  const Offset held = ends[DOHLE_MUTANT("raft.leader_commits_alone") ? 0 : majority];
+  const std::size_t majority = ends.size() / 2;
+  const Offset held = ends[majority];
   if (held <= epoch_start_) return false;
   if (high_watermark_ && held <= *high_watermark_) return false;
   high_watermark_ = held;

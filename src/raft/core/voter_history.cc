@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <base/mutant.h>
-
 namespace dohle::raft {
 
 namespace {
@@ -48,7 +46,6 @@ std::optional<Offset> VoterHistory::voters_offset() const {
 }
 
 bool VoterHistory::may_vote_elsewhere(const ReplicaKey& key, Offset high_watermark) const {
-  if (DOHLE_MUTANT("raft.needed_voter_does_not_stand")) return false;
   auto at = voters_.lower_bound(high_watermark);
   if (at != voters_.begin()) --at;
   return std::any_of(at, voters_.end(), [&key](const auto& entry) { return entry.second.is_voter(key); });

@@ -1,6 +1,5 @@
 #include "cleaner/batch_cleaner.h"
 
-#include <base/mutant.h>
 #include <records/builder.h>
 #include <records/reader.h>
 
@@ -18,8 +17,7 @@ bool BatchCleaner::tells_of_producer(const records::BatchView& batch) const {
 
 bool BatchCleaner::is_past_horizon(const records::BatchView& batch) const {
   const auto horizon = batch.delete_horizon_ms();
-  const bool is_due = horizon && *horizon <= setup_.now_ms && batch.last_offset() < setup_.keeps_tombstones_from;
-  return is_due || DOHLE_MUTANT("cleaner.tombstones_go_at_once");
+  return horizon && *horizon <= setup_.now_ms && batch.last_offset() < setup_.keeps_tombstones_from;
 }
 
 bool BatchCleaner::keeps(const records::BatchView& batch, const Facts& record) const {
@@ -27,7 +25,6 @@ bool BatchCleaner::keeps(const records::BatchView& batch, const Facts& record) c
   if (!record.key) return false;  // of the time before the topic was compacted; Kafka drops it too
   const auto latest = setup_.latest.find(*record.key);
   if (latest && *latest > record.offset) return false;
-  if (latest == record.offset && DOHLE_MUTANT("cleaner.last_value_dropped")) return false;
   return !record.is_tombstone || !is_past_horizon(batch);
 }
 
@@ -35,7 +32,7 @@ Result<BatchCleaner::Verdict> BatchCleaner::judge(const records::BatchView& batc
   Verdict out;
   if (batch.is_control()) {
     DOHLE_ASSIGN(const bool is_needless, transactions_.is_needless(batch));
-    const bool goes = (is_needless && is_past_horizon(batch)) || DOHLE_MUTANT("cleaner.markers_go_at_once");
+    const bool goes = is_needless && is_past_horizon(batch);
     out.kept.assign(static_cast<std::size_t>(batch.record_count().value_or(0)), !goes);
     out.count = goes ? 0 : out.kept.size();
     out.needs_horizon = is_needless && !batch.has_delete_horizon() && out.count > 0;

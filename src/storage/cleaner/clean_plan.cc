@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include <base/mutant.h>
-
 namespace dohle::storage {
 
 double CleaningPlan::dirty_ratio() const {
@@ -27,9 +25,8 @@ CleaningPlan plan_cleaning(const std::vector<CleanableSegment>& segments, const 
       plan.clean_bytes += segments[i].size;
       continue;
     }
-    const bool is_young = config.min_compaction_lag_ms > 0 &&
-                          segments[i].largest_timestamp > input.now_ms - config.min_compaction_lag_ms &&
-                          !DOHLE_MUTANT("cleaner.lag_ignored");
+    const bool is_young =
+        config.min_compaction_lag_ms > 0 && segments[i].largest_timestamp > input.now_ms - config.min_compaction_lag_ms;
     if (end > input.settled_end || is_young) break;
     plan.end = end;
     plan.dirty_bytes += segments[i].size;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/mutant.h>
 
 #include "cleaner/batch_cleaner.h"
 #include "files/log_files.h"
@@ -64,8 +63,7 @@ Result<> CleanedSegment::append(Bytes batches) {
     if (!batch) break;
     index(*batch);
   }
-  const auto place = DOHLE_MUTANT("cleaner.batches_reordered") ? pending_.begin() : pending_.end();
-  pending_.insert(place, batches.begin(), batches.end());
+  pending_.insert(pending_.end(), batches.begin(), batches.end());
   return pending_.size() < kWriteBytes ? Result<>{} : write_out();
 }
 
@@ -101,7 +99,7 @@ Result<> CleanedSegment::finish(Offset end, LastBatch last) {
     DOHLE_TRY(append(empty));
   }
   DOHLE_TRY(write_out());
-  if (!DOHLE_MUTANT("cleaner.segment_not_synced")) DOHLE_TRY(log_->sync());
+  DOHLE_TRY(log_->sync());
   log_.reset();
   // Retention reads the largest timestamp there.
   if (largest_.timestamp > last_time_entry_.timestamp) add_time_entry(time_index_, largest_, base_);

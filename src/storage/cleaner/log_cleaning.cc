@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <base/mutant.h>
 #include <records/reader.h>
 
 #include "files/log_files.h"
@@ -69,7 +68,7 @@ Result<bool> LogCleaning::note_keys_of(const records::BatchView& batch) {
     DOHLE_TRY(transactions_->is_needless(batch));
     return true;
   }
-  if (transactions_->is_aborted(batch) && !DOHLE_MUTANT("cleaner.aborted_records_count")) return true;
+  if (transactions_->is_aborted(batch)) return true;
   if (batch.last_offset() < setup_.plan.first_dirty) return true;
   keys_.clear();
   DOHLE_TRY(records::for_each(

@@ -5,7 +5,6 @@
 #include <set>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
 #include <storage/directory_identity.h>
@@ -231,7 +230,7 @@ runtime::Task<Result<>> LogManager::State::checkpoint(State* self, Due due) {
   for (const auto& slot : self->slots) co_await slot->directory->begin_collecting_offsets();
   auto all = co_await gather(self);
   self->flushed_before.resize(all.size());
-  for (std::size_t i = 0; i < all.size() && !due.at_stop && !DOHLE_MUTANT("storage.recovery_point_early"); ++i) {
+  for (std::size_t i = 0; i < all.size() && !due.at_stop; ++i) {
     auto late = a_round_late(self->flushed_before[i], all[i].recovery_points);
     if (due.recovery_points) self->flushed_before[i] = std::move(all[i].recovery_points);
     all[i].recovery_points = std::move(late);

@@ -7,7 +7,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
 
@@ -499,8 +498,7 @@ class LogManager::State::Loading {
 
 runtime::Task<Result<>> LogManager::State::load_on(State* self, ShardLogsImpl* logs, FoundList part,
                                                    const LoadOptions* options, Progress* progress) {
-  if (self->settled_ms && !DOHLE_MUTANT("storage.clock_forgotten_in_restart"))
-    logs->settled_clock().remember(*self->settled_ms);
+  if (self->settled_ms) logs->settled_clock().remember(*self->settled_ms);
   std::deque<Loading> directories;
   for (std::size_t i = 0; i < self->slots.size(); ++i) directories.emplace_back(*self, *logs, *options, *progress);
   for (auto& found : part) directories[found->directory].add(std::move(found));

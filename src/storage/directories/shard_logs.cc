@@ -4,7 +4,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
 
@@ -134,7 +133,6 @@ runtime::Task<Result<Log*>> ShardLogsImpl::create(TopicPartition partition, Topi
 }
 
 runtime::Task<Result<>> ShardLogsImpl::erase_checkpoints(LogDirectory* directory, TopicPartition partition) {
-  if (DOHLE_MUTANT("recreated_topic_keeps_checkpoints")) co_return Result<>{};
   co_return co_await directory->lower_checkpoints(std::move(partition), {});
 }
 
@@ -270,8 +268,7 @@ runtime::Task<void> ShardLogsImpl::housekeeping(ShardLogsImpl* self) {
 
 void ShardLogsImpl::tick() {
   const std::int64_t now_ms = shard_.clock().now().ms();
-  std::int64_t wall_ms = settled_clock_.wall_ms();
-  if (DOHLE_MUTANT("storage.retention_by_the_wrong_clock")) wall_ms = shard_.clock().wall_ms();
+  const std::int64_t wall_ms = settled_clock_.wall_ms();
   for (auto& [partition, managed] : logs_) {
     flush_due(managed, now_ms);
     rest(managed);
@@ -405,8 +402,7 @@ std::vector<ShardOffsets> ShardLogsImpl::offsets() {
   for (const auto& [partition, managed] : logs_) {
     auto& mine = out[index_of(managed.slot)];
     Log& log = *managed.log;
-    add_last(mine.recovery_points, partition,
-             DOHLE_MUTANT("storage.recovery_point_early") ? log.log_end() : log.synced_end());
+    add_last(mine.recovery_points, partition, log.synced_end());
     // A follower hears what others have committed before it has flushed that itself.
     add_last(mine.high_watermarks, partition, std::min(log.high_watermark(), log.acknowledged_end()));
     if (log.cleaned_end() > Offset(0)) add_last(mine.cleaned_ends, partition, log.cleaned_end());

@@ -6,7 +6,6 @@
 #include <base/crc32c.h>
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <base/reader.h>
 #include <fmt/format.h>
 
@@ -227,7 +226,7 @@ Result<std::uint32_t> CommitJournal::encode(std::span<CommitRun* const> runs) {
 
 Result<> CommitJournal::sync() {
   if (written_.empty()) return {};
-  if (!DOHLE_MUTANT("storage.journal_not_synced")) DOHLE_TRY(file_of(generation_)->sync());
+  DOHLE_TRY(file_of(generation_)->sync());
   for (CommitRun* run : std::exchange(written_, {})) {
     run->generation = generation_;
     note(*run);

@@ -6,7 +6,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle::storage {
 
@@ -92,10 +91,8 @@ void DirectoryJournal::checkpoint_sealed() {
 
 Result<> DirectoryJournal::checkpoint(const CommitJournal::Sealed& sealed) {
   DOHLE_MARK("storage.journal_checkpointed");
-  if (!DOHLE_MUTANT("storage.journal_checkpoint_skipped")) {
-    if (sealed.too_many) DOHLE_TRY(fs_.sync_all(path_));
-    for (const auto& file : sealed.files) DOHLE_TRY(file->sync());
-  }
+  if (sealed.too_many) DOHLE_TRY(fs_.sync_all(path_));
+  for (const auto& file : sealed.files) DOHLE_TRY(file->sync());
   return journal_.load()->clear(sealed.generation);
 }
 

@@ -9,7 +9,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::storage {
@@ -149,7 +148,7 @@ Result<> FileCommitLog::sync_set(const std::vector<runtime::FileRef>& files, con
   if (files.size() + small_files.size() + directories.size() >= kManyFiles) return fs_.sync_all(directory_);
   for (auto at = files.begin(); at != files.end(); ++at) {
     if (std::find(files.begin(), at, *at) != at) continue;
-    if (auto synced = (*at)->sync(); !synced && !DOHLE_MUTANT("storage.sync_error_ignored")) return synced;
+    if (auto synced = (*at)->sync(); !synced) return synced;
   }
   for (const auto& small : small_files) {
     const auto file = fs_.open(small, runtime::OpenMode::kRead);
@@ -159,8 +158,7 @@ Result<> FileCommitLog::sync_set(const std::vector<runtime::FileRef>& files, con
   }
   for (const auto& directory : std::set<std::string>(directories.begin(), directories.end())) {
     // A partition that was removed meanwhile needs no more.
-    if (auto synced = fs_.sync_directory(directory);
-        !synced && synced.error().code != Errc::kNotFound && !DOHLE_MUTANT("storage.directory_sync_error_ignored")) {
+    if (auto synced = fs_.sync_directory(directory); !synced && synced.error().code != Errc::kNotFound) {
       return synced;
     }
   }

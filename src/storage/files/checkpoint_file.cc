@@ -5,7 +5,6 @@
 #include <optional>
 
 #include <base/crc32c.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::storage {
@@ -84,7 +83,7 @@ Result<OffsetMap> parse_offset_checkpoint(std::string_view text, bool* may_be_st
     std::int32_t partition = 0;
     if (checked || !parse_number(*offset_word, offset) || !parse_number(*partition_word, partition)) return false;
     if (line.contains(kNoTopicHas)) {
-      const bool sound = offset == crc32c(as_bytes(before)) || DOHLE_MUTANT("storage.checkpoint_not_checked");
+      const bool sound = offset == crc32c(as_bytes(before));
       checked = line == kChecksum && sound;
       if (may_be_stale != nullptr) *may_be_stale = partition == 0;
       return checked;

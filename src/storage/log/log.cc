@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 #include "durability/look_until_warm.h"
@@ -98,7 +97,6 @@ void Log::State::set_high_watermark(Offset offset) {
 }
 
 Offset Log::State::last_stable_offset() const {
-  if (DOHLE_MUTANT("storage.open_transactions_read")) return high_watermark;
   const auto unstable = producers.first_unstable_offset();
   return unstable && *unstable < high_watermark ? std::max(*unstable, log_start) : high_watermark;
 }

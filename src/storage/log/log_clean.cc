@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <runtime/io_thread.h>
 
@@ -59,8 +58,7 @@ Task<Result<>> check_segment_tails(Segments& segments, CommitLog& directory) {
 // A replica that has a key's value would keep it for ever if it missed the tombstone; one that has a transaction's
 // records and missed the marker would keep the transaction open.
 bool may_remove_tombstones(const CleaningLimits& limits) {
-  return !limits.is_fully_replicated || limits.is_fully_replicated() ||
-         DOHLE_MUTANT("tombstone_ignores_absent_replica");
+  return !limits.is_fully_replicated || limits.is_fully_replicated();
 }
 
 }  // namespace
@@ -89,9 +87,7 @@ Task<Result<CleaningPlan>> Log::State::plan_cleaning(std::int64_t now_ms, bool d
                     return describe_cleanable(probe);
                   }));
   const bool is_settled = despite_journal || services.commit_log.journal_cleared() >= sealed_journaled_in;
-  Offset settled = is_settled ? std::min(last_stable_offset(), durable.flushed()) : Offset(0);
-  if (DOHLE_MUTANT("cleaner.open_transactions_cleaned")) settled = high_watermark;
-  if (DOHLE_MUTANT("cleaner.uncommitted_cleaned")) settled = log_end;
+  const Offset settled = is_settled ? std::min(last_stable_offset(), durable.flushed()) : Offset(0);
   co_return storage::plan_cleaning(facts,
                                    {.log_start = log_start,
                                     .log_end = log_end,

@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/mutant.h>
-
 #include "log/log_state.h"
 
 namespace dohle::storage {
@@ -46,7 +44,7 @@ runtime::Task<void> Log::State::run_syncs(std::shared_ptr<State> self) {
     if (self->abandoned) result = fail(Errc::kClosed, "the log was removed");
     group.finish_round(result, self->log_end, self->durable.flushed());
     if (!result) break;
-  } while (group.is_due() && !DOHLE_MUTANT("storage.lost_wake"));
+  } while (group.is_due());
   group.stop();
 }
 
@@ -74,8 +72,6 @@ Result<Log::State::TakenCommit> Log::State::take_commit() {
   }
   uncommitted = {};
   if (!out.run || out.run->is_cut()) out.set.files.push_back(file);
-  if (DOHLE_MUTANT("storage.directory_not_synced")) out.set.directories.clear();
-  if (DOHLE_MUTANT("storage.sealed_files_not_synced")) out.set.files.clear();
   return out;
 }
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <runtime/io_thread.h>
 
 #include "log/log_state.h"
@@ -78,7 +77,7 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
   DOHLE_TRY(guard(cut_producers(offset, std::move(replayed))));
   log_end = offset;
   log_start = std::min(log_start, offset);
-  if (!DOHLE_MUTANT("truncation_keeps_cleaner_offset")) cleaned_end = std::min(cleaned_end, offset);
+  cleaned_end = std::min(cleaned_end, offset);
   if (unverified_gap >= offset) unverified_gap.reset();
   durable.cut_to(offset, active_end(), services.commit_log.journal_cleared());
   epochs.truncate_from_end(offset);
@@ -118,7 +117,7 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   DOHLE_TRY(guard(snapshots.remove_outside(Offset(kMaxLong), Offset(kMaxLong))));
   log_end = offset;
   log_start = new_start.value_or(offset);
-  if (!DOHLE_MUTANT("truncation_keeps_cleaner_offset")) cleaned_end = Offset(0);
+  cleaned_end = Offset(0);
   unverified_gap.reset();
   durable.start_anew_at(offset);
   size_bytes = 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <records/reader.h>
 
@@ -107,7 +106,6 @@ Result<ReadInfo> LogReader::read_records(Offset from, const ReadLimits& limits) 
 // Aborted transactions with records in [from, below). Their markers, by which they are indexed, may come much later.
 std::vector<AbortedTransaction> LogReader::aborted_between(Offset from, Offset below) {
   std::vector<AbortedTransaction> out;
-  if (DOHLE_MUTANT("storage.aborted_not_told")) return out;
   for (auto at = log_.segments.floor(from); at != log_.segments.end(); ++at) {
     for (const AbortedTxn& txn : at->second->transaction_index().entries()) {
       if (txn.last_offset >= from && txn.first_offset < below) out.push_back({txn.producer_id, txn.first_offset});

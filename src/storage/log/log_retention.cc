@@ -4,7 +4,6 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 #include "durability/look_until_warm.h"
@@ -15,11 +14,10 @@ namespace dohle::storage {
 
 Result<bool> Log::State::delete_records_before(Offset offset) {
   DOHLE_TRY(check_online());
-  if (offset > high_watermark && !DOHLE_MUTANT("storage.deleted_past_high_watermark")) {
+  if (offset > high_watermark) {
     return fail(Errc::kOffsetOutOfRange,
                 fmt::format("offset {} is above the high watermark {}", offset.value(), high_watermark.value()));
   }
-  if (DOHLE_MUTANT("storage.deleted_past_high_watermark")) offset = std::min(offset, log_end);
   if (offset <= log_start) return false;
   log_start = offset;
   epochs.truncate_from_start(log_start);

@@ -4,7 +4,6 @@
 #include <limits>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "segment/sound_batches.h"
 
@@ -18,13 +17,9 @@ Result<ProducerState> ProducerHistory::state_at(Offset upto, Offset from) {
 
 Result<ProducerState> ProducerHistory::snapshot_before(Offset upto, Offset from) {
   ProducerState state(expiration_ms_);
-  if (DOHLE_MUTANT("storage.sequence_not_checked_after_restart")) {
-    state.set_end(upto);
-    return state;
-  }
   DOHLE_ASSIGN(const bool found, snapshots_.load_newest(upto, now_ms_, state));
   if (!found) state.set_end(from);
-  if (found && !DOHLE_MUTANT("storage.dedup_window_lost_in_restart")) DOHLE_TRY(recall_batches(state));
+  if (found) DOHLE_TRY(recall_batches(state));
   return state;
 }
 

@@ -2,7 +2,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 
 #include "files/log_files.h"
 
@@ -70,8 +69,7 @@ Result<bool> ProducerSnapshotFiles::load_newest(Offset upto, std::int64_t now_ms
       state.load({}, offset, now_ms);
       return true;
     }
-    const bool stale = DOHLE_MUTANT("storage.producer_snapshot_stale") && std::prev(at) != offsets_.begin();
-    auto content = runtime::read_file(fs_, path(stale ? *std::prev(at, 2) : offset), kMaxSnapshotBytes);
+    auto content = runtime::read_file(fs_, path(offset), kMaxSnapshotBytes);
     if (content) {
       auto producers = parse_producer_snapshot(as_bytes(*content));
       if (producers) {

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <limits>
 
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <records/control.h>
 #include <records/reader.h>
@@ -22,7 +21,6 @@ bool follows(std::int32_t last, std::int32_t next) {
 // A sequence number may be anything when nothing is known of the producer: its records may have been deleted.
 Result<> check_sequence(const records::BatchView& batch, const ProducerEntry& entry) {
   const std::int32_t first = batch.base_sequence();
-  if (DOHLE_MUTANT("storage.sequence_not_checked")) return {};
   if (entry.epoch == records::kNoProducerEpoch) return {};
   if (batch.producer_epoch() != entry.epoch) {
     if (first == 0) return {};
@@ -49,7 +47,6 @@ Result<> check_marker_epoch(const records::BatchView& batch, const ProducerEntry
   constexpr std::int16_t kLastEpoch = std::numeric_limits<std::int16_t>::max();
   if (check.version < 2 || batch.producer_epoch() > entry.epoch) return {};
   if (!entry.txn_first_offset || batch.producer_epoch() == kLastEpoch) return {};
-  if (DOHLE_MUTANT("storage.late_marker_applied")) return {};
   return fail(Errc::kInvalidProducerEpoch,
               fmt::format("a marker of producer {} has epoch {}, that of the transaction that is open",
                           batch.producer_id().value(), batch.producer_epoch()));
@@ -72,7 +69,7 @@ std::int32_t ProducerBatch::first_sequence() const {
 const ProducerBatch* ProducerEntry::find_duplicate(std::int16_t batch_epoch, std::int32_t first_sequence,
                                                    std::int32_t last_sequence) const {
   if (batch_epoch != epoch) return nullptr;
-  for (std::size_t i = DOHLE_MUTANT("storage.dedup_window_of_one") && count_ > 0 ? count_ - 1 : 0; i < count_; ++i) {
+  for (std::size_t i = 0; i < count_; ++i) {
     const auto& batch = batches_.at(i);
     if (batch.last_sequence == last_sequence && batch.first_sequence() == first_sequence) return &batch;
   }

@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <storage/catch_up_file.h>
 
@@ -32,11 +31,11 @@ Offset LogLoader::durable_before() const {
 // True: the reader stands behind it. False: here the segment ends, or is to be cut.
 Result<bool> LogLoader::pass_damage(const Segment& segment, BatchFileReader& reader, const Damage& damage) {
   if (damage.at >= segment.size()) return false;
-  if (setup_.refuse_rot && !DOHLE_MUTANT("storage.metadata_rot_cut")) {
+  if (setup_.refuse_rot) {
     DOHLE_TRY(refuse_rot(segment, reader, damage));
     return false;
   }
-  if (damage.next >= durable_before() || DOHLE_MUTANT("storage.rot_cut_as_torn")) return false;
+  if (damage.next >= durable_before()) return false;
   DOHLE_MARK("storage.rot_kept");
   log_.suspects.add(segment.base(), true);
   DOHLE_ASSIGN(const bool more, reader.skip_damage(damage.at, damage.next));
@@ -111,7 +110,7 @@ bool LogLoader::is_outdated(const records::BatchView& batch) {
 // What a power loss took of the log's own file, or what has rotted there since. True: it is there again, and the reader
 // stands before it.
 Result<bool> LogLoader::restore_from_journal(Segment& segment, BatchFileReader& reader, const Damage& damage) {
-  if (!setup_.journal || !log_.topic_id || DOHLE_MUTANT("storage.journal_not_replayed")) return false;
+  if (!setup_.journal || !log_.topic_id) return false;
   const Bytes kept = setup_.journal->at(log_.journaled_log->partition, *log_.topic_id, segment.base(), damage.at);
   records::BatchCursor cursor(kept);
   const auto batch = cursor.next();
@@ -163,8 +162,8 @@ Result<> LogLoader::mark_metadata_incomplete() const {
 // they agree there may be very many logs, most of which rest: the end of one is read when something is to follow it.
 Result<Offset> LogLoader::find_log_end() {
   const Offset snapshot = newest_snapshot();
-  log_.end_is_unread = setup_.summary && !rotten_tail_ && setup_.recovery_point == snapshot &&
-                       snapshot > log_.segments.active().base() && !DOHLE_MUTANT("storage.rotten_end_given_again");
+  log_.end_is_unread =
+      setup_.summary && !rotten_tail_ && setup_.recovery_point == snapshot && snapshot > log_.segments.active().base();
   return log_.end_is_unread ? snapshot : read_log_end();
 }
 
@@ -180,7 +179,7 @@ Result<Offset> LogLoader::read_log_end() {
     if (!scanned && scanned.error().code != Errc::kCorrupt) return scanned;
     if (scanned && (!setup_.had_clean_shutdown || *scanned == setup_.recovery_point)) return scanned;
     DOHLE_ASSIGN(const SoundEnd sound, sound_end(last));
-    end = DOHLE_MUTANT("storage.rotten_end_given_again") ? sound.next : end_by_witnesses(sound, last.base());
+    end = end_by_witnesses(sound, last.base());
     if (end == sound.next) return end;
     if (end > sound.next && !sound.damaged && !log_.config.cleanup_compact) {
       DOHLE_TRY(last.note_missing_tail(end));

@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 #include "files/log_files.h"
@@ -273,8 +272,7 @@ Result<> LogLoader::recover_batches(Segment& segment, ProducerState& state, std:
       index_next = false;
     }
     DOHLE_TRY(note_recovered(view, segment, state));
-    if (!DOHLE_MUTANT("storage.tail_cut_one_batch_long") || reader.position() < segment.size())
-      valid = reader.position();
+    valid = reader.position();
     timestamp = view.max_timestamp();
     next = view.next_offset();
     state.set_end(next);
@@ -288,7 +286,7 @@ Result<> LogLoader::recover_batches(Segment& segment, ProducerState& state, std:
               "{}: truncating {} bytes after offset {}: no complete valid batch follows", segment.path(), cut,
               next.value());
   }
-  if (cut > 0 && !DOHLE_MUTANT("storage.tail_not_cut")) DOHLE_TRY(segment.cut_to(valid));
+  if (cut > 0) DOHLE_TRY(segment.cut_to(valid));
   return {};
 }
 
@@ -333,7 +331,6 @@ Result<> LogLoader::note_recovered(const records::BatchView& view, Segment& segm
 }
 
 Result<> LogLoader::recover_from_recovery_point() {
-  if (DOHLE_MUTANT("storage.recovery_skipped")) return {};
   const Offset clean_end = setup_.directory_was_clean ? newest_snapshot() : Offset(0);
   std::vector<Offset> unflushed;
   for (auto at = log_.segments.floor(setup_.recovery_point); at != log_.segments.end(); ++at)
@@ -362,7 +359,7 @@ Result<> LogLoader::recover_from_recovery_point() {
     DOHLE_TRY(recover_segment(segment, log_.producers, cut, next));
     if (may_stay) DOHLE_TRY(log_.snapshots.remove_unconfirmed(segment.base(), log_.producers));
     // A sync may have failed before the stop: what it should have written is still read, and no later sync writes it.
-    if (!DOHLE_MUTANT("storage.not_written_again")) DOHLE_TRY(segment.write_again(setup_.recovery_point));
+    DOHLE_TRY(segment.write_again(setup_.recovery_point));
     // What is cut may have been room that was made ahead: where the next segment goes on there is no hole.
     whole = cut == 0 || (good + 1 < unflushed.size() && unflushed[good + 1] == next);
   }
@@ -413,7 +410,7 @@ Result<> LogLoader::settle_offsets() {
   log_.durable.set_flushed(setup_.had_clean_shutdown ? log_.log_end : std::min(setup_.recovery_point, log_.log_end));
   log_.set_high_watermark(setup_.high_watermark);
   // The records that will replace the missing ones have not been compacted.
-  if (log_.cleaned_end > log_.log_end && !DOHLE_MUTANT("truncation_keeps_cleaner_offset")) log_.cleaned_end = Offset(0);
+  if (log_.cleaned_end > log_.log_end) log_.cleaned_end = Offset(0);
   return {};
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <base/mark.h>
-#include <base/mutant.h>
 
 namespace dohle::storage {
 
@@ -66,7 +65,7 @@ Result<> SegmentWrite::run(runtime::FileSystem& fs) {
     allocated = asked = size;
   }
   DOHLE_TRY(reserve());
-  if (auto written = write(); !written && !DOHLE_MUTANT("storage.write_error_ignored")) {
+  if (auto written = write(); !written) {
     DOHLE_MARK("storage.failed_write_cut");
     tail_unknown = !log.file->truncate(size).has_value();
     allocated = asked = size;

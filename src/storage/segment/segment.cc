@@ -7,7 +7,6 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <base/mark.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 #include <records/reader.h>
 
@@ -118,11 +117,10 @@ void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlac
   std::uint64_t position = size_;
   size_ += write.bytes.size();
   for (const auto& batch : batches) {
-    if (batch.max_timestamp > max_timestamp_->timestamp || DOHLE_MUTANT("storage.time_index_not_monotonic"))
+    if (batch.max_timestamp > max_timestamp_->timestamp)
       max_timestamp_ = TimeEntry{batch.max_timestamp, batch.last_offset};
     if (bytes_since_index_entry_ > static_cast<std::uint64_t>(index_interval_bytes)) {
-      const std::uint64_t at = position + (DOHLE_MUTANT("storage.index_entry_too_far") ? batch.size : 0);
-      index_.append(batch.last_offset, static_cast<std::uint32_t>(at));
+      index_.append(batch.last_offset, static_cast<std::uint32_t>(position));
       DOHLE_CHECK(time_index_.maybe_append(max_timestamp_->timestamp, max_timestamp_->offset).has_value());
       bytes_since_index_entry_ = 0;
     }
@@ -221,9 +219,8 @@ Result<BatchPlace> Segment::place_behind(const runtime::FileRef& file, const std
   const std::uint64_t from = before ? before->position : position;
   BatchFileReader reader(file, from, size_, probe);
   DOHLE_ASSIGN(const bool more, reader.skip_damage(from, before ? before->base_offset.next() : base_));
-  if (!more || DOHLE_MUTANT("storage.nothing_read_behind_damage")) return damaged_at(position);
+  if (!more) return damaged_at(position);
   BatchHeaderScanner behind(file, reader.position(), size_, probe);
-  if (DOHLE_MUTANT("storage.damage_skipped_over_acknowledged")) static_cast<void>(behind.next());
   DOHLE_ASSIGN(const auto place, behind.next());
   if (!place) return damaged_at(position);
   return *place;
@@ -252,7 +249,6 @@ Result<BatchHeaderScanner> Segment::scan_towards(Offset offset, OffsetIndex::Win
   if (!there && there.error().code != Errc::kCorrupt) return fail(there.error());
   scanner.go_to(entry.position);
   if (there && *there && (*there)->base_offset >= base_ && (*there)->base_offset <= offset) return scanner;
-  if (DOHLE_MUTANT("storage.index_entry_believed")) return scanner;
   DOHLE_MARK("storage.index_entry_refused");
   scanner.go_to(0);
   if (std::exchange(index_damage_told_, true)) return scanner;

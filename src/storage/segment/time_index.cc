@@ -4,7 +4,6 @@
 #include <limits>
 
 #include <base/check.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::storage {
@@ -31,7 +30,7 @@ Result<> TimeIndex::reset() {
 
 Result<> TimeIndex::maybe_append(std::int64_t timestamp, Offset offset) {
   DOHLE_ASSIGN(const auto tail, last());
-  if (timestamp <= tail.timestamp && !DOHLE_MUTANT("storage.time_index_not_monotonic")) return {};
+  if (timestamp <= tail.timestamp) return {};
   const std::int64_t relative = offset - base_;
   DOHLE_CHECK(relative >= 0 && relative <= std::numeric_limits<std::int32_t>::max());
   std::array<std::uint8_t, kEntryBytes> raw{};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <base/mutant.h>
 #include <base/reader.h>
 #include <fmt/format.h>
 
@@ -66,7 +65,6 @@ Result<> TransactionIndex::append(const AbortedTxn& txn) {
   entries_.push_back(txn);
   ++unwritten_;
   auto flushed = flush();
-  if (DOHLE_MUTANT("storage.abort_marker_without_index_entry")) return flushed;
   return !flushed && flushed.error().code == Errc::kNoSpace ? Result<>{} : flushed;
 }
 

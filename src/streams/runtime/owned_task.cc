@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -50,7 +49,6 @@ Result<> OwnedTask::open(Instance& instance) {
 }
 
 bool OwnedTask::is_restored() const {
-  if (DOHLE_MUTANT("streams.skips_restore")) return true;
   return std::ranges::all_of(changelogs, [](const Changelog& one) { return one.next_offset >= one.end_offset; });
 }
 

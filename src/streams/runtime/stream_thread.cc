@@ -7,7 +7,6 @@
 #include <vector>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -176,7 +175,6 @@ runtime::Task<Result<>> StreamThread::commit() {
       const auto consumed = offsets.find(changelog.partition);
       if (changelog.is_source() && consumed != offsets.end()) changelog.next_offset = consumed->second.offset;
     }
-    if (DOHLE_MUTANT("streams.commits_state_first") && owned->commit_state()) (void)owned->state->checkpoint();
   }
   if (!offsets.empty() || output_->is_in_transaction()) {
     if (member_.is_lost())

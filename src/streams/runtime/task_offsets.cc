@@ -6,7 +6,6 @@
 #include <vector>
 
 #include <base/log.h>
-#include <base/mutant.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -46,8 +45,7 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       partitions.push_back({std::move(topic), id.partition});
   }
   if (partitions.empty()) co_return Error{ErrorCode::kUnknownTopicOrPartition, "No input has the task's partition"};
-  const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, partitions,
-                                                           !DOHLE_MUTANT("streams.reads_unstable_offsets"));
+  const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, partitions, true);
   if (!committed) co_return to_error(committed.error());
   const auto ranges = co_await offset_ranges(admin, partitions);
   if (!ranges) co_return ranges.error();

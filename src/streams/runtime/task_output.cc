@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include <base/mutant.h>
 #include <client/partitioner.h>
 #include <fmt/format.h>
 #include <records/builder.h>
@@ -182,7 +181,6 @@ Result<> TaskOutput::check_topic_ids(const std::map<std::string, dohle::Uuid>& e
 }
 
 runtime::Task<Result<>> TaskOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {
-  if (DOHLE_MUTANT("streams.commits_without_member")) group = {.group_id = group.group_id};
   client::Answer<> result = begin_transaction();
   if (result) result = co_await producer_.send_offsets(std::move(offsets), std::move(group));
   if (result) result = co_await producer_.commit_transaction();

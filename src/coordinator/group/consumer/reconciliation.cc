@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <base/mutant.h>
-
 #include "group/consumer/consumer_group.h"
 
 namespace dohle::coordinator {
@@ -38,7 +36,6 @@ GroupResult<ConsumerMember> Reconciliation::apply(const ConsumerMember& member) 
 }
 
 bool Reconciliation::has_any_of(const PartitionEpochs& partitions) const {
-  if (DOHLE_MUTANT("coordinator.revocation_not_awaited")) return false;
   if (!owned) return true;
   return std::ranges::any_of(*owned, [&](const auto& topic) {
     return std::ranges::any_of(topic.second,
@@ -70,8 +67,7 @@ ConsumerMember Reconciliation::next(const ConsumerMember& member, std::int32_t e
     for (const std::int32_t partition : partitions) {
       if (holds(kept, topic, partition)) continue;
       // What it was itself about to give up is free for it.
-      if (group.is_owned(topic, partition) && !holds(member.revoking, topic, partition) &&
-          !DOHLE_MUTANT("coordinator.partition_not_released")) {
+      if (group.is_owned(topic, partition) && !holds(member.revoking, topic, partition)) {
         awaits_others = true;
       } else {
         kept[topic].emplace(partition, target_epoch);
@@ -101,8 +97,5 @@ ConsumerMember Reconciliation::without_unsubscribed(const ConsumerMember& member
   }
   return after;
 }
-
-// It has planted bugs, and only sources that name one are compiled with them (cmake/Batches.cmake).
-template CommitValidation ReconciledGroup<ConsumerMember, Partitions>::validate_commit(const Committer&) const;
 
 }  // namespace dohle::coordinator

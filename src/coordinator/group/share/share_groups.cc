@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/mutant.h>
 
 #include "group/metadata_hash.h"
 #include "group/request_text.h"
@@ -234,7 +233,6 @@ void ShareGroups::remove_member(Turn& turn, const ShareGroup& group, std::string
   records.push_back(epoch_record(group.id(), epoch, hash_of_topics(subscribed_topics(others), metadata_)));
   // An empty group needs no assignment, and its next member does not wait for the assignment interval.
   if (others.empty()) records.push_back(target_epoch_record(group.id(), epoch, 0));
-  if (DOHLE_MUTANT("coordinator.share_state_reset_on_leave")) records.push_back(state_record(group.id(), {}));
   for (auto& record : records) turn.add(std::move(record));
 }
 
