@@ -10,7 +10,7 @@ import pathlib
 import sys
 import unittest
 
-from . import banned, dead, docs, includes, layers, linters, python_sources, settings, size, words
+from . import banned, dead, docs, includes, layers, linters, planted, python_sources, settings, size, words
 from .new_files import new_files
 from .repository import Finding, Repository
 
@@ -20,6 +20,7 @@ CHECKS = {
     'includes': includes.check,
     'sizes': size.check,
     'words': words.check,
+    'planted bugs': planted.check,
     'dead files': dead.check_files,
     'module READMEs': dead.check_readmes,
     'folders in docs': dead.check_folders,

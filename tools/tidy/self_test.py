@@ -4,7 +4,7 @@ import subprocess
 import tempfile
 import unittest
 
-from . import banned, dead, docs, includes, layers, python_sources, settings, size, words
+from . import banned, dead, docs, includes, layers, planted, python_sources, settings, size, words
 from .repository import Repository, blank
 
 
@@ -177,6 +177,20 @@ class Words(Sample):
 
     def test_good_text_passes(self):
         self.assertEqual(self.found('src/base/x.cc', '// build/release/dohle, $HOME/data, /tmp/kafka-logs, https://example.org/home/x'), [])
+
+
+class Planted(Sample):
+    def found(self, path, text):
+        return self.rules(planted.check(self.of({path: text})))
+
+    def test_planted_bugs_in_the_product_are_found(self):
+        for path in ('src/storage/log.cc', 'src/storage/log.h', 'apps/dohle/main.cc', 'include/dohle/producer.h'):
+            for text in ('if (DOHLE_MUTANT("x")) return;', '#ifdef DOHLE_MUTANTS', 'getenv("DOHLE_MUTANT")', 'is_planted("x")', 'if (PLANTED) return;'):
+                self.assertEqual(self.found(path, text), ['planted'], (path, text))
+
+    def test_tests_and_other_words_pass(self):
+        self.assertEqual(self.found('tests/scenarios/simulator/main.cc', 'getenv("DOHLE_MUTANT")'), [])
+        self.assertEqual(self.found('src/storage/log.cc', 'DOHLE_MARK("x"); bool kTRANSPLANTED;'), [])
 
 
 class Dead(Sample):
