@@ -1,7 +1,6 @@
 #include <client/cluster.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include <fmt/core.h>
 
@@ -34,14 +33,6 @@ Task<void> close_moved(std::shared_ptr<NodeConnection> connection, runtime::Gate
 }
 
 }  // namespace
-
-std::int64_t Backoff::next_ms() {
-  constexpr int kMaxDoublings = 20;
-  const double base = std::ldexp(static_cast<double>(initial_ms_), std::min(attempts_++, kMaxDoublings));
-  constexpr std::uint64_t kSteps = 1U << 20U;
-  const double jitter = 0.8 + 0.4 * static_cast<double>(random_->below(kSteps)) / static_cast<double>(kSteps);
-  return static_cast<std::int64_t>(std::min(base, static_cast<double>(max_ms_)) * jitter);
-}
 
 Cluster::Cluster(runtime::Shard& shard, ClientConfig config) : shard_(&shard), config_(std::move(config)) {
   if (config_.security == nullptr) return;

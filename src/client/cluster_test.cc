@@ -310,16 +310,5 @@ TEST(Properties, BadValuesNameTheKey) {
   EXPECT_EQ(ClientConfig::from({{"bootstrap.servers", "[::1]:9"}})->bootstrap_servers.at(0).host, "::1");
 }
 
-TEST(Backoff, GrowsToItsLimitWithAFifthOfJitter) {
-  runtime::SeededRandom random(3);
-  Backoff backoff(100, 1000, random);
-  for (int attempt = 0; attempt < 12; ++attempt) {
-    const double base = std::min(100.0 * (1 << attempt), 1000.0);
-    const auto next = static_cast<double>(backoff.next_ms());
-    EXPECT_GE(next, base * 0.8 - 1);
-    EXPECT_LE(next, base * 1.2);
-  }
-}
-
 }  // namespace
 }  // namespace dohle::client

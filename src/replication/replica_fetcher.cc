@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -204,8 +205,7 @@ Task<void> ReplicaFetcher::rest(Duration pause) {
 }
 
 Duration ReplicaFetcher::pause_after(int failures) const {
-  constexpr int kMostDoublings = 16;
-  return std::min<Duration>(config_.backoff, kFirstPause * (1 << std::min(failures - 1, kMostDoublings)));
+  return exponential_backoff<Duration>(kFirstPause, config_.backoff, failures - 1);
 }
 
 // Who comes back soon is not to wait for an answer that has nothing to tell.

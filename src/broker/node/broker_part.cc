@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <broker/config/module_settings.h>
 #include <runtime/start_all.h>
@@ -15,7 +16,7 @@ namespace {
 
 // Whether the groups are loaded is looked at after this time, then after twice as long, and so on.
 constexpr std::chrono::milliseconds kFirstLook{20};
-constexpr std::chrono::minutes kLastLook{1};
+constexpr int kMaxLooks = 12;
 
 RequestSettings settings_of(const BrokerPart::Parts& parts) {
   RequestSettings out = request_settings(parts.config);
@@ -168,8 +169,9 @@ runtime::Task<void> BrokerPart::tell_groups(runtime::Gate::Pass /*pass*/) {
     if (registration->leader == parts_.config.node_id()) ++led;
   }
   // One that cannot be loaded is not waited for for ever.
-  for (auto pause = kFirstLook; pause < kLastLook; pause *= 2) {
+  for (int looks = 0; looks < kMaxLooks; ++looks) {
     if ((co_await groups_everywhere(true)).partitions >= led) break;
+    const auto pause = exponential_backoff(kFirstLook, std::chrono::milliseconds::max(), looks);
     if (!co_await runtime::sleep_for(pause, &stopping_)) co_return;
   }
   const GroupCounts all = co_await groups_everywhere(false);

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/error_map.h>
@@ -420,7 +421,7 @@ void SharePartition::start_dead_letters() {
 // The state ARCHIVING is stored first, so the next leader continues where this one stops.
 Task<void> SharePartition::run_dead_letters(std::shared_ptr<SharePartition> /*self*/) {
   const auto pass = owner_.enter();
-  auto backoff = kFirstDeadLetterBackoff;
+  std::int64_t retries = 0;
   while (phase_ == Phase::kActive) {
     const std::vector<DeadLetter> letters = records_.dead_letters(kMaxDeadLettersPerWrite);
     if (letters.empty()) break;
@@ -435,10 +436,11 @@ Task<void> SharePartition::run_dead_letters(std::shared_ptr<SharePartition> /*se
     if (phase_ != Phase::kActive) break;
     has_dead_letter_write_failed_ = done == 0;
     if (has_dead_letter_write_failed_) {
-      co_await runtime::sleep_for(std::exchange(backoff, std::min(backoff * 2, kMaxDeadLetterBackoff)), &fenced_);
+      const auto backoff = exponential_backoff(kFirstDeadLetterBackoff, kMaxDeadLetterBackoff, retries++);
+      co_await runtime::sleep_for(backoff, &fenced_);
       continue;
     }
-    backoff = kFirstDeadLetterBackoff;
+    retries = 0;
     records_.archive_dead_letters(std::span(letters).first(done));
     start_writing();
   }

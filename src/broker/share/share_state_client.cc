@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/backoff.h>
 #include <base/topic_name.h>
 #include <runtime/start_all.h>
 
@@ -76,7 +77,7 @@ class ShareStateClient::Sender {
   template <typename Request>
   Task<StateResult<Request>> call_with_retries(SharePartitionKey key, const StateInput<Request>& input,
                                                runtime::MonotonicTime deadline) {
-    for (auto backoff = kFirstBackoff;; backoff = std::min(backoff * 2, kMaxBackoff)) {
+    for (std::int64_t retries = 0;; ++retries) {
       const std::int32_t partition = here_.share_coordinator().partition_for(key);
       const std::optional<std::int32_t> leader = find_leader(partition);
       StateResult<Request> result;
@@ -88,6 +89,7 @@ class ShareStateClient::Sender {
         result = co_await static_cast<RemoteStateCalls<Request>&>(remote_).call(*leader, key, input);
       }
       if (!is_retriable(protocol::error_code_from(result.error_code), key)) co_return result;
+      const auto backoff = exponential_backoff(kFirstBackoff, kMaxBackoff, retries);
       if (here_.shard().clock().now() >= deadline || !co_await runtime::sleep_for(backoff, &stop_)) co_return result;
     }
   }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/messages/write_txn_markers_request.h>
@@ -65,8 +66,7 @@ Verdict judge(const TopicPartition& partition, const coordinator::TransactionEnd
 Task<bool> MarkerCourier::write(coordinator::TransactionEnd end, std::vector<TopicPartition> partitions,
                                 runtime::StopSource& stop) {
   const auto pass = gate_.enter();
-  auto pause = kFirstPause;
-  while (!stop.stopped()) {
+  for (std::int64_t retries = 0; !stop.stopped(); ++retries) {
     const auto image = here_.image();
     std::map<std::int32_t, std::vector<TopicPartition>> by_leader;
     std::vector<TopicPartition> left;  // for a later round
@@ -92,8 +92,7 @@ Task<bool> MarkerCourier::write(coordinator::TransactionEnd end, std::vector<Top
     DOHLE_MARK("transactions.marker_again");
     std::ranges::sort(left);
     partitions = std::move(left);
-    co_await runtime::sleep_for(pause, &stop);
-    pause = std::min(pause * 2, kLastPause);
+    co_await runtime::sleep_for(exponential_backoff(kFirstPause, kLastPause, retries), &stop);
   }
   co_return false;
 }

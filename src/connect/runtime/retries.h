@@ -1,6 +1,8 @@
 // Retries: the pauses of a task while the other side is away, by errors.retry.timeout and errors.retry.delay.max.ms.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <optional>
 
 #include <connect/connector.h>
@@ -18,9 +20,9 @@ class Retries {
  private:
   runtime::Clock& clock_;
   Interruption& interruption_;
-  runtime::Duration longest_pause_;
+  std::chrono::milliseconds longest_pause_;
   std::optional<runtime::Duration> timeout_;
-  runtime::Duration pause_;
+  std::int64_t retries_ = 0;
   std::optional<runtime::MonotonicTime> since_;
 };
 

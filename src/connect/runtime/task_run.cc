@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <base/backoff.h>
 #include <base/log.h>
 
 #include "data/header_converter.h"
@@ -15,7 +16,7 @@
 namespace dohle::connect {
 namespace {
 
-constexpr runtime::Duration kFirstPause = std::chrono::seconds(1);
+constexpr std::chrono::milliseconds kFirstPause = std::chrono::seconds(1);
 // Another task writes instead of this one, which will hear of that soon.
 constexpr runtime::Duration kLongestNews = std::chrono::seconds(15);
 constexpr runtime::Duration kCancelInterval = std::chrono::seconds(1);
@@ -65,7 +66,6 @@ void TaskRun::enforce_stop(runtime::Duration timeout) {
 
 void TaskRun::work() {
   std::int64_t failures = 0;
-  runtime::Duration pause = kFirstPause;
   while (!interruption_.is_set()) {
     set_state("RUNNING", {});
     const std::uint64_t before = records_done();
@@ -73,18 +73,14 @@ void TaskRun::work() {
     const bool is_shut_out = !ended && ended.error().code == Errc::kFencedEpoch;
     if (interruption_.is_set() || (is_shut_out && interruption_.wait(kLongestNews))) break;
     const std::string why = ended ? "it stopped unexpectedly" : resolved_.concealed(ended.error().message);
-    if (records_done() != before) {
-      failures = 0;
-      pause = kFirstPause;
-    }
+    if (records_done() != before) failures = 0;
     log::error("connect", "Task {} of {} has failed: {}", id_.task, id_.connector, why);
     set_state("FAILED", why);
     const bool goes_on = plugin_ != nullptr && may_restart_ && ++failures <= settings_.number("task.restart.max");
-    pause =
-        std::min(pause, runtime::Duration(std::chrono::milliseconds(settings_.number("task.restart.delay.max.ms"))));
+    const std::chrono::milliseconds max_pause(settings_.number("task.restart.delay.max.ms"));
+    const runtime::Duration pause = exponential_backoff(kFirstPause, max_pause, failures - 1);
     while (!interruption_.wait(goes_on ? pause : runtime::Duration(std::chrono::hours(1))) && !goes_on) {
     }
-    pause *= 2;
   }
   ended_ = true;
   if (!is_abandoned()) changed_();

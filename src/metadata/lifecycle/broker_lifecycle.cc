@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <metadata/features.h>
 #include <protocol/error_code.h>
@@ -125,9 +126,9 @@ runtime::Task<void> BrokerLifecycle::run([[maybe_unused]] runtime::Gate::Pass pa
 runtime::Task<Result<>> BrokerLifecycle::register_broker() {
   const auto request = registration_of(config_);
   const runtime::MonotonicTime deadline = shard_.clock().now() + config_.registration_timeout;
-  milliseconds retry = kFirstRetry;
+  milliseconds min_retry = kFirstRetry;
   std::string why = "no controller responded";
-  while (!stopped_ && shard_.clock().now() < deadline) {
+  for (std::int64_t retries = 0; !stopped_ && shard_.clock().now() < deadline; ++retries) {
     ControllerRequestContext context;
     context.api_version = protocol::BrokerRegistrationRequest::kMaxVersion;
     auto sent = channel_.send(request, std::move(context));
@@ -141,13 +142,13 @@ runtime::Task<Result<>> BrokerLifecycle::register_broker() {
     if (response) why = reason_of(error, config_.broker_id);
     if (!response && response.error().code == Errc::kNotLeader) why = response.error().message;
     if (is_final(error)) break;
+    milliseconds retry = exponential_backoff(min_retry, kLongestRetry, retries);
     if (error == ErrorCode::kDuplicateBrokerRegistration && retry < kLongestRetry) {
       log::warn(kModule, "Broker id {} is still taken; waiting for the session of the other process to end.",
                 config_.broker_id);
-      retry = kLongestRetry;
+      retry = min_retry = kLongestRetry;
     }
     co_await pause(retry);
-    retry = std::min(retry * 2, kLongestRetry);
   }
   co_return fail(Errc::kTimedOut, fmt::format("Broker {} could not register: {}.", config_.broker_id, why));
 }

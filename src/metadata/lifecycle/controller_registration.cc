@@ -1,8 +1,8 @@
 #include <metadata/controller_registration.h>
 
-#include <algorithm>
 #include <chrono>
 
+#include <base/backoff.h>
 #include <base/check.h>
 #include <base/log.h>
 #include <metadata/features.h>
@@ -41,8 +41,7 @@ void ControllerRegistrar::start() { runtime::spawn(run(gate_.enter())); }
 runtime::Task<void> ControllerRegistrar::run([[maybe_unused]] runtime::Gate::Pass pass) {
   DOHLE_CHECK(shard_.executor().is_current());
   const auto request = registration_of(config_);
-  milliseconds retry = kFirstRetry;
-  while (!stop_.stopped() && !is_registered()) {
+  for (std::int64_t retries = 0; !stop_.stopped() && !is_registered(); ++retries) {
     if (MetadataVersion(metadata_.image()->features().metadata_version()).has_controller_registration()) {
       ControllerRequestContext context;
       auto sent = channel_.send(request, std::move(context));
@@ -51,8 +50,7 @@ runtime::Task<void> ControllerRegistrar::run([[maybe_unused]] runtime::Gate::Pas
       log::debug("metadata", "Controller {} is not registered yet: {}.", config_.controller_id,
                  response ? protocol::name(protocol::error_code_from(response->error_code)) : response.error().message);
     }
-    co_await runtime::sleep_for(retry, &stop_);
-    retry = std::min(retry * 2, kLongestRetry);
+    co_await runtime::sleep_for(exponential_backoff(kFirstRetry, kLongestRetry, retries), &stop_);
   }
 }
 

@@ -1,6 +1,7 @@
 // Calls of other replicas.
 #include <algorithm>
 
+#include <base/backoff.h>
 #include <base/mark.h>
 
 #include "core/core.h"
@@ -115,7 +116,7 @@ TimeMs Core::successor_backoff(const std::vector<ReplicaKey>& successors) const 
   if (position >= count) return config_.election_backoff_max_ms;
   const int shift = static_cast<int>(std::min<std::ptrdiff_t>(count - 1, 30));
   const TimeMs base = config_.election_backoff_max_ms >> shift;
-  return std::min(config_.election_backoff_max_ms, base << std::min<std::ptrdiff_t>(position - 1, 30));
+  return exponential_backoff(base, config_.election_backoff_max_ms, position - 1);
 }
 
 FetchReply Core::handle(const FetchCall& call, TimeMs now) {

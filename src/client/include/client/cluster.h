@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/backoff.h>
 #include <base/buffer.h>
 #include <base/check.h>
 #include <client/client_config.h>
@@ -55,20 +56,7 @@ struct CallOptions {
 // FindCoordinator's key types.
 enum class CoordinatorType : std::int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
 
-// Exponential, with jitter of a fifth (KIP-580).
-class Backoff {
- public:
-  Backoff(std::int64_t initial_ms, std::int64_t max_ms, runtime::Random& random)
-      : initial_ms_(initial_ms), max_ms_(max_ms), random_(&random) {}
-  [[nodiscard]] std::int64_t next_ms();
-  void reset() { attempts_ = 0; }
-
- private:
-  std::int64_t initial_ms_;
-  std::int64_t max_ms_;
-  runtime::Random* random_;
-  int attempts_ = 0;
-};
+using Backoff = JitteredBackoff<runtime::Random>;
 
 class Cluster {
  public:

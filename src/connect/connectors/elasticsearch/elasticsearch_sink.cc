@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <connect/json_text.h>
 #include <fmt/format.h>
@@ -125,11 +126,11 @@ class ElasticsearchSinkTask final : public SinkTask {
 
   // Once more from the first document that the server had no time for: later changes of it follow then in their order.
   Result<> send(std::span<const Change> changes) {
-    auto pause = std::chrono::milliseconds(config_.number("retry.backoff.ms"));
+    const std::chrono::milliseconds first_pause(config_.number("retry.backoff.ms"));
     Error why;
     for (std::int64_t tries = 0; tries <= config_.number("max.retries"); ++tries) {
-      if (tries > 0 && interruption_.wait(pause)) break;
-      if (tries > 0) pause = std::min(pause * 2, std::chrono::milliseconds(std::chrono::minutes(1)));
+      const auto pause = exponential_backoff(first_pause, std::chrono::milliseconds(60'000), tries - 1);
+      if (tries > 0 && interruption_.wait(tries == 1 ? first_pause : pause)) break;
       const auto sent = send_once(changes);
       if (!sent && !is_worth_another_try(sent.error())) return fail(sent.error());
       if (sent && sent->done == changes.size()) return {};

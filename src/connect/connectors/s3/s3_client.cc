@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/base64.h>
 #include <fmt/format.h>
 
@@ -163,13 +164,12 @@ Result<http::ClientResponse> S3Client::send_once(http::ClientRequest request) {
 
 Result<http::ClientResponse> S3Client::send(const http::ClientRequest& request) {
   constexpr runtime::Duration kMaxBackoff = std::chrono::seconds(20);
-  runtime::Duration backoff = retry_backoff_;
   for (std::int64_t retries = 0;; ++retries) {
     auto response = send_once(request);
+    const auto backoff = retries == 0 ? retry_backoff_ : exponential_backoff(retry_backoff_, kMaxBackoff, retries);
     if (response || !is_worth_another_try(response.error()) || retries == max_retries_ || cancellation_.wait(backoff)) {
       return response;
     }
-    backoff = std::min(backoff * 2, kMaxBackoff);
   }
 }
 

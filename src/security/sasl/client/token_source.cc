@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/backoff.h>
 #include <base/base64.h>
 #include <base/log.h>
 #include <base/trim.h>
@@ -88,8 +89,9 @@ runtime::Task<void> TokenSource::refresh() {
     if (!failure_ && now_ms() < token_.expires_at_ms) {
       log::warn("security", "Keeping the previous OAuth token: {}", token.error().message);
     }
-    backoff_ms_ = std::min(failure_ ? backoff_ms_ * 2 : timing.retry_backoff_ms, timing.max_retry_backoff_ms);
-    retry_at_ = runtime_.shard->clock().now() + std::chrono::milliseconds(backoff_ms_);
+    retries_ = failure_ ? retries_ + 1 : 0;
+    const std::int64_t backoff_ms = exponential_backoff(timing.retry_backoff_ms, timing.max_retry_backoff_ms, retries_);
+    retry_at_ = runtime_.shard->clock().now() + std::chrono::milliseconds(backoff_ms);
     failure_ = token.error();
     co_return;
   }

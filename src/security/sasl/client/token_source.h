@@ -45,7 +45,7 @@ class TokenSource {
   std::int64_t refresh_at_ms_ = 0;
   std::optional<Error> failure_;  // of the last attempt; repeated until retry_at_
   runtime::MonotonicTime retry_at_;
-  std::int64_t backoff_ms_ = 0;
+  std::int64_t retries_ = 0;
 };
 
 }  // namespace dohle::security

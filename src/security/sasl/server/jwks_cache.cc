@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/log.h>
 #include <runtime/shard.h>
 
@@ -16,10 +17,11 @@ JwksCache::JwksCache(const JwksSettings& settings, const SaslRuntime& runtime)
 
 runtime::Task<Result<>> JwksCache::start() {
   const runtime::MonotonicTime deadline = clock_.now() + settings_.max_retry_backoff;
-  for (runtime::Duration backoff = settings_.retry_backoff;; backoff *= 2) {
+  for (std::int64_t retries = 0;; ++retries) {
     co_await reload({});
     if (last_attempt_ || !is_unavailable(last_attempt_.error()) || clock_.now() >= deadline) break;
-    if (!co_await runtime::sleep_for(std::min(backoff, deadline - clock_.now()), &stop_)) break;
+    const runtime::Duration backoff = exponential_backoff(settings_.retry_backoff, deadline - clock_.now(), retries);
+    if (!co_await runtime::sleep_for(backoff, &stop_)) break;
   }
   co_return last_attempt_;
 }
