@@ -17,7 +17,7 @@ bool Cancellation::is_cancelled() {
 }
 
 std::shared_ptr<void> Cancellation::watch(int socket) {
-  return std::make_shared<runtime::SocketCanceller::Watch>(sockets_, socket);
+  return std::make_shared<runtime::Cancellation::Watch>(sockets_, socket);
 }
 
 bool Cancellation::set_action(std::function<void()> action) {

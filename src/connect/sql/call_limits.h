@@ -7,7 +7,7 @@
 #include <optional>
 
 #include <runtime/live/monitor.h>
-#include <runtime/live/socket_canceller.h>
+#include <runtime/live/cancellation.h>
 
 namespace dohle::connect {
 
@@ -26,7 +26,7 @@ class Cancellation {
  private:
   runtime::Monitor monitor_;
   bool is_cancelled_ = false;
-  runtime::SocketCanceller sockets_;
+  runtime::Cancellation sockets_;
   std::function<void()> action_;
 };
 

@@ -23,7 +23,7 @@ using Answer = std::unique_ptr<PGresult, decltype(&PQclear)>;
 }  // namespace
 
 Result<std::unique_ptr<CopyConnection>> CopyConnection::connect(ConnectionSettings settings, Purpose purpose,
-                                                                runtime::SocketCanceller& canceller) {
+                                                                runtime::Cancellation& canceller) {
   if (purpose == Purpose::kReplication) settings.emplace_back("replication", "database");
   // Values come in these forms.
   settings.emplace_back("options",
@@ -33,7 +33,7 @@ Result<std::unique_ptr<CopyConnection>> CopyConnection::connect(ConnectionSettin
   return std::unique_ptr<CopyConnection>(new CopyConnection(open, canceller));
 }
 
-CopyConnection::CopyConnection(void* connection, runtime::SocketCanceller& canceller)
+CopyConnection::CopyConnection(void* connection, runtime::Cancellation& canceller)
     : connection_(connection), watch_(canceller, libpq()->socket(static_cast<PGconn*>(connection))) {}
 
 CopyConnection::~CopyConnection() {

@@ -11,7 +11,7 @@
 
 #include <base/result.h>
 #include <runtime/clock.h>
-#include <runtime/live/socket_canceller.h>
+#include <runtime/live/cancellation.h>
 
 #include "sql/jdbc_url.h"
 
@@ -22,7 +22,7 @@ class CopyConnection {
   enum class Purpose : std::uint8_t { kRows, kReplication };
   // kClosed when nobody answers, kPermissionDenied for a user who may not.
   [[nodiscard]] static Result<std::unique_ptr<CopyConnection>> connect(ConnectionSettings settings, Purpose purpose,
-                                                                       runtime::SocketCanceller& canceller);
+                                                                       runtime::Cancellation& canceller);
   ~CopyConnection();
   CopyConnection(const CopyConnection&) = delete;
   CopyConnection& operator=(const CopyConnection&) = delete;
@@ -45,12 +45,12 @@ class CopyConnection {
   [[nodiscard]] Result<> send(std::string_view data);
 
  private:
-  CopyConnection(void* connection, runtime::SocketCanceller& canceller);
+  CopyConnection(void* connection, runtime::Cancellation& canceller);
   [[nodiscard]] std::unexpected<Error> failure(const void* answer) const;
   void drop_piece();
 
   void* connection_;
-  runtime::SocketCanceller::Watch watch_;
+  runtime::Cancellation::Watch watch_;
   char* piece_ = nullptr;
 };
 

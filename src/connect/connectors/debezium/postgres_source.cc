@@ -275,7 +275,7 @@ class PostgresSourceTask final : public SourceTask {
   RecordStyle style_;
   Envelope envelope_;
   Heartbeats heartbeats_;
-  runtime::SocketCanceller canceller_;
+  runtime::Cancellation canceller_;
   Cancellation catalog_calls_;
   std::unique_ptr<Postgres> database_;  // for the catalog
   std::unique_ptr<PostgresTables> source_;

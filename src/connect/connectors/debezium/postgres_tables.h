@@ -19,7 +19,7 @@ class PostgresTables final : public ChunkSource {
  public:
   // All arguments must outlive this.
   PostgresTables(const Config& config, const CaptureFilter& filter, const RecordStyle& style, Postgres& catalog,
-                 runtime::SocketCanceller& canceller)
+                 runtime::Cancellation& canceller)
       : config_(config), filter_(filter), style_(style), catalog_(catalog), canceller_(canceller) {}
 
   // A new connection that has run database.initial.statements.
@@ -46,7 +46,7 @@ class PostgresTables final : public ChunkSource {
   const CaptureFilter& filter_;
   const RecordStyle& style_;
   Postgres& catalog_;
-  runtime::SocketCanceller& canceller_;
+  runtime::Cancellation& canceller_;
   TypeCatalog types_;
   std::vector<TableId> listed_;
   std::unique_ptr<CopyConnection> queries_;  // opened when first needed

@@ -47,7 +47,7 @@ BinlogReader::BinlogReader(std::unique_ptr<ServerConnection> connection, const C
       max_wait_(std::chrono::milliseconds(config.number("poll.interval.ms"))) {}
 
 Result<BinlogReader> BinlogReader::open(const Config& config, const ServerInfo& server, const BinlogPosition& from,
-                                        runtime::SocketCanceller& canceller) {
+                                        runtime::Cancellation& canceller) {
   DOHLE_ASSIGN(auto connection, ServerConnection::open(config, ServerConnection::Purpose::kBinlog, canceller));
   DOHLE_TRY(connection->query(replica_variables(config)));
   const auto server_id = static_cast<std::uint64_t>(config.number("database.server.id"));
@@ -68,7 +68,7 @@ Result<BinlogReader> BinlogReader::open(const Config& config, const ServerInfo& 
 }
 
 Result<bool> BinlogReader::is_available(const Config& config, const ServerInfo& server, const BinlogPosition& from,
-                                        runtime::SocketCanceller& canceller) {
+                                        runtime::Cancellation& canceller) {
   DOHLE_ASSIGN(BinlogReader reader, open(config, server, from, canceller));
   // The server may send a rotation and a format event before it looks at the position.
   for (int i = 0; i < 3; ++i) {

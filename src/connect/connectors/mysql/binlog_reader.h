@@ -19,10 +19,10 @@ class BinlogReader {
  public:
   // Asks for the events after `from`: by its GTIDs if it has any, so that any server of the cluster can send them.
   [[nodiscard]] static Result<BinlogReader> open(const Config& config, const ServerInfo& server,
-                                                 const BinlogPosition& from, runtime::SocketCanceller& canceller);
+                                                 const BinlogPosition& from, runtime::Cancellation& canceller);
   // Whether the server still has the events after `from`.
   [[nodiscard]] static Result<bool> is_available(const Config& config, const ServerInfo& server,
-                                                 const BinlogPosition& from, runtime::SocketCanceller& canceller);
+                                                 const BinlogPosition& from, runtime::Cancellation& canceller);
 
   // Passes events to `changes` until a batch is full, the server has no more, or poll.interval.ms is over. The records
   // before an event that fails are returned first, and the error by the next call.

@@ -25,7 +25,7 @@ MysqlSnapshot::MysqlSnapshot(const Config& config, const CaptureRules& rules, co
         return mysql_source_block(rules_.style, origin_, table.schema, table.table, place);
       }) {}
 
-Result<> MysqlSnapshot::lock(runtime::SocketCanceller& canceller) {
+Result<> MysqlSnapshot::lock(runtime::Cancellation& canceller) {
   DOHLE_ASSIGN(lock_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
   const std::int64_t timeout_s = std::max<std::int64_t>(config_.number("snapshot.lock.timeout.ms") / 1000, 1);
   DOHLE_TRY(lock_->query(fmt::format("SET lock_wait_timeout = {}", timeout_s)));
@@ -46,7 +46,7 @@ Result<> MysqlSnapshot::lock(runtime::SocketCanceller& canceller) {
 
 // A prepared XA transaction is neither in the snapshot nor in the binlog after it. If one remains, or the user may not
 // list them, BinlogChanges fails at its commit.
-Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::SocketCanceller& canceller, Interruption& interruption) {
+Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::Cancellation& canceller, Interruption& interruption) {
   constexpr std::int64_t kPauseMs = 100;
   const auto has_prepared = [this]() -> Result<bool> {
     const auto rows = reader_->query("XA RECOVER");
@@ -96,7 +96,7 @@ Result<> MysqlSnapshot::open_read_view(bool reads_rows) {
   return {};
 }
 
-Result<> MysqlSnapshot::begin(runtime::SocketCanceller& canceller, Interruption& interruption, bool reads_rows,
+Result<> MysqlSnapshot::begin(runtime::Cancellation& canceller, Interruption& interruption, bool reads_rows,
                               std::int64_t now_ms, std::vector<SourceRecord>& out) {
   DOHLE_ASSIGN(reader_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
   DOHLE_TRY(lock_between_xa_transactions(canceller, interruption));

@@ -22,7 +22,7 @@ class MysqlSnapshot {
 
   // Opens a consistent read and reads the definitions, while a lock holds the binlog still. Appends the records for the
   // schema change topic.
-  [[nodiscard]] Result<> begin(runtime::SocketCanceller& canceller, Interruption& interruption, bool reads_rows,
+  [[nodiscard]] Result<> begin(runtime::Cancellation& canceller, Interruption& interruption, bool reads_rows,
                                std::int64_t now_ms, std::vector<SourceRecord>& out);
   [[nodiscard]] const BinlogPosition& position() const { return position_; }
   [[nodiscard]] const std::vector<Statement>& definitions() const { return definitions_; }
@@ -33,8 +33,8 @@ class MysqlSnapshot {
                                   std::vector<SourceRecord>& out);
 
  private:
-  [[nodiscard]] Result<> lock(runtime::SocketCanceller& canceller);
-  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::SocketCanceller& canceller, Interruption& interruption);
+  [[nodiscard]] Result<> lock(runtime::Cancellation& canceller);
+  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::Cancellation& canceller, Interruption& interruption);
   [[nodiscard]] Result<> await_logged_commits();
   [[nodiscard]] Result<> open_read_view(bool reads_rows);
   [[nodiscard]] Result<> open_table(const TableName& name);

@@ -208,7 +208,7 @@ class BinlogSourceTask final : public SourceTask {
   Envelope envelope_;
   Heartbeats heartbeats_;
   HistoryTopic history_;
-  runtime::SocketCanceller canceller_;
+  runtime::Cancellation canceller_;
   Value offset_;  // of the last record that was returned
   runtime::MonotonicTime last_offset_;
   bool has_made_snapshot_ = false;
@@ -219,7 +219,7 @@ template <const ConfigKeys& (*Keys)()>
 ConfigErrors check_binlog_source(const Config& given) {
   const Config config = with_current_names(Keys(), given);
   if (ConfigErrors errors = check_binlog_settings(Keys(), config); !errors.empty()) return errors;
-  runtime::SocketCanceller canceller;
+  runtime::Cancellation canceller;
   PropertyMap impatient = config.all();
   impatient["connect.timeout.ms"] = impatient["database.query.timeout.ms"] = "10000";
   const auto server =

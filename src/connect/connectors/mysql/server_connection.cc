@@ -55,7 +55,7 @@ MariaDbOptions login_options(const Config& config) {
 }  // namespace
 
 Result<std::unique_ptr<ServerConnection>> ServerConnection::open(const Config& config, Purpose purpose,
-                                                                 runtime::SocketCanceller& canceller) {
+                                                                 runtime::Cancellation& canceller) {
   const std::int64_t silence_ms = purpose == Purpose::kBinlog
                                       ? std::max<std::int64_t>(config.number("connect.keep.alive.interval.ms"), 2000)
                                       : config.number("database.query.timeout.ms");

@@ -14,7 +14,7 @@
 
 #include <base/result.h>
 #include <connect/config.h>
-#include <runtime/live/socket_canceller.h>
+#include <runtime/live/cancellation.h>
 
 #include "connectors/mysql/captured_table.h"
 
@@ -26,7 +26,7 @@ class ServerConnection {
   // For queries, the session is in UTC, returns text in each column's own character set, and has run
   // database.initial.statements. `canceller` must outlive the connection.
   [[nodiscard]] static Result<std::unique_ptr<ServerConnection>> open(const Config& config, Purpose purpose,
-                                                                      runtime::SocketCanceller& canceller);
+                                                                      runtime::Cancellation& canceller);
   ~ServerConnection();
   ServerConnection(const ServerConnection&) = delete;
   ServerConnection& operator=(const ServerConnection&) = delete;
@@ -57,7 +57,7 @@ class ServerConnection {
 
   std::shared_ptr<void> handle_;
   void* result_ = nullptr;
-  std::optional<runtime::SocketCanceller::Watch> watch_;
+  std::optional<runtime::Cancellation::Watch> watch_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

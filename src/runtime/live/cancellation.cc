@@ -1,4 +1,4 @@
-#include <runtime/live/socket_canceller.h>
+#include <runtime/live/cancellation.h>
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -6,7 +6,7 @@
 
 namespace dohle::runtime {
 
-SocketCanceller::Watch::Watch(SocketCanceller& canceller, int socket)
+Cancellation::Watch::Watch(Cancellation& canceller, int socket)
     : canceller_(canceller), duplicate_(::fcntl(socket, F_DUPFD_CLOEXEC, 0)) {
   if (duplicate_ < 0) return;
   const auto hold = canceller_.monitor_.enter();
@@ -14,14 +14,14 @@ SocketCanceller::Watch::Watch(SocketCanceller& canceller, int socket)
   if (canceller_.is_cancelled_) ::shutdown(duplicate_, SHUT_RDWR);
 }
 
-SocketCanceller::Watch::~Watch() {
+Cancellation::Watch::~Watch() {
   if (duplicate_ < 0) return;
   const auto hold = canceller_.monitor_.enter();
   std::erase(canceller_.sockets_, duplicate_);
   ::close(duplicate_);
 }
 
-void SocketCanceller::cancel() {
+void Cancellation::cancel() {
   const auto hold = monitor_.enter();
   is_cancelled_ = true;
   for (const int socket : sockets_) ::shutdown(socket, SHUT_RDWR);

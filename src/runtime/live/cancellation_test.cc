@@ -1,4 +1,4 @@
-#include <runtime/live/socket_canceller.h>
+#include <runtime/live/cancellation.h>
 
 #include <sys/socket.h>
 #include <unistd.h>
@@ -27,19 +27,19 @@ struct ConnectedSockets {
   std::array<int, 2> ends{};
 };
 
-TEST(SocketCanceller, EndsReadsOfCurrentAndLaterWatchesOnly) {
-  SocketCanceller canceller;
+TEST(Cancellation, EndsReadsOfCurrentAndLaterWatchesOnly) {
+  Cancellation canceller;
   const ConnectedSockets released;
   const ConnectedSockets blocked;
   const ConnectedSockets later;
   {
-    const SocketCanceller::Watch watch(canceller, released.ends[0]);
+    const Cancellation::Watch watch(canceller, released.ends[0]);
   }
-  const SocketCanceller::Watch watch(canceller, blocked.ends[0]);
+  const Cancellation::Watch watch(canceller, blocked.ends[0]);
   std::thread reader([&blocked] { EXPECT_EQ(blocked.receive(0), 0); });
   canceller.cancel();
   reader.join();
-  const SocketCanceller::Watch later_watch(canceller, later.ends[0]);
+  const Cancellation::Watch later_watch(canceller, later.ends[0]);
   EXPECT_EQ(later.receive(MSG_DONTWAIT), 0);
   EXPECT_EQ(released.receive(MSG_DONTWAIT), -1);
 }

@@ -1,4 +1,4 @@
-// SocketCanceller: lets another thread end the blocking calls that a library makes on its own sockets.
+// Cancellation: lets another thread end the blocking calls that a library makes on its own sockets.
 #pragma once
 
 #include <vector>
@@ -8,19 +8,19 @@
 namespace dohle::runtime {
 
 // Thread-safe. It must outlive its watches.
-class SocketCanceller {
+class Cancellation {
  public:
   // While it lives, cancel() shuts the socket down. It holds a duplicate of the descriptor, so the library may close
   // its own at any time.
   class Watch {
    public:
-    Watch(SocketCanceller& canceller, int socket);
+    Watch(Cancellation& canceller, int socket);
     ~Watch();
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
 
    private:
-    SocketCanceller& canceller_;
+    Cancellation& canceller_;
     int duplicate_;
   };
 
