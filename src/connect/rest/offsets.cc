@@ -67,7 +67,7 @@ std::optional<kafka::Error> first_error(const kafka::Result<kafka::Each<kafka::T
 template <typename Call>
 Result<> once_group_is_empty(const Call& call) {
   using enum kafka::ErrorCode;
-  Interruption pause;
+  runtime::Cancellation pause;
   for (int tries = 0;; ++tries) {
     const auto error = first_error(call());
     if (!error) return {};
@@ -149,7 +149,7 @@ Result<> RestFace::wait_for_end(const std::string& name) const {
   const auto is_running = [&] {
     return std::ranges::any_of(herder_.running(), [&](const TaskId& id) { return id.connector == name; });
   };
-  Interruption pause;
+  runtime::Cancellation pause;
   for (int tries = 0; is_running(); ++tries) {
     if (tries == kMostTries) return fail(Errc::kTimedOut, "The tasks of " + name + " have not stopped yet");
     static_cast<void>(pause.wait(kBetweenTries));

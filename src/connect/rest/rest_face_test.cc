@@ -122,7 +122,7 @@ TEST_F(RestApiTest, DetectsChangesThatOvertakeAValidation) {
   const auto slow_patch = begin("PATCH", "/connectors/a/config", R"({"file":"silent"})");
   EXPECT_TRUE(blocks(2));
   EXPECT_EQ(call("PATCH", "/connectors/a/config", R"({"tasks.max":"7"})").status, 200);
-  release_.set();
+  release_.cancel();
   EXPECT_EQ(finish(slow_creation).status, 409);
   EXPECT_THAT(finish(slow_patch).body,
               testing::AllOf(HasSubstr(R"("file":"silent")"), HasSubstr(R"("tasks.max":"7")")));

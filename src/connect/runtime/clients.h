@@ -27,7 +27,7 @@ namespace kafka = dohle::v1;
 
 // Waits for the end of a call that may take as long as a broker is away; kCancelled when the task is to end first.
 template <typename T>
-[[nodiscard]] Result<T> wait_for(kafka::Future<T> call, Interruption& interruption) {
+[[nodiscard]] Result<T> wait_for(kafka::Future<T> call, runtime::Cancellation& interruption) {
   constexpr auto kStep = std::chrono::milliseconds(200);
   constexpr int kStepsToEnd = 25;  // what is under way when the task is to end has 5 s
   int steps = 0;
@@ -47,7 +47,7 @@ template <typename T>
       }
     }
     if (has_ended) return fail(error_of(done.error()));
-    if (interruption.is_set() && ++steps > kStepsToEnd) return fail(Errc::kCancelled, "the task is stopping");
+    if (interruption.is_cancelled() && ++steps > kStepsToEnd) return fail(Errc::kCancelled, "the task is stopping");
   }
 }
 

@@ -27,7 +27,7 @@ std::string trouble_with(std::string_view record, const Stage& stage, std::strin
 }
 
 Result<std::optional<DeadLetters>> DeadLetters::open(const TaskId& id, const Config& config, const PropertyMap& worker,
-                                                     TaskClients& clients, Interruption& interruption) {
+                                                     TaskClients& clients, runtime::Cancellation& interruption) {
   const std::string& topic = config.text("errors.deadletterqueue.topic.name");
   if (topic.empty() || !config.is("errors.tolerance", "all")) return std::nullopt;
   const std::int64_t replicas = config.number("errors.deadletterqueue.topic.replication.factor");

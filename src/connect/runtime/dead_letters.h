@@ -25,7 +25,7 @@ class DeadLetters {
   // Makes the topic if it is missing. Nothing where the connector names none.
   [[nodiscard]] static Result<std::optional<DeadLetters>> open(const TaskId& id, const Config& config,
                                                                const PropertyMap& worker, TaskClients& clients,
-                                                               Interruption& interruption);
+                                                               runtime::Cancellation& interruption);
   // `record` for that topic. Where it was: a topic's partition and offset, or a source's.
   struct Place {
     std::string partition;

@@ -24,7 +24,7 @@ namespace dohle::connect {
 
 // Waits for up to a minute.
 [[nodiscard]] inline bool eventually(const std::function<bool()>& condition) {
-  Interruption pause;
+  runtime::Cancellation pause;
   for (int i = 0; i < 12'000 && !condition(); ++i) static_cast<void>(pause.wait(std::chrono::milliseconds(5)));
   return condition();
 }
@@ -67,7 +67,7 @@ class FakeKafka final : public TaskClients {
     return std::make_unique<Producer>(*this);
   }
   Result<> create_topic(const kafka::Settings& /*settings*/, kafka::NewTopic /*topic*/,
-                        Interruption& /*interruption*/) override {
+                        runtime::Cancellation& /*interruption*/) override {
     return {};
   }
 
@@ -85,7 +85,7 @@ class FakeKafka final : public TaskClients {
       return {};
     }
     kafka::Result<kafka::Records> poll(std::chrono::milliseconds /*timeout*/) override {
-      static_cast<void>(Interruption().wait(std::chrono::milliseconds(2)));
+      static_cast<void>(runtime::Cancellation().wait(std::chrono::milliseconds(2)));
       if (kafka_.rebalances.exchange(false)) {
         commit(listener_.revoked({{"in", 0}}));
         position_ = kafka_.committed;
@@ -156,7 +156,7 @@ class FakeWorkerTest : public testing::Test {
  protected:
   FakeWorkerTest() { current() = this; }
   ~FakeWorkerTest() override {
-    release_.set();
+    release_.cancel();
     if (herder_) herder_->stop();
     EXPECT_TRUE(eventually([] { return !release_abandoned_threads(); }));
   }
@@ -206,7 +206,7 @@ class FakeWorkerTest : public testing::Test {
   std::function<std::unique_ptr<SinkTask>(const TaskContext&)> make_sink_;
   std::function<std::unique_ptr<SourceTask>(const TaskContext&)> make_source_;
   std::function<ConfigErrors(const Config&)> check_ = [](const Config&) { return ConfigErrors(); };
-  Interruption release_;
+  runtime::Cancellation release_;
   std::atomic<int> blocked_ = 0;
   FakeKafka kafka_;
   runtime::LiveShards shards_;

@@ -11,7 +11,7 @@ constexpr std::chrono::milliseconds kFirstPause{500};
 
 }  // namespace
 
-Retries::Retries(const Config& config, runtime::Clock& clock, Interruption& interruption)
+Retries::Retries(const Config& config, runtime::Clock& clock, runtime::Cancellation& interruption)
     : clock_(clock), interruption_(interruption), longest_pause_(config.number("errors.retry.delay.max.ms")) {
   const std::int64_t timeout_ms = config.number("errors.retry.timeout");
   if (timeout_ms > 0) timeout_ = std::chrono::milliseconds(timeout_ms);

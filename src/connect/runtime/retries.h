@@ -11,7 +11,7 @@ namespace dohle::connect {
 
 class Retries {
  public:
-  Retries(const Config& config, runtime::Clock& clock, Interruption& interruption);
+  Retries(const Config& config, runtime::Clock& clock, runtime::Cancellation& interruption);
   // Waits before the same is tried again, longer each time. False: it has been tried for too long.
   [[nodiscard]] bool wait();
   // It has worked.
@@ -19,7 +19,7 @@ class Retries {
 
  private:
   runtime::Clock& clock_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   std::chrono::milliseconds longest_pause_;
   std::optional<runtime::Duration> timeout_;
   std::int64_t retries_ = 0;

@@ -94,7 +94,7 @@ void SinkRun::close_clients(std::chrono::milliseconds timeout) {
 
 Result<> SinkRun::poll_until_stopped() {
   Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
-  while (!run_.interruption_.is_set()) {
+  while (!run_.interruption_.is_cancelled()) {
     Result<> delivered = poll_and_deliver();
     if (!delivered && !is_worth_another_try(delivered.error())) return delivered;
     const std::int64_t lag = consumer_->lag();
@@ -118,7 +118,7 @@ Result<> SinkRun::poll_and_deliver() {
   if (!records) return fail(error_of(records.error()));
   RecordSpan left(records->begin(), records->end());
   Result<> result = flush_buffers();
-  while (result && !left.empty() && !run_.interruption_.is_set()) {
+  while (result && !left.empty() && !run_.interruption_.is_cancelled()) {
     result = deliver(left);
     if (result) result = flush_buffers();
   }
@@ -140,7 +140,7 @@ Result<> SinkRun::close_revoked_partitions() {
 // first record of the write that was in progress, and can replace what that wrote.
 Result<> SinkRun::flush_buffers() {
   BufferedOffsets buffered = task_->first_buffered_offsets();
-  while (!buffered.empty() && !run_.interruption_.is_set()) {
+  while (!buffered.empty() && !run_.interruption_.is_cancelled()) {
     if (const kafka::Offsets offsets = offsets_.unconfirmed(buffered); !offsets.empty()) {
       // Retriable whatever the cause: the next poll completes a rebalance.
       const Result<> committed = wait_for(consumer_->commit(offsets), run_.interruption_);
@@ -185,7 +185,7 @@ Result<> SinkRun::put_one_by_one(RecordSpan& left, const std::vector<std::size_t
                                  std::vector<SinkRecord> converted) {
   const RecordSpan batch = left;
   std::size_t delivered = 0;
-  for (std::size_t i = 0; i < converted.size() && !run_.interruption_.is_set(); ++i) {
+  for (std::size_t i = 0; i < converted.size() && !run_.interruption_.is_cancelled(); ++i) {
     Result<> put = run_.gate_.call([&] { return task_->put({std::move(converted[i])}); });
     if (!put && put.error().code != Errc::kMalformed) return put;
     if (!put) DOHLE_TRY(give_up(batch[places[i]], {.name = "TASK_PUT"}, put.error()));

@@ -152,7 +152,7 @@ TEST_F(SinkRunTest, CancelsABlockedPutWithoutBlamingItsRecord) {
       },
       [this] {
         ++calls_;
-        release_.set();
+        release_.cancel();
       });
   start_worker({{"task.shutdown.graceful.timeout.ms", "600"}});
   put_connector("sink", dead_letters_);
@@ -179,7 +179,7 @@ TEST_F(SinkRunTest, AbandonsATaskWhosePutAndCancelBlock) {
   // The abandoned task outlives the herder, and commits nothing when its put succeeds.
   herder_->stop();
   herder_.reset();
-  release_.set();
+  release_.cancel();
   ASSERT_TRUE(eventually([] { return !release_abandoned_threads(); }));
   EXPECT_THAT(kafka_.events(), ElementsAre("put a-new", "commit 1", "put a-old"));
 }

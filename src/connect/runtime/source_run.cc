@@ -37,7 +37,7 @@ std::vector<const SourceRecord*> last_of_each(const std::vector<SourceRecord>& r
 
 // A call about a transaction, again for as long as brokers are away.
 template <typename Call>
-Result<> try_until_done(const Call& call, Interruption& interruption) {
+Result<> try_until_done(const Call& call, runtime::Cancellation& interruption) {
   for (;;) {
     Result<> done = wait_for(call(), interruption);
     if (done || done.error().code != Errc::kTimedOut || interruption.wait(kFirstPause)) return done;
@@ -91,7 +91,7 @@ Result<> SourceRun::run() {
 
 void SourceRun::close() {
   if (producer_ && !run_.is_abandoned()) {
-    const bool is_stopping = run_.interruption_.is_set();
+    const bool is_stopping = run_.interruption_.is_cancelled();
     // Another worker may go on as soon as this has ended.
     if (is_stopping && task_ && !is_exactly_once_) static_cast<void>(run_.services_.catch_up_offsets(kShortCatchUp));
     producer_->close(std::chrono::seconds(is_stopping ? 1 : 10));
@@ -101,7 +101,7 @@ void SourceRun::close() {
 
 Result<> SourceRun::poll_until_stopped() {
   Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
-  while (!run_.interruption_.is_set()) {
+  while (!run_.interruption_.is_cancelled()) {
     auto records = run_.gate_.call([&] { return task_->poll(); });
     if (!records && !is_worth_another_try(records.error())) return fail(records.error());
     if (!records) {
@@ -156,7 +156,7 @@ Result<> SourceRun::settle(std::size_t max_polls) {
       DOHLE_TRY(finish_oldest_poll());
     } else if (!must_wait) {
       break;
-    } else if (run_.interruption_.is_set() && ++waits == kWaitsAfterInterruption) {
+    } else if (run_.interruption_.is_cancelled() && ++waits == kWaitsAfterInterruption) {
       return fail(Errc::kCancelled, "the task is stopping");
     } else {
       report_health("The brokers have not acknowledged the records that were sent to them");
@@ -314,7 +314,7 @@ Result<kafka::Bytes> SourceRun::convert(Converter& converter, const SchemaAndVal
   // A converter may need a Schema Registry, which may be away.
   if (!out && is_worth_another_try(out.error())) {
     Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
-    while (!out && is_worth_another_try(out.error()) && !run_.interruption_.is_set()) {
+    while (!out && is_worth_another_try(out.error()) && !run_.interruption_.is_cancelled()) {
       run_.report([&](Progress& progress) { progress.trouble = out.error().message; });
       if (!retries.wait()) break;
       out = converter.from_connect(data, topic);

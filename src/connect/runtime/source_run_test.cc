@@ -43,7 +43,7 @@ class FakeSource final : public SourceTask {
   }
 
  private:
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   std::vector<std::string> values_;
   std::function<Result<>()> before_poll_;
   std::size_t next_ = 0;
@@ -78,7 +78,7 @@ TEST(WaitFor, ReturnsAResultThatArrivesJustAfterAStepTimesOut) {
     }
     bool when_ready(std::function<void()> /*go_on*/) override { return false; }
   };
-  Interruption interruption;
+  runtime::Cancellation interruption;
   EXPECT_TRUE(wait_for(kafka::Future<>(std::make_shared<Late>()), interruption));
 }
 
@@ -128,7 +128,7 @@ TEST_F(SourceRunTest, AnAbandonedTaskNeitherProducesNorStoresOffsets) {
   ASSERT_TRUE(eventually([&] { return blocked_ == 1; }));
   ASSERT_TRUE(herder_->set_target("c", TargetState::kPaused));
   ASSERT_TRUE(eventually([&] { return herder_->running().empty() && release_abandoned_threads(); }));
-  release_.set();
+  release_.cancel();
   ASSERT_TRUE(eventually([] { return !release_abandoned_threads(); }));
   EXPECT_THAT(kafka_.events(), ElementsAre());
   EXPECT_TRUE(stored_offset().is_null());

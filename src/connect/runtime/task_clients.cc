@@ -66,7 +66,8 @@ class KafkaTaskClients final : public TaskClients {
     return std::make_unique<KafkaTaskProducer>(std::move(*producer));
   }
 
-  Result<> create_topic(const kafka::Settings& settings, kafka::NewTopic topic, Interruption& interruption) override {
+  Result<> create_topic(const kafka::Settings& settings, kafka::NewTopic topic,
+                        runtime::Cancellation& interruption) override {
     auto admin = kafka::Admin::open(settings);
     if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
     auto call = admin->create_topic(std::move(topic));

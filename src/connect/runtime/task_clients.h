@@ -51,7 +51,7 @@ class TaskClients {
   [[nodiscard]] virtual Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& settings) = 0;
   // Succeeds if the topic exists already. kCancelled if the task is interrupted first.
   [[nodiscard]] virtual Result<> create_topic(const kafka::Settings& settings, kafka::NewTopic topic,
-                                              Interruption& interruption) = 0;
+                                              runtime::Cancellation& interruption) = 0;
 };
 
 // The real clients.

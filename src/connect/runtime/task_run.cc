@@ -66,12 +66,12 @@ void TaskRun::enforce_stop(runtime::Duration timeout) {
 
 void TaskRun::work() {
   std::int64_t failures = 0;
-  while (!interruption_.is_set()) {
+  while (!interruption_.is_cancelled()) {
     set_state("RUNNING", {});
     const std::uint64_t before = records_done();
     const Result<> ended = work_once();
     const bool is_shut_out = !ended && ended.error().code == Errc::kFencedEpoch;
-    if (interruption_.is_set() || (is_shut_out && interruption_.wait(kLongestNews))) break;
+    if (interruption_.is_cancelled() || (is_shut_out && interruption_.wait(kLongestNews))) break;
     const std::string why = ended ? "it stopped unexpectedly" : resolved_.concealed(ended.error().message);
     if (records_done() != before) failures = 0;
     log::error("connect", "Task {} of {} has failed: {}", id_.task, id_.connector, why);

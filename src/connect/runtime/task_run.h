@@ -58,8 +58,8 @@ class TaskRun {
   TaskRun(const TaskRun&) = delete;
   TaskRun& operator=(const TaskRun&) = delete;
 
-  void interrupt() { interruption_.set(); }
-  [[nodiscard]] bool is_interrupted() { return interruption_.is_set(); }
+  void interrupt() { interruption_.cancel(); }
+  [[nodiscard]] bool is_interrupted() { return interruption_.is_cancelled(); }
   // To be called regularly after interrupt(), from one thread. Cancels a call into the connector that has blocked for
   // half of `timeout` since then, and abandons the task after all of it.
   void enforce_stop(runtime::Duration timeout);
@@ -99,7 +99,7 @@ class TaskRun {
   ResolvedConfig resolved_;  // of each start anew
   Config settings_;          // the same with defaults
   std::function<void()> changed_;
-  Interruption interruption_;
+  runtime::Cancellation interruption_;
   TaskGate gate_;
   std::optional<runtime::MonotonicTime> stop_start_;
   runtime::MonotonicTime next_cancel_;

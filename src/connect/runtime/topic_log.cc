@@ -117,7 +117,7 @@ Result<> TopicLog::read_some(std::chrono::milliseconds at_most) {
 }
 
 void TopicLog::follow() {
-  Interruption pause;
+  runtime::Cancellation pause;
   while (!closing_) {
     if (const auto read = read_some(std::chrono::seconds(1)); !read) {
       log::warn("connect", "Topic {} cannot be read: {}", topic_, read.error().message);

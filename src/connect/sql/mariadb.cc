@@ -331,7 +331,7 @@ Result<std::unique_ptr<Database>> MariaDb::connect(const MariaDbOptions& options
   std::unique_ptr<MariaDb> out(new MariaDb(connection));
   out->types_ = options.types;
   if (limits.cancellation != nullptr)
-    out->watch_ = limits.cancellation->watch(mariadb_library()->socket(connection.get()));
+    out->watch_.emplace(*limits.cancellation, mariadb_library()->socket(connection.get()));
   if (options.creates_database && !options.database.empty()) {
     const std::string name = mariadb_dialect().quoted(options.database);
     DOHLE_TRY(out->run_unprepared("CREATE DATABASE IF NOT EXISTS " + name));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <base/result.h>
@@ -32,7 +33,7 @@ class MariaDb final : public Database {
   [[nodiscard]] Error last_error() const;
 
   std::shared_ptr<void> connection_;
-  std::shared_ptr<void> watch_;
+  std::optional<runtime::Cancellation::Watch> watch_;
   MariaDbTypeOptions types_;
   bool is_streaming_ = false;
   std::size_t largest_packet_ = std::size_t{1} << 20U;  // until the server has said it

@@ -39,7 +39,7 @@ std::string plain_decimal(std::string text) {
 
 }  // namespace
 
-OdbcStatement::OdbcStatement(std::shared_ptr<void> handle, OdbcVendor vendor, Cancellation* cancellation,
+OdbcStatement::OdbcStatement(std::shared_ptr<void> handle, OdbcVendor vendor, runtime::Cancellation* cancellation,
                              OdbcParameters parameters)
     : vendor_(vendor), cancellation_(cancellation), parameters_(std::move(parameters)), handle_(std::move(handle)) {}
 

@@ -35,7 +35,8 @@ class OdbcStatement {
  private:
   using Cell = std::optional<std::string>;
 
-  OdbcStatement(std::shared_ptr<void> handle, OdbcVendor vendor, Cancellation* cancellation, OdbcParameters parameters);
+  OdbcStatement(std::shared_ptr<void> handle, OdbcVendor vendor, runtime::Cancellation* cancellation,
+                OdbcParameters parameters);
   [[nodiscard]] Result<> bind();
   [[nodiscard]] Result<> start(const std::string& sql);
   [[nodiscard]] Result<> describe_columns();
@@ -49,7 +50,7 @@ class OdbcStatement {
   [[nodiscard]] Result<> check(SQLRETURN status) const;
 
   OdbcVendor vendor_;
-  Cancellation* cancellation_;
+  runtime::Cancellation* cancellation_;
   OdbcParameters parameters_;           // the driver has pointers to these two
   std::vector<SQLUSMALLINT> statuses_;  // by row of parameters
   std::shared_ptr<void> handle_;

@@ -116,7 +116,7 @@ Result<std::unique_ptr<Postgres>> Postgres::connect(const ConnectionSettings& se
   std::shared_ptr<void> connection(open, [](void* held) { libpq()->finish(static_cast<PGconn*>(held)); });
   std::unique_ptr<Postgres> out(new Postgres(std::move(connection)));
   out->timeout_ms_ = limits.timeout_ms;
-  if (limits.cancellation != nullptr) out->watch_ = limits.cancellation->watch(libpq()->socket(open));
+  if (limits.cancellation != nullptr) out->watch_.emplace(*limits.cancellation, libpq()->socket(open));
   // Times are read and written in these forms.
   DOHLE_TRY(
       out->run("SELECT set_config('timezone', 'UTC', false), set_config('datestyle', 'ISO', false), "

@@ -36,7 +36,7 @@ class Postgres final : public Database {
   [[nodiscard]] Error error_of(const void* result) const;
 
   std::shared_ptr<void> connection_;
-  std::shared_ptr<void> watch_;
+  std::optional<runtime::Cancellation::Watch> watch_;
   std::int64_t timeout_ms_ = 0;
   bool is_reading_ = false;             // in the read-only transaction of open()
   std::optional<std::size_t> fetched_;  // rows received of the FETCH in progress

@@ -255,7 +255,9 @@ Result<std::unique_ptr<Database>> Sqlite::open(const JdbcUrl& url, bool makes_fi
   lib->busy_timeout(opened, options.busy_timeout_ms);
   if (limits.cancellation != nullptr) {
     constexpr int kInstructions = 100'000;
-    const auto is_cancelled = [](void* held) { return static_cast<Cancellation*>(held)->is_cancelled() ? 1 : 0; };
+    const auto is_cancelled = [](void* held) {
+      return static_cast<runtime::Cancellation*>(held)->is_cancelled() ? 1 : 0;
+    };
     lib->progress_handler(opened, kInstructions, is_cancelled, limits.cancellation);
   }
   lib->create_function(opened, "connect_micros", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nullptr,

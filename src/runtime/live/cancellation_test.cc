@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <chrono>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -42,6 +43,29 @@ TEST(Cancellation, EndsReadsOfCurrentAndLaterWatchesOnly) {
   const Cancellation::Watch later_watch(canceller, later.ends[0]);
   EXPECT_EQ(later.receive(MSG_DONTWAIT), 0);
   EXPECT_EQ(released.receive(MSG_DONTWAIT), -1);
+}
+
+TEST(Cancellation, EndsCurrentAndLaterWaits) {
+  Cancellation cancellation;
+  EXPECT_FALSE(cancellation.wait(std::chrono::milliseconds(1)));
+  EXPECT_FALSE(cancellation.is_cancelled());
+  std::thread waiter([&cancellation] { EXPECT_TRUE(cancellation.wait(std::chrono::hours(1))); });
+  cancellation.cancel();
+  waiter.join();
+  EXPECT_TRUE(cancellation.is_cancelled());
+  EXPECT_TRUE(cancellation.wait(std::chrono::hours(1)));
+}
+
+TEST(Cancellation, RunsTheCurrentActionAndRejectsLaterOnes) {
+  Cancellation cancellation;
+  int runs = 0;
+  EXPECT_TRUE(cancellation.set_action([] { ADD_FAILURE() << "replaced"; }));
+  EXPECT_TRUE(cancellation.set_action([&runs] { ++runs; }));
+  cancellation.cancel();
+  cancellation.cancel();
+  EXPECT_FALSE(cancellation.set_action([] { ADD_FAILURE() << "set after cancel()"; }));
+  cancellation.cancel();
+  EXPECT_EQ(runs, 2);
 }
 
 }  // namespace

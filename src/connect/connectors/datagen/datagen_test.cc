@@ -104,8 +104,8 @@ class DatagenConnector : public testing::Test {
   // Starts a task at `offset`, and polls once.
   std::vector<SourceRecord> poll(PropertyMap settings, const Value& offset = {}, std::size_t task = 0) {
     const Config config = config_of(std::move(settings));
-    Interruption interruption;
-    interruption.set();  // no pauses
+    runtime::Cancellation interruption;
+    interruption.cancel();  // no pauses
     auto source = datagen_source().make_source(
         {config, task, 2, [&](const Value&) { return offset; }, interruption, *files_, *clock_});
     EXPECT_TRUE(source) << source.error().message;

@@ -53,7 +53,7 @@ Result<> ChangeReader::take(const WalData& data, std::int64_t now_ms, std::vecto
   return events_->take(data.lsn, data.change, now_ms, out);
 }
 
-Result<std::vector<SourceRecord>> ChangeReader::read(Interruption& interruption, const runtime::Clock& clock) {
+Result<std::vector<SourceRecord>> ChangeReader::read(runtime::Cancellation& interruption, const runtime::Clock& clock) {
   std::vector<SourceRecord> out;
   bytes_ = 0;
   const runtime::MonotonicTime until = clock.now() + patience_;
@@ -62,7 +62,7 @@ Result<std::vector<SourceRecord>> ChangeReader::read(Interruption& interruption,
     DOHLE_ASSIGN(const auto piece, decode_replication(held));
     DOHLE_TRY(take(std::get<WalData>(piece), clock.wall_ms(), out));
   }
-  while (!interruption.is_set()) {
+  while (!interruption.is_cancelled()) {
     const bool is_whole = !events_->is_in_transaction();
     const runtime::Duration left = until - clock.now();
     if (is_whole && out.empty() && left <= runtime::Duration(0)) break;
@@ -94,7 +94,7 @@ Result<std::vector<SourceRecord>> ChangeReader::read(Interruption& interruption,
     DOHLE_TRY(take(data, clock.wall_ms(), out));
   }
   // What was cut short has no position of its own. It is read again.
-  if (interruption.is_set()) return std::vector<SourceRecord>();
+  if (interruption.is_cancelled()) return std::vector<SourceRecord>();
   return out;
 }
 

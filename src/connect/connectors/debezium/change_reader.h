@@ -24,7 +24,8 @@ class ChangeReader {
                                                                    std::unique_ptr<ChangeEvents> events);
 
   // Records of whole transactions, or as many as fit into a batch. None after some time without changes.
-  [[nodiscard]] Result<std::vector<SourceRecord>> read(Interruption& interruption, const runtime::Clock& clock);
+  [[nodiscard]] Result<std::vector<SourceRecord>> read(runtime::Cancellation& interruption,
+                                                       const runtime::Clock& clock);
   // What lies before this place in the log is stored in Kafka, and a position that is no earlier.
   [[nodiscard]] Result<> confirm(std::int64_t lsn, const runtime::Clock& clock);
   [[nodiscard]] const Position& position() const { return events_->position(); }

@@ -63,10 +63,7 @@ class PostgresSourceTask final : public SourceTask {
     return records;
   }
 
-  void cancel() override {
-    canceller_.cancel();
-    catalog_calls_.cancel();
-  }
+  void cancel() override { canceller_.cancel(); }
 
  private:
   // The slot stays active until its WAL sender has noticed the closed connection. A leaked slot retains WAL for ever.
@@ -98,7 +95,7 @@ class PostgresSourceTask final : public SourceTask {
     if (!changes_) DOHLE_TRY(follow());
     DOHLE_TRY(changes_->confirm(stored_ ? stored_->committed.value_or(0) : 0, context_.clock));
     DOHLE_ASSIGN(std::vector<SourceRecord> out, changes_->read(context_.interruption, context_.clock));
-    if (context_.interruption.is_set()) return {};
+    if (context_.interruption.is_cancelled()) return {};
     const auto source_of = [this](const TableLayout& table) {
       const Position now{.time_us = context_.clock.wall_ms() * 1000};
       return postgres_source_block(style_, now, table.schema, table.table, "incremental");
@@ -120,7 +117,7 @@ class PostgresSourceTask final : public SourceTask {
   }
 
   Result<> start() {
-    DOHLE_ASSIGN(database_, Postgres::connect(database_of(config_), {.cancellation = &catalog_calls_}));
+    DOHLE_ASSIGN(database_, Postgres::connect(database_of(config_), {.cancellation = &canceller_}));
     for (const std::string& statement : initial_statements(config_)) DOHLE_TRY(database_->run(statement));
     source_ = std::make_unique<PostgresTables>(config_, filter_, style_, *database_, canceller_);
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
@@ -203,7 +200,7 @@ class PostgresSourceTask final : public SourceTask {
     std::vector<SourceRecord> out;
     std::size_t bytes = 0;
     const std::size_t max_bytes = max_batch_bytes(config_);
-    while (out.size() < most && bytes < max_bytes && !context_.interruption.is_set()) {
+    while (out.size() < most && bytes < max_bytes && !context_.interruption.is_cancelled()) {
       if (!reading_ && !tables_.empty()) {
         DOHLE_ASSIGN(reading_, source_->start_copy(*rows_, tables_.back()));
         tables_.pop_back();
@@ -276,7 +273,6 @@ class PostgresSourceTask final : public SourceTask {
   Envelope envelope_;
   Heartbeats heartbeats_;
   runtime::Cancellation canceller_;
-  Cancellation catalog_calls_;
   std::unique_ptr<Postgres> database_;  // for the catalog
   std::unique_ptr<PostgresTables> source_;
   std::unique_ptr<IncrementalSnapshot> incremental_;

@@ -189,7 +189,7 @@ class ElasticsearchSinkTask final : public SinkTask {
   static constexpr std::size_t kBytesBeside = 200;  // what a document's change has beside it
 
   const Config& config_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   std::unique_ptr<SearchServer> server_;
   RecordIndexer indexer_;
   std::size_t most_;

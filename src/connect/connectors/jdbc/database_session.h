@@ -30,10 +30,10 @@ class DatabaseSession {
 
  private:
   const Config& config_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   std::function<std::string(const Dialect&)> setup_;
   bool has_warned_ = false;
-  Cancellation cancellation_;  // outlives database_
+  runtime::Cancellation cancellation_;  // outlives database_
   std::unique_ptr<Database> database_;
 };
 

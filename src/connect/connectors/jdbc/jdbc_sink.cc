@@ -373,7 +373,7 @@ class JdbcSinkTask final : public SinkTask {
 
   const Config& config_;
   runtime::Clock& clock_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   SinkOptions options_;
   DatabaseSession session_;
   std::vector<std::unique_ptr<const SinkTable>> tables_;

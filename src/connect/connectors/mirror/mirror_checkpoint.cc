@@ -343,7 +343,7 @@ Task<Result<std::vector<SourceRecord>>> MirrorCheckpointTask::work() {
   std::int64_t now_ms = 0;
   do {
     co_await runtime::sleep_for(std::chrono::milliseconds(100));
-    if (context_.interruption.is_set()) co_return std::vector<SourceRecord>();
+    if (context_.interruption.is_cancelled()) co_return std::vector<SourceRecord>();
     now_ms = clients_.now_ms();
   } while (!emission_.is_due(now_ms) && !group_sync_.is_due(now_ms));
   Result<> translated = co_await translate_all();

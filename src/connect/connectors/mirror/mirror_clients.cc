@@ -38,7 +38,7 @@ void MirrorClients::work_until(const std::function<bool()>& is_done) {
   constexpr std::chrono::milliseconds kStep{250};
   constexpr int kStepsAfterInterruption = 4;
   for (int steps = 0; !guest_.work_until(is_done, kStep);) {
-    if (interruption_.is_set() && ++steps == kStepsAfterInterruption) guest_.run([this] { cut(); });
+    if (interruption_.is_cancelled() && ++steps == kStepsAfterInterruption) guest_.run([this] { cut(); });
   }
 }
 

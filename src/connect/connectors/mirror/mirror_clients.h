@@ -71,7 +71,7 @@ class MirrorClients {
   [[nodiscard]] runtime::Task<runtime::Unit> close();
 
   const Config& config_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   runtime::GuestShard guest_{runtime::GuestShard::Drive::kByCaller};
   std::vector<std::unique_ptr<client::Cluster>> clusters_;
 };

@@ -97,12 +97,12 @@ Result<std::size_t> BinlogReader::pass_event(BinlogChanges& changes, std::int64_
                   event.error().message);
 }
 
-Result<std::vector<SourceRecord>> BinlogReader::read(BinlogChanges& changes, Interruption& interruption,
+Result<std::vector<SourceRecord>> BinlogReader::read(BinlogChanges& changes, runtime::Cancellation& interruption,
                                                      const runtime::Clock& clock) {
   if (error_) return fail(*error_);
   std::vector<SourceRecord> out;
   const runtime::MonotonicTime until = clock.now() + max_wait_;
-  for (std::size_t bytes = 0; out.size() < max_records_ && bytes < max_bytes_ && !interruption.is_set();) {
+  for (std::size_t bytes = 0; out.size() < max_records_ && bytes < max_bytes_ && !interruption.is_cancelled();) {
     const std::size_t before = out.size();
     const auto size = pass_event(changes, clock.wall_ms(), out);
     if (!size) {

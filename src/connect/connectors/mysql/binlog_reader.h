@@ -26,7 +26,7 @@ class BinlogReader {
 
   // Passes events to `changes` until a batch is full, the server has no more, or poll.interval.ms is over. The records
   // before an event that fails are returned first, and the error by the next call.
-  [[nodiscard]] Result<std::vector<SourceRecord>> read(BinlogChanges& changes, Interruption& interruption,
+  [[nodiscard]] Result<std::vector<SourceRecord>> read(BinlogChanges& changes, runtime::Cancellation& interruption,
                                                        const runtime::Clock& clock);
 
  private:

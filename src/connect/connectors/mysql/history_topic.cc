@@ -7,7 +7,7 @@
 
 namespace dohle::connect::debezium::mysql {
 
-HistoryTopic::HistoryTopic(const Config& config, Interruption& interruption)
+HistoryTopic::HistoryTopic(const Config& config, runtime::Cancellation& interruption)
     : config_(config), interruption_(interruption), topic_(config.text("schema.history.internal.kafka.topic")) {}
 
 kafka::Settings HistoryTopic::settings_of(std::string_view client) const {
@@ -47,7 +47,7 @@ Result<> HistoryTopic::open() {
                     .configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}}}),
                interruption_);
   // It may exist already, and then the user needs no right to create it.
-  is_open_ = created || (!interruption_.is_set() && wait_for(admin->describe_topic(topic_), interruption_));
+  is_open_ = created || (!interruption_.is_cancelled() && wait_for(admin->describe_topic(topic_), interruption_));
   return is_open_ ? Result<>() : with_topic_name(fail(created.error()));
 }
 
@@ -61,7 +61,7 @@ Result<> HistoryTopic::read_records(HistoryReplay& replay) {
   consumer->assign({partition});
   consumer->seek_to_beginning();
   DOHLE_ASSIGN(auto ends, wait_for(consumer->end_offsets({partition}), interruption_));
-  while (!interruption_.is_set()) {
+  while (!interruption_.is_cancelled()) {
     DOHLE_ASSIGN(const std::int64_t position, wait_for(consumer->position(partition), interruption_));
     if (position >= ends[partition]) return {};
     DOHLE_ASSIGN(const kafka::Records records, wait_for(consumer->poll(std::chrono::milliseconds(200)), interruption_));

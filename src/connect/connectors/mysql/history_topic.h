@@ -16,7 +16,7 @@ namespace dohle::connect::debezium::mysql {
 class HistoryTopic {
  public:
   // The arguments must outlive this.
-  HistoryTopic(const Config& config, Interruption& interruption);
+  HistoryTopic(const Config& config, runtime::Cancellation& interruption);
 
   // Creates the topic, with unlimited retention, if it is missing. Comes before the other calls.
   [[nodiscard]] Result<> open();
@@ -32,7 +32,7 @@ class HistoryTopic {
   [[nodiscard]] Result<> with_topic_name(Result<> result) const;
 
   const Config& config_;
-  Interruption& interruption_;
+  runtime::Cancellation& interruption_;
   std::string topic_;
   bool is_open_ = false;
   std::optional<kafka::Producer> producer_;

@@ -46,7 +46,8 @@ Result<> MysqlSnapshot::lock(runtime::Cancellation& canceller) {
 
 // A prepared XA transaction is neither in the snapshot nor in the binlog after it. If one remains, or the user may not
 // list them, BinlogChanges fails at its commit.
-Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::Cancellation& canceller, Interruption& interruption) {
+Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::Cancellation& canceller,
+                                                     runtime::Cancellation& interruption) {
   constexpr std::int64_t kPauseMs = 100;
   const auto has_prepared = [this]() -> Result<bool> {
     const auto rows = reader_->query("XA RECOVER");
@@ -96,7 +97,7 @@ Result<> MysqlSnapshot::open_read_view(bool reads_rows) {
   return {};
 }
 
-Result<> MysqlSnapshot::begin(runtime::Cancellation& canceller, Interruption& interruption, bool reads_rows,
+Result<> MysqlSnapshot::begin(runtime::Cancellation& canceller, runtime::Cancellation& interruption, bool reads_rows,
                               std::int64_t now_ms, std::vector<SourceRecord>& out) {
   DOHLE_ASSIGN(reader_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
   DOHLE_TRY(lock_between_xa_transactions(canceller, interruption));
@@ -163,12 +164,12 @@ Result<> MysqlSnapshot::open_table(const TableName& name) {
   return {};
 }
 
-Result<bool> MysqlSnapshot::read(Interruption& interruption, const runtime::Clock& clock,
+Result<bool> MysqlSnapshot::read(runtime::Cancellation& interruption, const runtime::Clock& clock,
                                  std::vector<SourceRecord>& out) {
   const auto max_records = static_cast<std::size_t>(config_.number("max.batch.size"));
   const std::size_t max_bytes = max_batch_bytes(config_);
   TextRow row;
-  for (std::size_t bytes = 0; out.size() < max_records && bytes < max_bytes && !interruption.is_set();) {
+  for (std::size_t bytes = 0; out.size() < max_records && bytes < max_bytes && !interruption.is_cancelled();) {
     if (!reading_ && tables_.empty()) {
       records_.end(out);
       return true;

@@ -22,19 +22,20 @@ class MysqlSnapshot {
 
   // Opens a consistent read and reads the definitions, while a lock holds the binlog still. Appends the records for the
   // schema change topic.
-  [[nodiscard]] Result<> begin(runtime::Cancellation& canceller, Interruption& interruption, bool reads_rows,
+  [[nodiscard]] Result<> begin(runtime::Cancellation& canceller, runtime::Cancellation& interruption, bool reads_rows,
                                std::int64_t now_ms, std::vector<SourceRecord>& out);
   [[nodiscard]] const BinlogPosition& position() const { return position_; }
   [[nodiscard]] const std::vector<Statement>& definitions() const { return definitions_; }
   [[nodiscard]] const SchemaCatalog& catalog() const { return catalog_; }
 
   // Appends a batch of rows; true after the last one. kClosed when a table was altered since begin().
-  [[nodiscard]] Result<bool> read(Interruption& interruption, const runtime::Clock& clock,
+  [[nodiscard]] Result<bool> read(runtime::Cancellation& interruption, const runtime::Clock& clock,
                                   std::vector<SourceRecord>& out);
 
  private:
   [[nodiscard]] Result<> lock(runtime::Cancellation& canceller);
-  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::Cancellation& canceller, Interruption& interruption);
+  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::Cancellation& canceller,
+                                                      runtime::Cancellation& interruption);
   [[nodiscard]] Result<> await_logged_commits();
   [[nodiscard]] Result<> open_read_view(bool reads_rows);
   [[nodiscard]] Result<> open_table(const TableName& name);

@@ -37,7 +37,7 @@ class BinlogSourceTask final : public SourceTask {
   Result<std::vector<SourceRecord>> poll() override {
     auto records = session_ ? read() : start();
     if (!records) session_.reset();  // the next call resumes after the last record that was returned
-    if (!records && context_.interruption.is_set()) return {};
+    if (!records && context_.interruption.is_cancelled()) return {};
     return records;
   }
 

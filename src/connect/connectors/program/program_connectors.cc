@@ -92,7 +92,7 @@ class Conversation {
 
   // An answer with "error" is one; "retry" and "record" say what may help.
   Result<Value> ask(const std::string& line) {
-    const auto text = program_->ask(line, [this] { return !context_.interruption.is_set(); });
+    const auto text = program_->ask(line, [this] { return !context_.interruption.is_cancelled(); });
     // One that has ended will not answer later: its task starts again.
     if (!text)
       return fail(text.error().code == Errc::kClosed ? Errc::kInternal : text.error().code, text.error().message);

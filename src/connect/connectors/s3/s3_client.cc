@@ -241,7 +241,7 @@ Result<> S3Client::put_tags(const std::string& key, const PropertyMap& tags) {
 }
 
 void S3Client::cancel() {
-  cancellation_.set();
+  cancellation_.cancel();
   client_->cancel();
 }
 

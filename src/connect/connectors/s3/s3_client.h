@@ -61,7 +61,7 @@ class S3Client final : public ObjectStore {
   std::vector<http::Header> object_headers_;        // on a request that creates an object; includes the former
   BucketAddress address_;
   std::unique_ptr<http::Client> client_;
-  Interruption cancellation_;
+  runtime::Cancellation cancellation_;
 };
 
 }  // namespace dohle::connect

@@ -22,21 +22,9 @@
 #include <connect/transform.h>
 #include <runtime/clock.h>
 #include <runtime/file_system.h>
-#include <runtime/live/monitor.h>
+#include <runtime/live/cancellation.h>
 
 namespace dohle::connect {
-
-class Interruption {
- public:
-  void set();
-  [[nodiscard]] bool is_set();
-  // Waits for so long, or until the task is to end: true.
-  [[nodiscard]] bool wait(runtime::Duration at_most);
-
- private:
-  runtime::Monitor monitor_;
-  bool set_ = false;
-};
 
 // Whether the same may work later: the other side is away, or busy.
 [[nodiscard]] inline bool is_worth_another_try(const Error& error) {
@@ -49,7 +37,7 @@ struct TaskContext {
   std::size_t tasks = 1;
   // Where a source goes on: the last offset of a partition whose records are stored; null for a new one.
   std::function<Value(const Value& partition)> stored_offset;
-  Interruption& interruption;
+  runtime::Cancellation& interruption;
   runtime::FileSystem& files;
   runtime::Clock& clock;
   // All partitions of the source that have one, with it.

@@ -1,8 +1,10 @@
-// Cancellation: lets another thread end the blocking calls that a library makes on its own sockets.
+// Cancellation: lets one thread end the blocking calls of another. Coroutines on a shard use StopSource instead.
 #pragma once
 
+#include <functional>
 #include <vector>
 
+#include <runtime/clock.h>
 #include <runtime/live/monitor.h>
 
 namespace dohle::runtime {
@@ -14,22 +16,30 @@ class Cancellation {
   // its own at any time.
   class Watch {
    public:
-    Watch(Cancellation& canceller, int socket);
+    Watch(Cancellation& cancellation, int socket);
     ~Watch();
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
 
    private:
-    Cancellation& canceller_;
+    Cancellation& cancellation_;
     int duplicate_;
   };
 
-  // Shuts down all watched sockets, and all that are watched later.
+  // Ends all waits, shuts down all watched sockets, and runs the action. Permanent: it also applies to later waits and
+  // watches. Blocks only as long as the action does.
   void cancel();
+  [[nodiscard]] bool is_cancelled();
+  // Blocks until cancel() or the timeout. Returns is_cancelled().
+  [[nodiscard]] bool wait(Duration timeout);
+  // For a library that hides its socket: cancel() runs `action` until it is replaced, which waits for a running one.
+  // The action must not use this object. Returns false, and has no effect, after cancel().
+  bool set_action(std::function<void()> action);
 
  private:
   Monitor monitor_;
   std::vector<int> sockets_;
+  std::function<void()> action_;
   bool is_cancelled_ = false;
 };
 
