@@ -673,6 +673,7 @@ void Consumer::resume(const std::vector<TopicPartition>& partitions) {
 }
 std::vector<TopicPartition> Consumer::paused() const { return impl_->fetcher().paused(); }
 std::optional<std::int64_t> Consumer::lag(const TopicPartition& partition) const {
+  impl_->fetcher().request_end_offset(partition);
   return impl_->fetcher().lag(partition);
 }
 

@@ -359,6 +359,50 @@ TEST_F(ConsumerTest, BoundsAPollByDecompressedBytes) {
   });
 }
 
+TEST_F(ConsumerTest, RefreshesTheLagOfAReassignedPartitionThatTheFetchSessionOmits) {
+  broker_.on<protocol::FetchRequest>([this](const auto& request) {
+    auto response = fetch(request);  // has only the partitions that the request names
+    response->session_id = 7;
+    return response;
+  });
+  with_consumer([&](Consumer& consumer) -> Task<void> {
+    const TopicPartition partition{"t", 0};
+    add(0, {"a", "b"});
+    for (const std::size_t lookups : {0U, 1U}) {
+      consumer.assign({});
+      consumer.assign({partition});
+      consumer.seek(partition, 2);
+      EXPECT_EQ(consumer.lag(partition), std::nullopt);
+      (void)co_await read(consumer, 500, 1);
+      EXPECT_EQ(consumer.lag(partition), 0);
+      EXPECT_EQ(broker_.count(protocol::ListOffsetsRequest::kApiKey), lookups);
+    }
+  });
+}
+
+TEST_F(ConsumerTest, RefreshesTheLagOfAPausedPartitionOnRequestAndRetries) {
+  int failures = 2;
+  broker_.on<protocol::ListOffsetsRequest>([&](const auto& request) {
+    auto response = list_offsets(request);
+    if (failures-- > 0) response->topics.at(0).partitions.at(0).error_code = number(ErrorCode::kOffsetNotAvailable);
+    return response;
+  });
+  with_consumer([&](Consumer& consumer) -> Task<void> {
+    const TopicPartition partition{"t", 0};
+    add(0, {"a", "b", "c"});
+    consumer.assign({partition});
+    consumer.seek(partition, 1);
+    consumer.pause({partition});
+    (void)co_await read(consumer, 500, 1);
+    EXPECT_EQ(consumer.lag(partition), std::nullopt);
+    (void)co_await read(consumer, 1'000, 1);
+    EXPECT_EQ(consumer.lag(partition), 2);
+    EXPECT_EQ(broker_.count(protocol::ListOffsetsRequest::kApiKey), 3U);
+    consumer.resume({partition});
+    EXPECT_EQ(co_await read(consumer, 500, 2), (std::vector<std::string>{"0:b", "0:c"}));
+  });
+}
+
 TEST_F(ConsumerTest, PausedPartitionsWait) {
   with_consumer([&](Consumer& consumer) -> Task<void> {
     add(0, {"a"});

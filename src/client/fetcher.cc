@@ -109,6 +109,10 @@ std::optional<std::int64_t> Fetcher::lag(const TopicPartition& partition) const 
   return *found->second.end_offset - found->second.position->offset;
 }
 
+void Fetcher::request_end_offset(const TopicPartition& partition) {
+  if (const auto found = states_.find(partition); found != states_.end()) found->second.wants_end_offset = true;
+}
+
 void Fetcher::work() {
   if (stopped_) return;
   notice_leaders();
@@ -241,10 +245,13 @@ Task<void> Fetcher::fetch(std::int32_t node, std::vector<Asked> asked, bool wait
     counts_.fetch_bytes.add(static_cast<double>(reply->frame.size()));
   }
   busy_nodes_.erase(node);
-  for (const auto& one : asked) {
-    if (State* state = still(one)) state->fetching_from = kNoNode;
-  }
   const ErrorCode code = reply ? protocol::error_code_from(reply->body.error_code) : reply.error().code;
+  for (const auto& one : asked) {
+    if (State* state = still(one)) {
+      state->fetching_from = kNoNode;
+      state->was_omitted = code == ErrorCode::kNone;  // until take_answer() finds it in the response
+    }
+  }
   if (code == ErrorCode::kNone) {
     take_answers(asked, *reply);
   } else if (!FetchSession::is_outdated(code)) {
@@ -280,6 +287,7 @@ void Fetcher::take_answer(const Asked& asked, const Slice& frame,
   State* const current = still(asked);
   if (current == nullptr) return;
   State& state = *current;
+  state.was_omitted = false;
   state.brought_some = false;
   if (const ErrorCode code = protocol::error_code_from(answer.error_code); code != ErrorCode::kNone) {
     take_fetch_error(state, asked, code);

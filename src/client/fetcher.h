@@ -54,6 +54,8 @@ class Fetcher {
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   [[nodiscard]] std::optional<ConsumerPosition> position(const TopicPartition& partition) const;
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
+  // Makes work() ask the leader for the end offset, if it is unknown and fetching will not provide it.
+  void request_end_offset(const TopicPartition& partition);
 
   // Finds out, in the background, where partitions without a position begin: at the committed offset, else by
   // auto.offset.reset; and after a change of leader, whether the new one's log still holds the position (KIP-320).
@@ -80,17 +82,21 @@ class Fetcher {
     std::optional<std::int64_t> reset_to;  // a timestamp, or kByPolicy
     std::int32_t leader_epoch = -1;        // the leader's that is known
     bool unvalidated = false;              // the position was reached under another leader, whose log may differ
-    bool asking = false;                   // for the position, or whether it holds
+    bool asking = false;                   // for the position, whether it holds, or the end offset
     bool paused = false;
     std::int32_t fetching_from = kNoNode;
     std::uint64_t change =
         0;  // other for each State and after each seek: answers to what was asked before are not used
     std::optional<std::int64_t> end_offset;
+    bool wants_end_offset = false;
+    bool was_omitted = false;   // from the last fetch response: a fetch session omits unchanged partitions
     bool brought_some = false;  // the last fetch did: there may be more
     std::int32_t read_replica = kNoNode;
     runtime::MonotonicTime read_replica_until;
     runtime::MonotonicTime not_before;
     std::unique_ptr<FetchedRecords> fetched;
+
+    [[nodiscard]] bool needs_end_offset() const { return wants_end_offset && !end_offset && (paused || was_omitted); }
   };
   // What was asked about a partition: an offset, or the timestamp to find one by.
   struct Asked {

@@ -47,10 +47,12 @@ void Fetcher::notice_leaders() {
 
 void Fetcher::find_positions() {
   std::vector<Asked> uncommitted;
-  std::map<std::int32_t, std::vector<Asked>> lost;
+  std::map<std::int32_t, std::vector<Asked>> to_list;
   std::map<std::int32_t, std::vector<Asked>> moved;
   for (auto& [partition, state] : states_) {
-    if (state.asking || (state.position && !state.unvalidated) || state.not_before > cluster_.now()) continue;
+    const bool has_valid_position = state.position && !state.unvalidated;
+    if (state.asking || (has_valid_position && !state.needs_end_offset())) continue;
+    if (state.not_before > cluster_.now()) continue;
     if (!state.position && !state.reset_to) {
       if (config_.group_id) {
         uncommitted.push_back({partition, 0, state.change});
@@ -65,17 +67,19 @@ void Fetcher::find_positions() {
       continue;
     }
     state.asking = true;
-    if (state.position) {
+    if (has_valid_position) {
+      to_list[leader].push_back({partition, kLatestTimestamp, state.change});
+    } else if (state.position) {
       moved[leader].push_back({partition, state.position->offset, state.change});
     } else {
-      lost[leader].push_back({partition, *state.reset_to, state.change});
+      to_list[leader].push_back({partition, *state.reset_to, state.change});
     }
   }
   if (!uncommitted.empty() && !finding_committed_) {
     finding_committed_ = true;
     runtime::spawn(find_committed(std::move(uncommitted)));
   }
-  for (auto& [leader, asked] : lost) runtime::spawn(list_offsets(leader, std::move(asked)));
+  for (auto& [leader, asked] : to_list) runtime::spawn(list_offsets(leader, std::move(asked)));
   for (auto& [leader, asked] : moved) runtime::spawn(validate(leader, std::move(asked)));
 }
 
@@ -175,10 +179,14 @@ void Fetcher::take_listed(const Asked& asked,
   if (state == nullptr) return;
   if (answer.error_code != 0) return raise(asked.partition, protocol::error_code_from(answer.error_code));
   if (answer.offset < 0) return back_off(*state, cluster_.config().retry_backoff_max_ms);  // nothing is so new yet
+  state->not_before = {};
+  if (state->position) {  // the request was for the end offset, which a fetch may have provided meanwhile
+    if (!state->end_offset) state->end_offset = answer.offset;
+    return;
+  }
   state->position = ConsumerPosition{answer.offset, answer.leader_epoch};
   state->reset_to.reset();
   state->unvalidated = false;
-  state->not_before = {};
 }
 
 // --- after a change of leader

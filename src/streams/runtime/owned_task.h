@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -41,8 +40,6 @@ struct OwnedTask {
   std::vector<Changelog> changelogs;
   std::vector<Partition> inputs;  // in the order of Task::input_topics()
   bool must_commit = false;       // even without having processed anything
-  // The end offsets of the inputs, for use while the consumer does not know the lag.
-  std::map<Partition, std::int64_t> input_ends;
 
   // Moves on to kRestoring, unless another thread still has the state. Rebuilds stores that do not fit their changelog.
   [[nodiscard]] Result<> open(Instance& instance);

@@ -100,8 +100,7 @@ runtime::Task<Result<>> StreamThread::poll() {
   }
   for (const auto& [partition, position] : consumer_.positions()) {
     const auto [owned, input] = inputs_.at(partition);
-    std::optional<std::int64_t> lag = consumer_.lag(partition);
-    if (!lag && owned->input_ends.contains(partition)) lag = owned->input_ends.at(partition) - position.offset;
+    const std::optional<std::int64_t> lag = consumer_.lag(partition);
     owned->task->set_position(input, position.offset, lag ? std::max<std::int64_t>(*lag, 0) : -1);
   }
   co_return Result<>();

@@ -81,27 +81,23 @@ runtime::Task<void> StreamThread::follow_commits() {
   }
 }
 
-// The consumer's lag is not enough for a running task. It stays unknown after a task restart if a fetch session omits
-// the unchanged partition, and it stays 0 while the partition is paused or its leader cannot be reached.
+// The consumer's lag cannot measure idle time: it stays 0 while a partition is paused or its leader cannot be reached.
 runtime::Task<void> StreamThread::follow_input_ends(std::shared_ptr<OwnedTask> owned) {
   constexpr std::chrono::milliseconds kInterval(500);
-  const bool tracks_idle_time = config_.task.stream_time_idle_ms >= 0;
-  if (owned->inputs.size() == 1 && !tracks_idle_time) co_return;
+  if (config_.task.stream_time_idle_ms < 0) co_return;
   const auto pass = gate_.enter();
   while (co_await runtime::sleep_for(kInterval, &stop_)) {
     std::map<Partition, std::int64_t> wanted;
     for (const Partition& input : owned->inputs) {
-      const bool is_known = consumer_.lag(input) || owned->input_ends.contains(input);
-      if (inputs_.contains(input) && (tracks_idle_time || !is_known)) wanted[input] = client::kLatestTimestamp;
+      if (inputs_.contains(input)) wanted[input] = client::kLatestTimestamp;
     }
     if (wanted.empty()) co_return;  // also once the task is closed
     const std::int64_t requested_ms = shard_.clock().wall_ms();
     const auto ends = co_await admin_.list_offsets(std::move(wanted), config_.consumer.own.isolation_level);
     if (owned->phase != Phase::kRunning) co_return;
     const client::Offsets positions = consumer_.positions();
-    bool is_caught_up = tracks_idle_time;
+    bool is_caught_up = true;
     for (const auto& [input, end] : ends) {
-      if (end) owned->input_ends[input] = end->offset;
       is_caught_up = is_caught_up && end && positions.contains(input) && positions.at(input).offset >= end->offset;
     }
     if (is_caught_up) owned->task->set_caught_up_ms(requested_ms);

@@ -127,7 +127,8 @@ class Consumer {
   void pause(const std::vector<TopicPartition>& partitions);
   void resume(const std::vector<TopicPartition>& partitions);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
-  // Records behind the last one that poll() gave, as of the last fetch; nothing before there was one.
+  // Records behind the last one that poll() gave, as of the last fetch. While it is unknown, returns nothing and
+  // has later polls find it out, also for a paused or idle partition, as Java's currentLag() does (KIP-695).
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
 
   // Of all assigned partitions that have one.
