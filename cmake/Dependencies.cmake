@@ -27,6 +27,7 @@ find_package(ZLIB REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-32)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 # For these alone: whoever looks for a library later gets the shared one, which names what it needs itself.
 set(CMAKE_FIND_LIBRARY_SUFFIXES ${shared_first})

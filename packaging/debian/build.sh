@@ -18,7 +18,7 @@ put() {
 # Our licence, and those of the libraries of which parts are linked in.
 licences() {
   cat "$here/../../LICENSE"
-  for library in libabsl-dev libfmt-dev liblz4-dev libsnappy-dev nlohmann-json3-dev libzstd-dev zlib1g-dev; do
+  for library in libabsl-dev libfmt-dev liblz4-dev libpcre2-dev libsnappy-dev nlohmann-json3-dev libzstd-dev zlib1g-dev; do
     printf '\n--- Parts of %s:\n\n' "$library"
     cat "/usr/share/doc/$library/copyright"
   done
