@@ -5,8 +5,8 @@
 #include <charconv>
 #include <limits>
 #include <map>
-#include <regex>
 
+#include <base/java_regex.h>
 #include <broker/config/value.h>
 #include <fmt/core.h>
 #include <metadata/scram.h>
@@ -99,18 +99,18 @@ struct Secret {
   std::string password;
 };
 Checked<Secret> parse_secret(const std::string& mechanism, const std::string& text) {
-  static const std::regex kForm("(?:iterations=(-?[0-9]*),)?password=(.*)");
-  std::smatch parts;
-  if (!std::regex_match(text, parts, kForm)) {
+  static const JavaRegex kForm = JavaRegex::compile("(?:iterations=(-?[0-9]*),)?password=(.*)").value();
+  const JavaRegex::Groups parts = kForm.match(text).value_or(JavaRegex::Groups());
+  if (parts.empty()) {
     std::string constant = mechanism;
     std::ranges::replace(constant, '-', '_');
     return complain(fmt::format("Invalid credential property {}={}", constant, text));
   }
-  Secret out{.password = parts[2]};
-  if (parts[1].matched && parts[1] != "-1") {
-    const auto number = parse_number(parts[1].str());
+  Secret out{.password = *parts[2]};
+  if (parts[1] && parts[1] != "-1") {
+    const auto number = parse_number(*parts[1]);
     if (!number || *number > std::numeric_limits<std::int32_t>::max()) {
-      return complain(fmt::format("For input string: \"{}\"", parts[1].str()));
+      return complain(fmt::format("For input string: \"{}\"", *parts[1]));
     }
     out.iterations = static_cast<std::int32_t>(*number);
   }

@@ -1,9 +1,9 @@
 // kafka-consumer-groups: list and describe groups, delete them or their offsets, set their offsets anew.
 #include <algorithm>
 #include <cstdio>
-#include <regex>
 #include <set>
 
+#include <coordinator/group/subscription_pattern.h>
 #include <fmt/core.h>
 #include <runtime/clock.h>
 
@@ -11,7 +11,6 @@
 #include "groups/group_queries.h"
 #include "groups/group_text.h"
 #include "groups/group_times.h"
-#include "cli/name_matcher.h"
 #include "tool.h"
 #include "tools.h"
 
@@ -351,15 +350,10 @@ Task<int> reset(Admin& admin, const ParsedOptions& options, const ResetPlan& fil
 }
 
 int validate_regex(const std::string& text) {
-  if (has_huge_number(text)) {
-    fmt::print("The regular expression `{}` is invalid: a number in it is too large.\n", text);
-    return 0;
-  }
-  try {
-    const std::regex expression(text);
+  if (const auto error = coordinator::subscription_pattern_error(text)) {
+    fmt::print("The regular expression `{}` is invalid: {}.\n", text, *error);
+  } else {
     fmt::print("The regular expression `{}` is valid.\n", text);
-  } catch (const std::regex_error& error) {
-    fmt::print("The regular expression `{}` is invalid: {}.\n", text, error.what());
   }
   return 0;
 }

@@ -1,9 +1,9 @@
 #include "groups/streams_group_view.h"
 
 #include <algorithm>
-#include <regex>
 #include <utility>
 
+#include <base/java_regex.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/streams_group_describe_request.h>
@@ -179,11 +179,12 @@ Task<Answer<std::string>> streams_offsets_text(Admin& admin, const StreamsGroupV
 }
 
 bool has_internal_topic_name(const std::string& topic, const std::string& application_id) {
-  static const std::regex kForeignKeyJoin(R"(.+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)");
+  static const JavaRegex kForeignKeyJoin =
+      JavaRegex::compile(R"(.+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)").value();
   if (!topic.starts_with(application_id + "-")) return false;
   return topic.ends_with("-changelog") || topic.ends_with("-repartition") ||
          topic.ends_with("-subscription-registration-topic") || topic.ends_with("-subscription-response-topic") ||
-         std::regex_match(topic, kForeignKeyJoin);
+         kForeignKeyJoin.matches_or(topic, false);
 }
 
 }  // namespace dohle::app

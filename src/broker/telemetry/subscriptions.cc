@@ -1,10 +1,10 @@
 #include "telemetry/subscriptions.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <re2/re2.h>
 
 #include <base/crc32c.h>
 #include <base/log.h>
@@ -24,11 +24,11 @@ std::string_view trimmed(std::string_view text) {
   return text;
 }
 
-std::shared_ptr<const re2::RE2> compile(std::string_view subscription, std::string_view pattern) {
-  auto out = std::make_shared<const re2::RE2>(std::string(pattern), re2::RE2::Quiet);
-  if (out->ok()) return out;
-  log::warn("broker", "The client-metrics subscription {} matches no client: {}", subscription, out->error());
-  return nullptr;
+std::optional<JavaRegex> compile(std::string_view subscription, std::string_view pattern) {
+  auto out = JavaRegex::compile(pattern);
+  if (out) return std::move(*out);
+  log::warn("broker", "The client-metrics subscription {} matches no client: {}", subscription, out.error().message);
+  return std::nullopt;
 }
 
 std::string attribute(const TelemetryClient& client, std::string_view name) {
@@ -62,7 +62,7 @@ Subscriptions::Subscriptions(const metadata::ConfigsImage& configs) {
 bool Subscriptions::matches(const Row& row, const TelemetryClient& client) {
   return std::ranges::all_of(row.match, [&client](const auto& condition) {
     const auto& [name, pattern] = condition;
-    return pattern != nullptr && re2::RE2::FullMatch(attribute(client, name), *pattern);
+    return pattern && pattern->matches_or(attribute(client, name), false);
   });
 }
 

@@ -3,18 +3,15 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <base/java_regex.h>
 #include <base/uuid.h>
 #include <metadata/image.h>
-
-namespace re2 {
-class RE2;
-}
 
 namespace dohle::broker {
 
@@ -46,8 +43,8 @@ class Subscriptions {
   struct Row {
     std::set<std::string> metrics;
     std::int32_t interval_ms = 0;
-    // By attribute; null for a pattern that our library does not know: it matches nobody.
-    std::map<std::string, std::shared_ptr<const re2::RE2>> match;
+    // By attribute; no value for an invalid pattern, which matches no client.
+    std::map<std::string, std::optional<JavaRegex>> match;
   };
   [[nodiscard]] static bool matches(const Row& row, const TelemetryClient& client);
   std::vector<Row> rows_;

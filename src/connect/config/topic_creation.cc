@@ -4,9 +4,8 @@
 #include <charconv>
 #include <limits>
 
+#include <base/java_regex.h>
 #include <fmt/format.h>
-
-#include "regex/java_regex.h"
 
 namespace dohle::connect {
 namespace {
@@ -33,7 +32,7 @@ std::vector<std::string> groups_of(const PropertyMap& connector) { return Config
 bool matches_any(const PropertyMap& group, std::string_view key, const std::string& topic) {
   return std::ranges::any_of(Config({}, group).list(key), [&](const std::string& pattern) {
     const auto regex = JavaRegex::compile(pattern);
-    return regex && regex->matches(topic);
+    return regex && regex->matches_or(topic, key == "exclude");
   });
 }
 

@@ -4,12 +4,12 @@
 #include <array>
 #include <iterator>
 
+#include <base/java_regex.h>
 #include <base/trim.h>
 #include <connect/converter.h>
 
 #include "config/topic_creation.h"
 #include "data/header_converter.h"
-#include "regex/java_regex.h"
 #include "transforms/transform_chain.h"
 
 namespace dohle::connect {

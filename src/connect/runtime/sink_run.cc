@@ -4,9 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include <base/java_regex.h>
 #include <fmt/format.h>
-
-#include "regex/java_regex.h"
 
 namespace dohle::connect {
 namespace {
@@ -69,7 +68,8 @@ Result<> SinkRun::subscribe() {
     done = consumer_->subscribe(run_.settings_.list("topics"), std::move(listener));
   } else {
     DOHLE_ASSIGN(const JavaRegex regex, JavaRegex::compile(expression));
-    done = consumer_->subscribe([regex](std::string_view topic) { return regex.matches(topic); }, std::move(listener));
+    done = consumer_->subscribe([regex](std::string_view topic) { return regex.matches_or(topic, false); },
+                                std::move(listener));
   }
   if (!done) return fail(Errc::kInvalidConfig, done.error().message);
   return {};

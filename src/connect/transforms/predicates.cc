@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "regex/java_regex.h"
+#include <base/java_regex.h>
 
 namespace dohle::connect {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 class HasHeaderKey final : public Predicate {
  public:
   explicit HasHeaderKey(std::string name) : name_(std::move(name)) {}
-  bool test(const Record& record) override {
+  Result<bool> test(const Record& record) override {
     return std::ranges::find(record.headers, name_, &Header::name) != record.headers.end();
   }
 
@@ -21,16 +21,16 @@ class HasHeaderKey final : public Predicate {
 
 class RecordIsTombstone final : public Predicate {
  public:
-  bool test(const Record& record) override { return record.value.value.is_null(); }
+  Result<bool> test(const Record& record) override { return record.value.value.is_null(); }
 };
 
 class TopicNameMatches final : public Predicate {
  public:
   explicit TopicNameMatches(JavaRegex regex) : regex_(std::move(regex)) {}
-  bool test(const Record& record) override {
+  Result<bool> test(const Record& record) override {
     if (record.topic != last_) {
+      DOHLE_ASSIGN(matches_, regex_.matches(record.topic));
       last_ = record.topic;
-      matches_ = regex_.matches(last_);
     }
     return matches_;
   }

@@ -1,5 +1,6 @@
 // RegexRouter: a record goes to the topic that an expression makes of its topic's name.
-#include "regex/java_regex.h"
+#include <base/java_regex.h>
+
 #include "transforms/transforms.h"
 
 namespace dohle::connect {
@@ -14,7 +15,7 @@ class RegexRouter final : public Transform {
   }
   Result<std::optional<Record>> apply(Record record) override {
     if (record.topic != last_) {
-      DOHLE_ASSIGN(const auto replaced, regex_.replace(record.topic, replacement_));
+      DOHLE_ASSIGN(const auto replaced, regex_.replace_if_matches(record.topic, replacement_));
       last_ = record.topic;
       instead_ = replaced.value_or(record.topic);
     }

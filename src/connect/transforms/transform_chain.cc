@@ -153,8 +153,10 @@ Result<TransformChain> TransformChain::make(const PropertyMap& connector) {
 
 Result<std::optional<Record>> TransformChain::apply(Record record, std::string_view& at) {
   for (Stage& stage : stages_) {
-    if (stage.predicate && stage.predicate->test(record) == stage.negate) continue;
+    const Result<bool> applies = stage.predicate ? stage.predicate->test(record) : !stage.negate;
+    if (applies && *applies == stage.negate) continue;
     at = stage.plugin->class_name;
+    if (!applies) return fail(applies.error().code, fmt::format("predicate of {}: {}", at, applies.error().message));
     auto changed = stage.transform->apply(std::move(record));
     if (!changed) return fail(changed.error().code, fmt::format("{}: {}", at, changed.error().message));
     if (!*changed) return std::nullopt;

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include <base/java_regex.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
-#include <security/java_pattern.h>
 
 namespace dohle::security {
 namespace {
@@ -68,7 +68,7 @@ std::string escape_unknown_groups(std::string_view replacement, int groups) {
 }  // namespace
 
 struct PrincipalMapper::Rule {
-  std::optional<JavaPattern> pattern;  // none: DEFAULT
+  std::optional<JavaRegex> pattern;  // none: DEFAULT
   std::string replacement;
   char letter_case = 0;  // 'L', 'U' or 0
 };
@@ -87,9 +87,9 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
       const auto pattern = take_rule_part(rest);
       const auto replacement = take_rule_part(rest);
       if (!pattern || !replacement) return invalid(kExpected);
-      auto compiled = JavaPattern::compile(*pattern);
+      auto compiled = JavaRegex::compile(*pattern);
       if (!compiled) return invalid(compiled.error().message);
-      rule->replacement = escape_unknown_groups(*replacement, compiled->group_count());
+      rule->replacement = escape_unknown_groups(*replacement, static_cast<int>(compiled->group_count()));
       rule->pattern = std::move(*compiled);
       if (rest.starts_with('L') || rest.starts_with('U')) {
         rule->letter_case = rest.front();
@@ -111,8 +111,10 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
 Result<std::string> PrincipalMapper::map(std::string_view subject) const {
   for (const auto& rule : rules_) {
     if (!rule->pattern) return std::string(subject);
-    if (!rule->pattern->matches(subject)) continue;
-    auto name = rule->pattern->replace(subject, rule->replacement, true);
+    // An error must not fall through to a later rule, which could grant another principal.
+    const auto matches = rule->pattern->matches(subject);
+    if (matches && !*matches) continue;
+    auto name = matches ? rule->pattern->replace_all(subject, rule->replacement) : fail(matches.error());
     if (!name) return fail(Errc::kAuthenticationFailed, "ssl.principal.mapping.rules: " + name.error().message);
     return rule->letter_case == 0 ? *name : with_case(*name, rule->letter_case == 'U');
   }

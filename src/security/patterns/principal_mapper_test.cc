@@ -22,9 +22,15 @@ TEST(PrincipalMapper, ReadsEscapesAndGroupReferences) {
   EXPECT_EQ(mapped_user("RULE:^CN=(?<name>.*)$/${name}/", "CN=a"), "a");
 }
 
+TEST(PrincipalMapper, FailsWhenARuleExceedsALimit) {
+  const auto name = PrincipalMapper::parse("RULE:CN=(a+)+/$1/,DEFAULT")->map("CN=" + std::string(60, 'a') + "!");
+  ASSERT_FALSE(name);
+  EXPECT_EQ(name.error().code, Errc::kAuthenticationFailed);
+}
+
 TEST(PrincipalMapper, RejectsMalformedRules) {
   for (const char* rules :
-       {"default", "DEFAULT x", "RULE:a/b", "RULE:a/b/X", "RULE:a/b/LU", "RULE:(/b/", "RULE:(?=a)/b/"}) {
+       {"default", "DEFAULT x", "RULE:a/b", "RULE:a/b/X", "RULE:a/b/LU", "RULE:(/b/", "RULE:(?R)/b/"}) {
     EXPECT_FALSE(PrincipalMapper::parse(rules)) << rules;
   }
 }

@@ -33,15 +33,15 @@ std::vector<std::string> split_escaped(std::string_view text, char at) {
 Result<NamePatterns> NamePatterns::parse(std::string_view list) {
   NamePatterns out;
   for (std::string& text : split_escaped(list, ',')) {
-    auto pattern = JavaRegex::compile("(?i)" + text);
-    if (!pattern) return fail(JavaRegex::compile(text).error());  // which names it as it is in the list
-    out.patterns_.emplace_back(std::move(text), std::move(*pattern));
+    DOHLE_ASSIGN(JavaRegex pattern, JavaRegex::compile(text, "i"));
+    out.patterns_.emplace_back(std::move(text), std::move(pattern));
   }
   return out;
 }
 
-std::optional<std::size_t> NamePatterns::find(const std::string& name) const {
-  const auto at = std::ranges::find_if(patterns_, [&](const auto& one) { return one.second.matches(name); });
+std::optional<std::size_t> NamePatterns::find(const std::string& name, bool on_error) const {
+  const auto at =
+      std::ranges::find_if(patterns_, [&](const auto& one) { return one.second.matches_or(name, on_error); });
   if (at == patterns_.end()) return std::nullopt;
   return static_cast<std::size_t>(at - patterns_.begin());
 }

@@ -6,12 +6,12 @@
 
 #include <fmt/format.h>
 
+#include <base/java_regex.h>
 #include <base/log.h>
 #include <base/trim.h>
 
 #include "connectors/debezium/name_patterns.h"
 #include "connectors/debezium/outbox_payload.h"
-#include "regex/java_regex.h"
 #include "transforms/fields.h"
 
 namespace dohle::connect {
@@ -106,7 +106,7 @@ class OutboxEventRouter final : public Transform {
       return fail(Errc::kMalformed,
                   fmt::format("outbox column {} is null or not text", config_.text("route.by.field")));
     }
-    DOHLE_ASSIGN(const auto topic, topics_.replace(*routed_by, config_.text("route.topic.replacement")));
+    DOHLE_ASSIGN(const auto topic, topics_.replace_if_matches(*routed_by, config_.text("route.topic.replacement")));
     record.topic = topic.value_or(*routed_by);
     DOHLE_ASSIGN(record.key, outbox_column(row, setting("table.field.event.key", "table.field.event.payload.id")));
     DOHLE_ASSIGN(record.timestamp_ms, timestamp_of(change, row));

@@ -55,6 +55,21 @@ TEST(OutboxRouter, DropsOrRejectsWhatIsNoEvent) {
             Errc::kInvalidConfig);
 }
 
+TEST(OutboxRouter, RoutesByALongColumn) {
+  const std::string text(std::size_t{2} << 20U, 'x');
+  const auto routed = route_outbox({{"route.by.field", "payload"}}, "c", text);
+  EXPECT_TRUE(routed.value().value().topic == "outbox.event." + text);
+}
+
+// kMalformed is the error that errors.tolerance=all skips.
+TEST(OutboxRouter, FailsTheRecordWhenTheRegexExceedsALimit) {
+  const auto routed = route_outbox({{"route.by.field", "payload"}, {"route.topic.regex", "(?<routedByValue>x+)+"}}, "c",
+                                   std::string(100, 'x') + "!");
+  ASSERT_FALSE(routed);
+  EXPECT_EQ(routed.error().code, Errc::kMalformed);
+  EXPECT_THAT(routed.error().message, testing::HasSubstr("match limit exceeded"));
+}
+
 TEST(OutboxRouter, KeepsAsTextWhatNoSchemaHolds) {
   for (const char* json :
        {"[1]", R"({"a":[1,"x"]})", R"({"a":[{"b":1},{"b":"x"}]})", R"({"a":99999999999999999999})", "{"}) {

@@ -4,8 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include <base/java_regex.h>
+
 #include "connectors/debezium/capture_filter.h"
-#include "regex/java_regex.h"
 #include "transforms/fields.h"
 
 namespace dohle::connect {
@@ -64,13 +65,14 @@ class ByLogicalTableRouter final : public Transform {
     constexpr std::size_t kMaxRoutes = 10'000;
     if (routes_.size() >= kMaxRoutes) routes_.clear();
     Route route;
-    DOHLE_ASSIGN(const auto routed, topics_.replace(topic, config_.text("topic.replacement")));
+    DOHLE_ASSIGN(const auto routed, topics_.replace_if_matches(topic, config_.text("topic.replacement")));
     route.topic = routed.value_or("");
     route.schema_prefix =
         debezium::adjusted(route.topic, debezium::name_adjustment(config_.text("schema.name.adjustment.mode")), true);
     route.identifier = topic;
     if (identifiers_) {
-      DOHLE_ASSIGN(const auto shortened, identifiers_->replace(topic, config_.text("key.field.replacement")));
+      DOHLE_ASSIGN(const auto shortened,
+                   identifiers_->replace_if_matches(topic, config_.text("key.field.replacement")));
       route.identifier = shortened.value_or(topic);
     }
     return &(routes_[topic] = std::move(route));

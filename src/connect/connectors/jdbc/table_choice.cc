@@ -77,7 +77,7 @@ std::expected<TableChoice::Entries, ConfigError> TableChoice::read(const Config&
   const auto refusal = [&](const std::string& why) { return std::unexpected(ConfigError{key, key + why}); };
   Entries out;
   for (const std::string& item : config.list(key)) {
-    Entry& entry = out.emplace_back(Entry{.text = item});
+    Entry& entry = out.emplace_back(Entry{.text = item, .excludes = key == "table.exclude.list"});
     if (key == "table.whitelist" || key == "table.blacklist") continue;
     if (key.ends_with(".mapping")) {
       const auto colon = item.rfind(':');
@@ -134,8 +134,8 @@ bool TableChoice::means(const Entry& entry, const SourceTable& table) const {
     };
     return is_name(entry.text) || is_name(without_characters(entry.text, "\"`"));
   }
-  return entry.regex->matches(table.name) || entry.regex->matches(full_name) ||
-         entry.regex->matches(database_ + "." + full_name);
+  const auto matches = [&](const std::string& name) { return entry.regex->matches_or(name, entry.excludes); };
+  return matches(table.name) || matches(full_name) || matches(database_ + "." + full_name);
 }
 
 const TableChoice::Entry* TableChoice::find(const Entries& entries, const SourceTable& table) const {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include <base/java_regex.h>
 #include <connect/config.h>
 
 #include "connectors/jdbc/source_tables.h"
-#include "regex/java_regex.h"
 
 namespace dohle::connect {
 
@@ -33,6 +33,7 @@ class TableChoice {
     std::string text;
     std::optional<JavaRegex> regex = {};    // nothing: the text is a name
     std::vector<std::string> columns = {};  // of a mapping
+    bool excludes = false;                  // if so, a regex that exceeds a limit counts as a match
   };
   using Entries = std::vector<Entry>;
 

@@ -6,10 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include <base/java_regex.h>
 #include <base/result.h>
 #include <connect/config.h>
-
-#include "regex/java_regex.h"
 
 namespace dohle::connect::mirror {
 

@@ -49,7 +49,8 @@ struct TransformPlugin {
 class Predicate {
  public:
   virtual ~Predicate() = default;
-  [[nodiscard]] virtual bool test(const Record& record) = 0;
+  // An error fails the record, like an error of a transform.
+  [[nodiscard]] virtual Result<bool> test(const Record& record) = 0;
 };
 
 struct PredicatePlugin {

@@ -2,11 +2,13 @@
 // down, and looked up again when there are new topics, or from time to time.
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include <re2/re2.h>
 
 #include <base/log.h>
+#include <coordinator/group/subscription_pattern.h>
 
 #include "group/consumer/consumer_groups.h"
 
@@ -83,6 +85,11 @@ std::set<std::string, std::less<>> matches(const std::string& pattern, const Met
 
 }  // namespace
 
+std::optional<std::string_view> subscription_pattern_error(std::string_view pattern) {
+  const re2::RE2 expression(as_re2_has_it(pattern), re2::RE2::Quiet);
+  return expression.ok() ? std::nullopt : std::optional(words_for(expression.error_code()));
+}
+
 GroupResult<ConsumerGroups::PatternChange> ConsumerGroups::update_pattern(Turn& turn, const RequestContext& context,
                                                                           Change& change) {
   const ConsumerGroup& group = *change.group;
@@ -99,11 +106,9 @@ GroupResult<ConsumerGroups::PatternChange> ConsumerGroups::update_pattern(Turn& 
     if (after.empty() || group.find_pattern(after) != nullptr) {
       result = PatternChange::kResolved;
     } else if (present.members_with(after) == 0) {
-      const re2::RE2 expression(as_re2_has_it(after), re2::RE2::Quiet);
-      if (!expression.ok()) {
+      if (const auto error = subscription_pattern_error(after)) {
         return refuse(ErrorCode::kInvalidRegularExpression,
-                      fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", after,
-                                  words_for(expression.error_code())));
+                      fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", after, *error));
       }
       is_new = true;
     }

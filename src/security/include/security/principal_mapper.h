@@ -14,7 +14,7 @@ namespace dohle::security {
 // Immutable; any thread may use it.
 class PrincipalMapper {
  public:
-  // A comma-separated list of DEFAULT and RULE:pattern/replacement/[LU]. See JavaPattern for the syntax.
+  // A comma-separated list of DEFAULT and RULE:pattern/replacement/[LU]. See JavaRegex for the syntax.
   // kInvalidConfig names the rule.
   [[nodiscard]] static Result<PrincipalMapper> parse(std::string_view rules);
   // Applies the first rule whose pattern matches the whole of `subject`. kAuthenticationFailed if none does.

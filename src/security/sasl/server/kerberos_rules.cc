@@ -52,13 +52,13 @@ Result<KerberosRules::Rule> KerberosRules::parse_rule(std::string_view text) {
   if (consume_prefix(text, "(")) {
     const auto filter = consume_until(text, ')');
     if (!filter) return malformed();
-    DOHLE_ASSIGN(rule.filter, JavaPattern::compile(*filter));
+    DOHLE_ASSIGN(rule.filter, JavaRegex::compile(*filter));
   }
   if (consume_prefix(text, "s/")) {
     const auto pattern = consume_until(text, '/');
     const auto replacement = consume_until(text, '/');
     if (!pattern || !replacement) return malformed();
-    DOHLE_ASSIGN(rule.pattern, JavaPattern::compile(*pattern));
+    DOHLE_ASSIGN(rule.pattern, JavaRegex::compile(*pattern));
     rule.replacement = *replacement;
     rule.replaces_all = consume_prefix(text, "g");
   }
@@ -72,9 +72,11 @@ Result<KerberosRules::Rule> KerberosRules::parse_rule(std::string_view text) {
 Result<std::optional<std::string>> KerberosRules::apply(const Rule& rule, const std::vector<std::string_view>& parts) {
   if (rule.components != parts.size() - 1) return std::nullopt;
   DOHLE_ASSIGN(std::string name, expand_rule_format(rule.format, parts));
-  if (rule.filter && !rule.filter->matches(name)) return std::nullopt;
+  DOHLE_ASSIGN(const bool applies, rule.filter ? rule.filter->matches(name) : true);
+  if (!applies) return std::nullopt;
   if (rule.pattern) {
-    DOHLE_ASSIGN(name, rule.pattern->replace(name, rule.replacement, rule.replaces_all));
+    DOHLE_ASSIGN(name, rule.replaces_all ? rule.pattern->replace_all(name, rule.replacement)
+                                         : rule.pattern->replace_first(name, rule.replacement));
   }
   if (rule.to_lower) return ascii_lower(name);
   if (rule.to_upper) {

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include <base/java_regex.h>
 #include <base/result.h>
-#include <security/java_pattern.h>
 
 namespace dohle::security {
 
@@ -19,7 +19,7 @@ class KerberosRules {
  public:
   // Fails with kInvalidConfig.
   [[nodiscard]] static Result<KerberosRules> parse(const std::vector<std::string>& rules);
-  // Fails with kPermissionDenied, or with kInvalidConfig if the rule that applies is faulty.
+  // Fails with kPermissionDenied, or with kInvalidConfig or kMalformed if a rule is faulty or exceeds a limit.
   [[nodiscard]] Result<std::string> short_name(std::string_view principal, std::string_view default_realm) const;
 
  private:
@@ -27,8 +27,8 @@ class KerberosRules {
     bool is_default = false;
     std::size_t components = 0;
     std::string format;
-    std::optional<JavaPattern> filter;
-    std::optional<JavaPattern> pattern;
+    std::optional<JavaRegex> filter;
+    std::optional<JavaRegex> pattern;
     std::string replacement;
     bool replaces_all = false;
     bool to_lower = false;
