@@ -25,6 +25,7 @@ HEADERS = re.compile(r'^[ \t]*#[ \t]*include[ \t]*<(thread|mutex|shared_mutex|co
 STREAM_HEADERS = re.compile(r'^[ \t]*#[ \t]*include[ \t]*<(fstream|filesystem)>', re.MULTILINE)
 HASHES = re.compile(r'\bstd::unordered_\w+|\babsl::(?:flat|node)_hash_\w+')
 MISSING_IN_LIBRARY = re.compile(r'^[ \t]*#[ \t]*include[ \t]*<(format|print|generator|flat_map)>', re.MULTILINE)
+STD_REGEX = re.compile(r'\bstd::(?:w?regex|basic_regex|w?[cs](?:match|regex_)|match_results)\w*|^[ \t]*#[ \t]*include[ \t]*<regex>', re.MULTILINE)
 USING = re.compile(r'^[ \t]*using[ \t]+namespace\b', re.MULTILINE)
 
 SYMBOLS = re.compile(r'^(?:clock_gettime|gettimeofday|time|nanosleep|usleep|pthread_create|pthread_mutex_lock|pthread_cond_\w+|socket|bind|listen|accept4?|'
@@ -48,6 +49,8 @@ def check_source(repository):
         findings += _find(repository, path, MISSING_IN_LIBRARY, 'library', '{}: libstdc++ 12 does not have it')
         if not path.startswith('src/base/'):
             findings += _find(repository, path, HASHES, 'hash', '{}: take base/hash_map.h, or an ordered container')
+        if not is_test(path):
+            findings += _find(repository, path, STD_REGEX, 'regex', '{} overflows the stack on long input: use base/java_regex.h')
         if path.startswith(OUTSIDE_WORLD):
             continue
         findings += _find(repository, path, CLOCKS, 'clock', '{} outside runtime/live: time comes in as an argument or from runtime::Clock')

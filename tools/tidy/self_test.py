@@ -42,6 +42,12 @@ class Banned(Sample):
     def test_comments_and_literals_do_not_count(self):
         self.assertEqual(self.found('// std::mutex\n/* fopen( */ const char* s = "std::thread ::open(";'), [])
 
+    def test_std_regex_is_for_tests_only(self):
+        for text in ('#include <regex>', 'std::regex r(p);', 'std::smatch m;', 'std::regex_match(s, r);', 'std::sregex_iterator i;'):
+            self.assertEqual(self.found(text), ['regex'], text)
+            self.assertEqual(self.found(text, 'src/runtime/live/x.cc'), ['regex'], text)
+            self.assertEqual(self.found(text, 'src/storage/log_test.cc'), [], text)
+
     def test_the_live_runtime_may(self):
         self.assertEqual(self.found('#include <mutex>\nstd::mutex m; int fd = ::open(p, 0);', 'src/runtime/live/x.cc'), [])
 
