@@ -43,7 +43,6 @@ class Writer {
   void write_uvarint(std::uint32_t value) { write_leb(value); }
   void write_uvarlong(std::uint64_t value) { write_leb(value); }
   void write_varint(std::int32_t value) { write_leb(static_cast<std::uint32_t>(zigzag(value))); }
-  void write_varlong(std::int64_t value) { write_leb(zigzag(value)); }
   // Inserts bytes that live elsewhere; the writer keeps the fragments, not copies.
   void insert(const runtime::Fragments& fragments);
 
