@@ -10,7 +10,8 @@
 //     for (const auto& record : *records) run(record.value.text());
 //   }
 //
-// Threads: one thread at a time, apart from wakeup(), which any may call. Callbacks run as a Consumer's do, and only
+// Threads: one thread at a time may use a consumer, but any thread may call wakeup(). With ShareConsumerOptions::loop,
+// use it on the thread that runs the loop. The callback runs on the consumer's own thread or on the loop, and only
 // during poll(), commit_sync(), unsubscribe() and close().
 #pragma once
 
@@ -35,6 +36,7 @@ namespace detail {
 class ShareConsumerCore;
 }
 
+// What the broker does with a record that the member acknowledges.
 enum class AcknowledgeType : std::int8_t {
   kAccept = 1,   // the record is processed
   kRelease = 2,  // deliver it again, up to the group's share.delivery.count.limit
@@ -42,52 +44,65 @@ enum class AcknowledgeType : std::int8_t {
   kRenew = 4,    // extend its lock; the next poll() returns it again
 };
 
-// The outcome of the acknowledgements that one commit or poll sent for one partition. After an error the records may be
-// delivered again. It must not wait for the consumer.
+// Receives the outcome of the acknowledgements that one commit or poll sent for one partition. `offsets` ascend, and
+// the arguments are valid during the call. After an error the records may be delivered again. The callback must not
+// block on the consumer or destroy it. An exception from it is logged and dropped.
 using AcknowledgementCallback = std::function<void(const TopicPartition& partition,
                                                    const std::vector<std::int64_t>& offsets, const Result<>& outcome)>;
 
 struct ShareConsumerOptions {
-  Loop* loop = nullptr;  // outlives the consumer; none: a thread of its own
+  Loop* loop = nullptr;  // must outlive the consumer; if null, the consumer starts its own thread
   AcknowledgementCallback on_acknowledgement = {};
 };
 
+// A member must call poll() at least every `max.poll.interval.ms` to stay in its group. After close(), poll(),
+// commit_sync() and unsubscribe() fail with kInvalidRequest. A moved-from consumer can only be assigned or destroyed.
 class ShareConsumer {
  public:
-  // Connects when it is first needed. Fails without a group.id, and with settings that apply only to consumer groups,
-  // such as auto.offset.reset.
+  // Checks the settings; the consumer connects when it first needs to. Fails without a `group.id`, and with settings
+  // that apply only to consumer groups, such as `auto.offset.reset`.
   [[nodiscard]] static Result<ShareConsumer> open(const Settings& settings, ShareConsumerOptions options = {});
-  // Closes, with the default of close().
+  // Closes the consumer, with the default timeout of close().
   ~ShareConsumer();
   ShareConsumer(ShareConsumer&&) noexcept;
   ShareConsumer& operator=(ShareConsumer&&) noexcept;
 
-  // Replaces the subscription. The next poll() joins the group. Fails without topics, or with an empty name.
+  // Replaces the subscription. The next poll() joins the group. Fails with kInvalidTopicException if `topics` is empty
+  // or contains an empty name.
   Result<> subscribe(std::vector<std::string> topics);
+  // The subscribed topics, sorted and without duplicates.
   [[nodiscard]] std::vector<std::string> subscription() const;
-  // Sends the explicit acknowledgements, releases all other records and leaves the group.
+  // Ends a waiting poll(), sends the explicit acknowledgements, releases all other records and leaves the group. The
+  // outcomes of the acknowledgements go to the callback, not to the future.
   Future<> unsubscribe();
 
-  // Sends the acknowledgements for the previous poll and returns the next records; none if `timeout` passes first.
-  // With share.acknowledgement.mode=implicit, the default, it accepts the previous records. With explicit, it fails
-  // with kInvalidRequest unless each of them is acknowledged.
+  // Sends the acknowledgements for the previous poll and returns the next records, or an empty result if `timeout`
+  // passes first. With share.acknowledgement.mode=implicit, the default, it accepts the previous records. Keys, values
+  // and headers are views that stay valid as long as the returned Records or a copy of it.
+  // Fails with kInvalidRequest without a subscription, during another poll(), and in explicit mode unless every
+  // previous record is acknowledged. A corrupt batch is released, and reported once with kCorruptMessage.
   [[nodiscard]] Future<Records> poll(std::chrono::milliseconds timeout);
-  // Ends a poll() that waits, or the next one. From any thread.
+  // Makes a waiting poll(), or else the next one that would wait, return an empty result. Any thread may call it.
   void wakeup();
 
-  // In explicit mode, for a record of the last poll. The next poll() or commit sends the acknowledgement; until then it
-  // can be changed.
+  // Sets the acknowledgement of a record of the last poll. The next poll() or commit sends it; until then it can be
+  // changed. Fails with kInvalidRequest in implicit mode, and with kInvalidRecordState if the last poll did not return
+  // the record or its acknowledgement has been sent.
   Result<> acknowledge(const ConsumerRecord& record, AcknowledgeType type = AcknowledgeType::kAccept);
-  // Sends the acknowledgements made so far, and waits for each partition's outcome; default.api.timeout.ms unless a
-  // time-out is given. In implicit mode it accepts the records of the last poll.
+  // Sends the acknowledgements made so far, and waits up to `timeout` (by default `default.api.timeout.ms`) for their
+  // outcomes. In implicit mode it first accepts the records of the last poll. Check each entry of the result: there is
+  // one for each partition with acknowledgements, and it is kRequestTimedOut if no response came in time. The call
+  // itself fails with kInvalidRequest during a poll().
   Future<Each<TopicPartition>> commit_sync(std::optional<std::chrono::milliseconds> timeout = {});
-  // The same without waiting. The outcomes go to ShareConsumerOptions::on_acknowledgement.
+  // Like commit_sync(), but returns at once. The outcomes go to ShareConsumerOptions::on_acknowledgement.
   void commit_async();
 
-  // How long the broker locks a record; nothing before the first records arrive.
+  // The lock duration that a broker reported last, or nothing before the first records arrive.
   [[nodiscard]] std::optional<std::chrono::milliseconds> acquisition_lock_timeout() const;
+  // The metrics since open(), under Kafka's names, such as "records-consumed-total".
   [[nodiscard]] Metrics metrics() const;
-  // Unsubscribes and ends. In implicit mode it does not accept the records of the last poll: commit first.
+  // Unsubscribes and disconnects. After `timeout` it stops waiting for the brokers. In implicit mode it releases the
+  // records of the last poll instead of accepting them, so commit first.
   Future<> close(std::chrono::milliseconds timeout = std::chrono::seconds(30));
 
  private:
