@@ -2,10 +2,14 @@
 //
 // - The first parameter is the key, and may be left out: `[](const K& key, const V& value)` or `[](const V& value)`.
 // - To see nulls, declare a parameter as Nullable<T>. Otherwise a null key arrives as K{}, and for a null value the
-//   function is not called: map_values() and peek() pass the record on, and all other operators drop it.
-// - To return null, return a std::optional.
-// - All stream threads call the same function object, so it cannot be `mutable`.
-// - An exception fails the record, as `processing.exception.handler` says.
+//   function is not called: map_values() and peek() pass the record on, branch() tries the next branch, and the other
+//   operators of a stream drop it. A null key is treated like a null value if K has no default constructor.
+// - To return null, return a std::optional. Null from a predicate counts as false.
+// - Arguments are valid only during the call.
+// - The topology owns the function object. What it captures by reference must outlive whatever runs the topology.
+// - All stream threads call the same function object concurrently, so it cannot be `mutable`.
+// - After a failure, records are processed again from the last commit, so side effects may be repeated.
+// - An exception fails the record, and `processing.exception.handler` decides whether it is skipped.
 //
 // Nothing in this header is to be used directly.
 #pragma once

@@ -8,6 +8,14 @@
 //
 // A result has the highest timestamp of its records. Records with a null key are dropped. So are those with a null
 // value, except that tumbling, hopping and session windows count them and give them to a function that takes Nullable.
+// An aggregator or reducer that returns null deletes the aggregate. Its result must fit the aggregate's type: to sum
+// doubles, return 0.0 from the initializer, not 0.
+//
+// Every count(), reduce() and aggregate() creates a store, by default with a cache and a changelog; see Materialized.
+// If the grouping needs a repartition topic, that is named after Grouped::name, or else after the store.
+//
+// The classes are handles, valid as long as their StreamsBuilder, and not thread-safe. windowed_by() and cogroup() only
+// return a new handle; the aggregation adds the operators. Topology::validate() reports invalid calls.
 #pragma once
 
 #include <concepts>
@@ -112,14 +120,17 @@ class Cogrouping {
 
 }  // namespace detail
 
-// A grouped stream in tumbling, hopping or sliding windows. It also has count(), reduce(), emit_strategy(), on_late()
-// and send_late_to(), above.
+// A grouped stream in tumbling, hopping or sliding windows. Its aggregations have a row for each key and window, in a
+// WindowStore. It inherits count(), reduce(), emit_strategy(), on_late() and send_late_to(). The last three apply only
+// to aggregations of the handle that they return. A late record is counted as dropped, also with on_late() or
+// send_late_to(). All stream threads call the action of on_late() concurrently.
 template <typename K, typename V>
 class TimeWindowedKStream : public detail::WindowedAggregations<K, V, TimeWindowedKStream<K, V>> {
  public:
   using TimeWindowedKStream::WindowedAggregations::WindowedAggregations;
 
-  // Folds the values of each key and window into an aggregate.
+  // Folds the values of each key and window into an aggregate. `aggregator` is called once for each open window that
+  // contains the record.
   template <std::invocable Initializer, typename A = detail::Initialized<Initializer>, detail::Returns<A, K, V, A> F>
   KTable<Windowed<K>, A> aggregate(Initializer initializer, F aggregator, const Materialized<K, A>& materialized = {},
                                    const Named& named = {}) const {
@@ -128,14 +139,17 @@ class TimeWindowedKStream : public detail::WindowedAggregations<K, V, TimeWindow
   }
 };
 
-// A grouped stream in sessions. When sessions merge, the old ones are deleted from the result. It also has count(),
-// reduce(), emit_strategy(), on_late() and send_late_to(), above.
+// A grouped stream in sessions. Its aggregations have a row for each key and session, in a SessionStore. When a record
+// extends or merges sessions, the old ones are deleted from the result. It inherits the same calls as
+// TimeWindowedKStream; reduce() also uses its reducer to merge sessions.
 template <typename K, typename V>
 class SessionWindowedKStream : public detail::WindowedAggregations<K, V, SessionWindowedKStream<K, V>> {
  public:
   using SessionWindowedKStream::WindowedAggregations::WindowedAggregations;
 
-  // Folds the values of each session into an aggregate.
+  // Folds the values of each session into an aggregate. For each record, `merger` combines the initial aggregate with
+  // every session that the record extends, even if there is only one, and then `aggregator` adds the record. Merging
+  // with the initial aggregate must therefore change nothing.
   template <std::invocable Initializer, typename A = detail::Initialized<Initializer>, detail::Returns<A, K, V, A> F,
             detail::Returns<A, K, A, A> Merger>
   KTable<Windowed<K>, A> aggregate(Initializer initializer, F aggregator, Merger merger,
@@ -146,7 +160,8 @@ class SessionWindowedKStream : public detail::WindowedAggregations<K, V, Session
   }
 };
 
-// Cogrouped streams in tumbling, hopping or sliding windows.
+// Cogrouped streams in tumbling, hopping or sliding windows. The result is in one WindowStore, and is emitted on
+// update. Late records are dropped.
 template <typename K, typename A>
 class TimeWindowedCogroupedKStream : public detail::Cogrouping<K, A, Windowed<K>> {
  public:
@@ -160,13 +175,14 @@ class TimeWindowedCogroupedKStream : public detail::Cogrouping<K, A, Windowed<K>
   }
 };
 
-// Cogrouped streams in sessions.
+// Cogrouped streams in sessions. The result is in one SessionStore, and is emitted on update. Late records are dropped.
 template <typename K, typename A>
 class SessionWindowedCogroupedKStream : public detail::Cogrouping<K, A, Windowed<K>> {
  public:
   using SessionWindowedCogroupedKStream::Cogrouping::Cogrouping;
 
-  // Folds the values of all streams into one aggregate for each session.
+  // Folds the values of all streams into one aggregate for each session. `merger` is called as in
+  // SessionWindowedKStream::aggregate().
   template <std::invocable Initializer, detail::Returns<A, K, A, A> Merger>
   KTable<Windowed<K>, A> aggregate(Initializer initializer, Merger merger, const Materialized<K, A>& materialized = {},
                                    const Named& named = {}) const {
@@ -175,13 +191,15 @@ class SessionWindowedCogroupedKStream : public detail::Cogrouping<K, A, Windowed
   }
 };
 
-// Co-partitioned grouped streams that share an aggregate of type A, each with its own aggregator.
+// Grouped streams that share an aggregate of type A in one store, each with its own aggregator. The streams must be
+// co-partitioned, as described at KStream. If several of them need a repartition topic, give each its own
+// Grouped::name. The store does not inherit a value serde, so A needs a Serializer or Materialized::value_serde.
 template <typename K, typename A>
 class CogroupedKStream : public detail::Cogrouping<K, A, K> {
  public:
   using CogroupedKStream::Cogrouping::Cogrouping;
 
-  // Returns a copy with one more stream.
+  // Returns a copy that also folds the records of `grouped` into the aggregate, with `aggregator`.
   template <typename V, detail::Returns<A, K, V, A> F>
   [[nodiscard]] CogroupedKStream cogroup(const KGroupedStream<K, V>& grouped, F aggregator) const {
     std::vector<detail::CogroupInput> inputs = this->inputs_;
@@ -208,20 +226,23 @@ class CogroupedKStream : public detail::Cogrouping<K, A, K> {
   }
 };
 
-// A stream grouped by key. It also has count() and reduce(), above.
+// A stream grouped by key. It inherits count() and reduce(). Its aggregations have a row for each key, in a
+// KeyValueStore, or with Materialized::history_retention in a VersionedKeyValueStore.
 template <typename K, typename V>
 class KGroupedStream : public detail::StreamAggregations<K, V, K> {
  public:
   using KGroupedStream::StreamAggregations::StreamAggregations;
 
-  // Folds the values of each key into an aggregate.
+  // Folds the values of each key into an aggregate, in the order in which they are processed. `initializer` is called
+  // whenever the key has no aggregate.
   template <std::invocable Initializer, typename A = detail::Initialized<Initializer>, detail::Returns<A, K, V, A> F>
   KTable<K, A> aggregate(Initializer initializer, F aggregator, const Materialized<K, A>& materialized = {},
                          const Named& named = {}) const {
     return this->add(this->template aggregation<A>(std::move(initializer), std::move(aggregator)), materialized, true,
                      named);
   }
-  // Starts an aggregate of type A that other streams can join: `cogroup<Cart>(add_item).cogroup(payments, pay)`.
+  // Starts a cogroup with an aggregate of type A, to which other streams can be added:
+  // `cogroup<Cart>(add_item).cogroup(payments, pay)`.
   template <typename A, detail::Returns<A, K, V, A> F>
   [[nodiscard]] CogroupedKStream<K, A> cogroup(F aggregator) const {
     return CogroupedKStream<K, A>(std::vector<detail::CogroupInput>()).cogroup(*this, std::move(aggregator));
@@ -241,17 +262,18 @@ class KGroupedStream : public detail::StreamAggregations<K, V, K> {
 };
 
 // A regrouped table. When a row changes, its old value is subtracted from its old group, and then its new value is
-// added to its new group.
+// added to its new group. The result changes in two steps if the group changes, or if K has no operator==.
 template <typename K, typename V>
 class KGroupedTable {
  public:
   explicit KGroupedTable(detail::GroupNode* node) : node_(node) {}
 
-  // The number of rows in each group.
+  // The number of rows in each group. A group that becomes empty stays in the result, with a count of 0.
   KTable<K, std::int64_t> count(const Materialized<K, std::int64_t>& materialized = {}, const Named& named = {}) const {
     return add({}, materialized, named);
   }
-  // Combines the values of each group with two reducers.
+  // Combines the values of each group with two reducers; `subtractor` must undo `adder`. The first value of a group
+  // becomes its aggregate without a call.
   template <detail::Returns<V, K, V, V> Adder, detail::Returns<V, K, V, V> Subtractor>
   KTable<K, V> reduce(Adder adder, Subtractor subtractor, const Materialized<K, V>& materialized = {},
                       const Named& named = {}) const {
@@ -260,7 +282,8 @@ class KGroupedTable {
          detail::erase<detail::AsObject<V>, K, V, V>(std::move(subtractor))},
         materialized, named);
   }
-  // Folds the values of each group into an aggregate with two aggregators.
+  // Folds the values of each group into an aggregate with two aggregators; `subtractor` must undo `adder`. A group that
+  // becomes empty stays in the result unless `subtractor` returns null.
   template <std::invocable Initializer, typename A = detail::Initialized<Initializer>,
             detail::Returns<A, K, V, A> Adder, detail::Returns<A, K, V, A> Subtractor>
   KTable<K, A> aggregate(Initializer initializer, Adder adder, Subtractor subtractor,

@@ -38,13 +38,14 @@ template <typename K>
 
 }  // namespace detail
 
-// A table of which every instance holds all partitions, for joins with a KStream. It is loaded before processing
-// starts, and then updated without regard to the timestamps of the streams.
+// A table that every instance holds in full, for joins with a KStream. It covers the partitions that its topic had when
+// the instance started. It is loaded before processing starts, and then updated by a separate thread, without regard to
+// the timestamps of the streams. A cheap handle, valid as long as its StreamsBuilder.
 template <typename K, typename V>
 class GlobalKTable {
  public:
   explicit GlobalKTable(detail::TableNode* node) : node_(node) {}
-  // The name of its store.
+  // The given or generated name of its store, for interactive queries. The reference is valid as long as the builder.
   [[nodiscard]] const std::string& queryable_store_name() const { return detail::queryable_name(*node_); }
   // For the library.
   [[nodiscard]] detail::TableNode& node() const { return *node_; }
@@ -53,8 +54,17 @@ class GlobalKTable {
   detail::TableNode* node_;
 };
 
-// A cheap handle, valid as long as its StreamsBuilder. A null value deletes its key. A table has a store only if one
-// is named or an operator needs it; otherwise its functions may be called several times for one update.
+// Each call adds an operator to the topology and returns its output. A KTable is a cheap handle, valid as long as its
+// StreamsBuilder, and not thread-safe. Tables that are joined must come from the same builder. Topology::validate()
+// reports invalid calls.
+//
+// A null value deletes its key. Predicates, mappers and selectors are not called for a deletion, and a mapper or joiner
+// that returns null deletes the key from the result.
+//
+// A table has a store only if its options ask for one or an operator needs it. Joins, group_by() and suppress() need
+// the current or previous values of their inputs, so they add a store to the source of an input that has none. A table
+// without a store of its own is computed on demand, so its functions may be called several times for one update. Only
+// group_by() and the foreign-key joins repartition.
 template <typename K, typename V>
 class KTable {
  public:
@@ -65,7 +75,7 @@ class KTable {
   KTable filter(F predicate, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilter, std::move(predicate), {}, false, named);
   }
-  // The same, keeping the result in a store if that has a name.
+  // Also keeps the result in a store if `materialized` has a name. A history retention without a name is invalid.
   template <detail::Returns<bool, K, V> F>
   KTable filter(F predicate, const Materialized<K, V>& materialized, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilter, std::move(predicate), materialized, true, named);
@@ -75,7 +85,7 @@ class KTable {
   KTable filter_not(F predicate, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilterNot, std::move(predicate), {}, false, named);
   }
-  // The same, keeping the result in a store if that has a name.
+  // Uses `materialized` as filter() does.
   template <detail::Returns<bool, K, V> F>
   KTable filter_not(F predicate, const Materialized<K, V>& materialized, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilterNot, std::move(predicate), materialized, true, named);
@@ -86,7 +96,7 @@ class KTable {
     using NewV = detail::Output<F, K, V>;
     return apply<NewV, NewV>(detail::Stateless::kMapValues, std::move(mapper), {}, false, named);
   }
-  // The same, keeping the result in a store if that has a name.
+  // Uses `materialized` as filter() does.
   template <detail::TakesKeyAndValues<K, V> F>
   auto map_values(F mapper, const Materialized<K, detail::Output<F, K, V>>& materialized,
                   const Named& named = {}) const {
@@ -94,14 +104,19 @@ class KTable {
     return apply<NewV, NewV>(detail::Stateless::kMapValues, std::move(mapper), materialized, true, named);
   }
 
-  // The updates as records; a deletion has a null value.
+  // Returns the updates as records; a deletion has a null value. If the table's store is cached, the stream has only
+  // the updates that leave the cache. See Materialized::caching.
   KStream<K, V> to_stream(const Named& named = {}) const { return KStream<K, V>(detail::add_to_stream(*node_, named)); }
-  // Holds updates back and emits only the latest of each key. Not for versioned tables.
+  // Holds updates back for as long as `suppressed` specifies, and emits only the latest of each key. Creates an
+  // in-memory buffer, by default with a changelog. The topology is invalid if this table is versioned, or if
+  // Suppressed::until_window_closes() does not follow a windowed aggregation.
   KTable suppress(const Suppressed& suppressed) const {
     return KTable(detail::add_suppress(*node_, suppressed, detail::kAccessOf<K>));
   }
-  // Regroups the rows by the std::pair of key and value that `selector([key,] value)` returns, through a repartition
-  // topic. Rows for which either is null are left out.
+  // Regroups the rows by the std::pair of key and value that `selector([key,] value)` returns. Rows for which either is
+  // null are left out. The selector is called for both the old and the new value of an update, so it must be
+  // deterministic. The aggregation that follows always repartitions. Out-of-order updates of a versioned table are
+  // ignored.
   template <detail::TakesKeyAndValues<K, V> F, typename Pair = detail::Returned<F, 0, K, V>>
   auto group_by(F selector, const Grouped<detail::KeyOf<Pair>, detail::ValueOf<Pair>>& grouped = {}) const {
     return KGroupedTable<detail::KeyOf<Pair>, detail::ValueOf<Pair>>(
@@ -110,36 +125,38 @@ class KTable {
   }
 
   // Joins the values that both tables have for a key, with `joiner([key,] value, other_value)`. An update of either
-  // table updates the result. The tables must be co-partitioned.
+  // table updates the result, which has the later of the two timestamps; a deletion in either deletes it. Out-of-order
+  // updates of a versioned table are ignored. The tables must be co-partitioned, as described at KStream.
   template <typename OtherV, detail::TakesJoinedValues<detail::kInner, K, V, OtherV> F>
   auto join(const KTable<K, OtherV>& other, F joiner, const Named& named = {}) const {
     return join_table<detail::kInner>(other, std::move(joiner), {}, false, named);
   }
-  // The same, keeping the result in a store.
+  // Also keeps the result in a store, which gets a generated name if `materialized` has none.
   template <typename OtherV, detail::TakesJoinedValues<detail::kInner, K, V, OtherV> F>
   auto join(const KTable<K, OtherV>& other, F joiner,
             const Materialized<K, detail::JoinOutput<F, detail::kInner, K, V, OtherV>>& materialized,
             const Named& named = {}) const {
     return join_table<detail::kInner>(other, std::move(joiner), materialized, true, named);
   }
-  // Also joins with null where `other` has no value. The joiner takes the other value as Nullable.
+  // Like join(), but has a row for each key of this table, joined with null where `other` has no value. The joiner must
+  // take the other value as Nullable.
   template <typename OtherV, detail::TakesJoinedValues<detail::kLeft, K, V, OtherV> F>
   auto left_join(const KTable<K, OtherV>& other, F joiner, const Named& named = {}) const {
     return join_table<detail::kLeft>(other, std::move(joiner), {}, false, named);
   }
-  // The same, keeping the result in a store.
+  // Uses `materialized` as join() does.
   template <typename OtherV, detail::TakesJoinedValues<detail::kLeft, K, V, OtherV> F>
   auto left_join(const KTable<K, OtherV>& other, F joiner,
                  const Materialized<K, detail::JoinOutput<F, detail::kLeft, K, V, OtherV>>& materialized,
                  const Named& named = {}) const {
     return join_table<detail::kLeft>(other, std::move(joiner), materialized, true, named);
   }
-  // Also joins with null where either table has no value. The joiner takes both values as Nullable.
+  // Like join(), but has a row for each key of either table. The joiner must take both values as Nullable.
   template <typename OtherV, detail::TakesJoinedValues<detail::kOuter, K, V, OtherV> F>
   auto outer_join(const KTable<K, OtherV>& other, F joiner, const Named& named = {}) const {
     return join_table<detail::kOuter>(other, std::move(joiner), {}, false, named);
   }
-  // The same, keeping the result in a store.
+  // Uses `materialized` as join() does.
   template <typename OtherV, detail::TakesJoinedValues<detail::kOuter, K, V, OtherV> F>
   auto outer_join(const KTable<K, OtherV>& other, F joiner,
                   const Materialized<K, detail::JoinOutput<F, detail::kOuter, K, V, OtherV>>& materialized,
@@ -147,8 +164,14 @@ class KTable {
     return join_table<detail::kOuter>(other, std::move(joiner), materialized, true, named);
   }
 
-  // Joins each value with the value of `other` for the foreign key that `extractor([key,] value)` returns. The result
-  // has this table's key. Needs no co-partitioning. A value of `other` that serializes to no bytes counts as null.
+  // Joins each value with the value of `other` for the foreign key that `extractor([key,] value)` returns (KIP-213).
+  // The result has this table's key, which is also the key that the joiner receives, and follows updates of either
+  // table. A null foreign key matches nothing, and a value of `other` that serializes to zero bytes counts as null.
+  //
+  // Needs no co-partitioning, but both tables need value serdes. Creates two repartition topics and a subscription
+  // store. The result has a store if `materialized` has a name or a history retention, or if a later operator needs
+  // one. If a row loses its match and changes again before the first change has been joined, its old result may remain
+  // until its next match; left_join() followed by filter() avoids that.
   template <typename OtherK, typename OtherV, detail::Returns<OtherK, K, V> Extractor,
             detail::TakesJoinedValues<detail::kInner, K, V, OtherV> F>
   auto join(const KTable<OtherK, OtherV>& other, Extractor extractor, F joiner,
@@ -156,7 +179,8 @@ class KTable {
             const Materialized<K, detail::JoinOutput<F, detail::kInner, K, V, OtherV>>& materialized = {}) const {
     return join_foreign<detail::kInner>(other, std::move(extractor), std::move(joiner), joined, materialized);
   }
-  // Also joins with null if the foreign key is null or `other` has no value for it.
+  // Like join(), but joins with null if the foreign key is null or `other` has no value for it. The joiner must take
+  // the other value as Nullable.
   template <typename OtherK, typename OtherV, detail::Returns<OtherK, K, V> Extractor,
             detail::TakesJoinedValues<detail::kLeft, K, V, OtherV> F>
   auto left_join(const KTable<OtherK, OtherV>& other, Extractor extractor, F joiner,
@@ -165,7 +189,8 @@ class KTable {
     return join_foreign<detail::kLeft>(other, std::move(extractor), std::move(joiner), joined, materialized);
   }
 
-  // The name of its store if that can be queried; otherwise empty.
+  // The name of its store for interactive queries. Empty if no name was given, except for a join by key with a
+  // Materialized, which returns the generated name. The reference is valid as long as the builder.
   [[nodiscard]] const std::string& queryable_store_name() const { return detail::queryable_name(*node_); }
   // For the library.
   [[nodiscard]] detail::TableNode& node() const { return *node_; }

@@ -3,6 +3,10 @@
 //
 // What is not named gets a generated name, which contains a running number and changes when an operator is added
 // before it. Name every store and repartition topic of an application whose state has to survive such a change.
+// A name has up to 249 letters, digits, '.', '_' and '-'.
+//
+// A serde that is not set is that of the operator's input if the type is the same, and otherwise Serializer<T>. A topic
+// or store without a serde makes the topology invalid.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +24,8 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// The name of an operator's node.
+// The name of an operator's node, which appears in Topology::describe() and in error messages. It must be unique in the
+// topology.
 class Named {
  public:
   Named() = default;
@@ -32,18 +37,19 @@ class Named {
   std::string name_;
 };
 
-// The store of a table. For a windowed aggregation, K is the key without its window.
+// The store of a table. For a windowed aggregation, K is the key without its window. The changelog is the topic
+// <application.id>-<name>-changelog, which is created automatically.
 template <typename K, typename V>
 struct Materialized {
-  std::string name = {};  // only a named store can be queried
+  std::string name = {};  // unique in the topology; interactive queries use it
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
   StoreType store_type = StoreType::kPersistent;
-  bool caching = true;                     // merges the updates of a key until the next commit or eviction
+  bool caching = true;                     // forwards only a key's latest update, at commit or eviction
   bool logging = true;                     // false: no changelog, so the state does not survive a move of its task
   Settings log_config = {};                // topic settings of the changelog
-  std::optional<Duration> retention = {};  // of windows; by default until they close
-  // Makes the store of a table without windows versioned, with this much history.
+  std::optional<Duration> retention = {};  // of windows; by default, and at least, until they close
+  // Makes the store versioned, with this much history. A versioned store is never cached, and is invalid with windows.
   std::optional<Duration> history_retention = {};
 };
 
@@ -65,18 +71,18 @@ struct Repartitioned {
   StreamPartitioner<K, V> partitioner = {};
 };
 
-// A join of a stream with a table.
+// A join of a stream with a table. The serdes are those of the stream.
 template <typename K, typename V>
 struct Joined {
   std::string name = {};  // of the node, and of a repartition topic
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
-  // Delays the stream by this much stream time, so that it meets table updates that arrive out of order.
-  // The table must be versioned, with at least this much history.
+  // Delays the stream by this much stream time, so that it meets table updates that arrive out of order. The delayed
+  // records wait in a store with a changelog. The table must be versioned, with at least this much history.
   std::optional<Duration> grace_period = {};
 };
 
-// A join of two streams.
+// A join of two streams. `store_type`, `logging` and `log_config` are as in Materialized, and apply to all its stores.
 template <typename K, typename V, typename OtherV>
 struct StreamJoined {
   std::string name = {};        // the prefix of the nodes and repartition topics
@@ -89,12 +95,15 @@ struct StreamJoined {
   Settings log_config = {};
 };
 
-// Returns the partition of a key, or nothing for the hash of the key.
+// Returns the partition of a key, from 0 to `partition_count` - 1, or nothing for the hash of the key. It is not called
+// for a null key. All stream threads call it concurrently.
 template <typename K>
 using KeyPartitioner =
     std::function<std::optional<std::int32_t>(std::string_view topic, const K& key, std::int32_t partition_count)>;
 
-// A foreign-key join. A partitioner is needed for a table whose topic is not partitioned by the hash of its key.
+// A foreign-key join. `partitioner` is for the table on which the join is called, and `other_partitioner` for the
+// other. Set one if that table's topic is not partitioned by the hash of its key; it must return the partition that the
+// key has there.
 template <typename K, typename OtherK>
 struct TableJoined {
   std::string name = {};  // the prefix of the nodes, topics and subscription store

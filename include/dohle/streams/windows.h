@@ -1,5 +1,10 @@
 // The kinds of windows, and when their results are emitted. Windows follow the records' timestamps, not the clock.
-// A window accepts records until stream time has passed its end by the grace period; later ones are late.
+// A window accepts records until stream time has passed its end by the grace period. A record whose windows have all
+// closed is late, and an aggregation drops it. Stream time is the highest timestamp that the operator has seen since
+// its task started, over all keys. Without new records it stands still, unless `stream.time.idle.ms` is set.
+//
+// The functions here check nothing. Invalid lengths, such as a negative grace period, make the topology that uses them
+// invalid.
 #pragma once
 
 #include <cstdint>
@@ -13,21 +18,25 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// Windows of a fixed size, aligned to 1970: tumbling, or hopping with advance_by().
+// Windows [start, start + size) that start at the multiples of `advance`, counted from 1970. The size is at least 1 ms.
+// A window closes when stream time reaches its end plus `grace`.
 struct TimeWindows {
   Duration size = {};
   Duration advance = {};
   Duration grace = {};
 
+  // Both return tumbling windows, in which each record has exactly one window.
   [[nodiscard]] static TimeWindows of_size_with_no_grace(Duration length) { return {length, length}; }
   [[nodiscard]] static TimeWindows of_size_and_grace(Duration length, Duration after_end) {
     return {length, length, after_end};
   }
-  // A window starts every `step`, which is at most the size. A record may fall into at most 100,000 windows.
+  // Returns hopping windows that start every `step`, from 1 ms to the size. A record may fall into at most 100,000
+  // windows.
   [[nodiscard]] TimeWindows advance_by(Duration step) const { return {size, step, grace}; }
 };
 
-// A window for each distinct set of records of a key that lie at most `time_difference` apart.
+// A window [start, start + time_difference] for each distinct set of records of a key that lie at most
+// `time_difference` apart. A window closes when stream time exceeds its end plus `grace`.
 struct SlidingWindows {
   Duration time_difference = {};
   Duration grace = {};
@@ -38,7 +47,8 @@ struct SlidingWindows {
   }
 };
 
-// A window for each run of a key's records without a pause longer than `inactivity_gap`.
+// A window for each run of a key's records without a pause longer than `inactivity_gap`, from the first timestamp to
+// the last. A session closes when stream time exceeds its end plus the gap plus `grace`.
 struct SessionWindows {
   Duration inactivity_gap = {};
   Duration grace = {};
@@ -49,35 +59,40 @@ struct SessionWindows {
   }
 };
 
-// How far a record of the other stream may lie from a record of this stream to join it. Both ends are included.
+// A record at time t, of the stream on which the join is called, matches the records of the other stream from t -
+// max_before to t + max_after, both included. One of the two may be negative, but not their sum. `grace` extends how
+// long records are stored, and how long a left or outer join waits for a match.
 struct JoinWindows {
   Duration max_before = {};
   Duration max_after = {};
   Duration grace = {};
 
+  // Both return windows that reach `difference` in each direction.
   [[nodiscard]] static JoinWindows of_time_difference_with_no_grace(Duration difference) {
     return {difference, difference};
   }
   [[nodiscard]] static JoinWindows of_time_difference_and_grace(Duration difference, Duration after_end) {
     return {difference, difference, after_end};
   }
-  // Changes one end of the window.
+  // Each returns a copy with one end changed.
   [[nodiscard]] JoinWindows before(Duration difference) const { return {difference, max_after, grace}; }
   [[nodiscard]] JoinWindows after(Duration difference) const { return {max_before, difference, grace}; }
 };
 
+// When a windowed aggregation forwards its results.
 enum class EmitStrategy : std::uint8_t {
   kOnWindowUpdate,  // every new result, as far as the cache does not merge them
   kOnWindowClose,   // only the final result; checked when a record arrives, at most once a second
 };
 
-// The limits of a suppression buffer, which is held in memory.
+// The limits of the suppression buffer of one task, which is held in memory and has one record for each key.
 struct BufferConfig {
   std::int64_t max_records = std::numeric_limits<std::int64_t>::max();
   std::int64_t max_bytes = std::numeric_limits<std::int64_t>::max();
-  // Otherwise the oldest updates are emitted early. With until_window_closes(), a full buffer always fails the task.
+  // If true, exceeding a limit fails the task with kPolicyViolation; if false, the oldest updates are emitted early.
+  // until_window_closes() always fails the task.
   bool shut_down_when_full = false;
-  bool logging = true;
+  bool logging = true;       // false: no changelog, so buffered updates are lost when the task restarts or moves
   Settings log_config = {};  // topic settings of the changelog
 };
 
@@ -87,13 +102,14 @@ struct Suppressed {
   BufferConfig buffer = {};
   std::string name = {};
 
-  // Emits only the final result of each window.
+  // Holds each window's result until the window closes. A window that was deleted by then is not emitted.
   [[nodiscard]] static Suppressed until_window_closes(BufferConfig limits = {}) { return {{}, std::move(limits)}; }
-  // Emits a key's latest update once stream time has advanced by `limit` since its first.
+  // Emits a key's latest update once stream time has advanced by `limit` since its first buffered update. Later updates
+  // do not restart the wait.
   [[nodiscard]] static Suppressed until_time_limit(Duration limit, BufferConfig limits = {}) {
     return {limit, std::move(limits)};
   }
-  // Names the node, and its store `<name>-store`.
+  // Returns a copy that names the node, and its store `<name>-store`.
   [[nodiscard]] Suppressed with_name(std::string node) const { return {time_limit, buffer, std::move(node)}; }
 };
 
