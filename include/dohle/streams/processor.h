@@ -12,8 +12,9 @@
 //   };
 //
 // Each task has its own instance and calls it from one thread at a time. An exception from process() or a punctuator
-// fails the record, as `processing.exception.handler` says. forward() and the stores throw too, to end a failed task:
-// do not swallow their exceptions with catch (...).
+// fails the record, and `processing.exception.handler` decides whether it is skipped. An exception from init() always
+// fails the task, and one from close() is logged. forward() and the stores throw too, to end a failed task: do not
+// swallow their exceptions with catch (...).
 #pragma once
 
 #include <compare>
@@ -43,11 +44,12 @@ struct TaskId {
 
 // Where the record being processed was read.
 struct RecordOrigin {
-  std::string_view topic;
+  std::string_view topic;  // copy it to keep it beyond the current call
   std::int32_t partition = -1;
   std::int64_t offset = -1;
 };
 
+// The clock of a punctuator. Stream time advances only when a record is processed.
 enum class PunctuationType : std::uint8_t {
   kStreamTime,     // by the highest timestamp processed; first with the first record
   kWallClockTime,  // by the system clock; first after one interval
@@ -58,7 +60,8 @@ class Cancellable {
  public:
   Cancellable() = default;
   explicit Cancellable(std::shared_ptr<bool> is_cancelled) : is_cancelled_(std::move(is_cancelled)) {}
-  // Stops further calls. Call it from the processor or from a punctuator.
+  // Stops further calls. Call it on the task's thread, from the processor or a punctuator. It does nothing if the
+  // object was default-constructed or is already cancelled.
   void cancel() {
     if (is_cancelled_) *is_cancelled_ = true;
   }
@@ -67,7 +70,8 @@ class Cancellable {
   std::shared_ptr<bool> is_cancelled_;
 };
 
-// What a processor can ask of its task.
+// A processor's access to its task. The task owns it. Use it only from that processor's init(), process(), close() and
+// punctuators.
 class ProcessorContext {
  public:
   // The `application.id`.
@@ -76,20 +80,24 @@ class ProcessorContext {
   [[nodiscard]] virtual TaskId task_id() const = 0;
   // Absent in init() and close(), and for records that a punctuator forwarded.
   [[nodiscard]] virtual std::optional<RecordOrigin> record_metadata() const = 0;
-  // The highest timestamp that the task has processed, or -1.
+  // The highest timestamp that the task has processed, including that of the current record, or -1 if there is none.
   [[nodiscard]] virtual std::int64_t current_stream_time_ms() const = 0;
-  // The wall clock, as the task last read it.
+  // The wall clock, as the task last read it. It does not advance during a call. In a TopologyTestDriver it is the
+  // driver's clock.
   [[nodiscard]] virtual std::int64_t current_system_time_ms() const = 0;
-  // Asks for a commit soon.
+  // Requests a commit after the current record, and returns without waiting for it.
   virtual void commit() = 0;
-  // Calls `punctuator` with the current time every `interval`, which is at least 1 ms. Missed calls are skipped.
-  // With `start_ms`, the calls are due at that time plus multiples of the interval.
+  // Calls `punctuator` with the current time of the chosen clock every `interval`, on the task's thread between
+  // records. Missed calls are skipped. With `start_ms`, the calls are due at that time plus multiples of the interval.
+  // Schedules are not stored and end with the task, so create them in init(). Throws if `interval` is less than 1 ms or
+  // `start_ms` is negative.
   Cancellable schedule(Duration interval, PunctuationType type, std::function<void(std::int64_t)> punctuator,
                        std::optional<std::int64_t> start_ms = {}) {
     return add_schedule(interval.count(), type, std::move(punctuator), start_ms);
   }
-  // A store connected to this processor, or a global one, which is read-only. `Store` is a handle such as
-  // KeyValueStore<K, V>. An unknown name or another type fails the task.
+  // Returns a store that is connected to this processor, or a global one, which only its own processor can write.
+  // `Store` is a handle such as KeyValueStore<K, V>. If there is no such store, or its kind or types differ, the call
+  // throws and the task fails with kStreamsInvalidTopology.
   template <typename Store>
   [[nodiscard]] Store get_state_store(std::string_view name) {
     return Store(find_store(name, Store::kSignature));
@@ -105,7 +113,7 @@ class ProcessorContext {
   virtual std::shared_ptr<detail::RawStore> find_store(std::string_view name, const detail::StoreSignature& type) = 0;
 };
 
-// What forward() changes in the record being processed.
+// What forward() changes in the record being processed. The views need to be valid only until forward() returns.
 struct ForwardOptions {
   std::optional<std::int64_t> timestamp_ms = {};  // must not be negative
   std::optional<std::span<const Header>> headers = {};
@@ -169,26 +177,32 @@ using Supplied = typename std::invoke_result_t<const Supplier&>::element_type;
 
 }  // namespace detail
 
-// Derive from it and override process(), and init() and close() if needed. A supplier is a function that returns a new
-// instance in a std::unique_ptr.
+// Derive from it and override process(), and init() and close() if needed. context() is available from init() on.
+//
+// The topology takes a supplier: a function that returns a new instance in a std::unique_ptr, never null. Stream
+// threads call it, possibly concurrently, each time a task starts. The task owns the instance. After a rebalance or an
+// error, a new instance replaces it, so keep in stores whatever has to survive that.
 template <typename KIn, typename VIn, typename KOut = KIn, typename VOut = VIn>
 class Processor : public detail::TypedProcessor<KIn, VIn, KOut, VOut> {
  protected:
-  // Passes a record to the children, which process it before the call returns. It has the timestamp and headers of
-  // the record being processed, or the time of the punctuation.
+  // Passes a record to the children, which process it before the call returns. Key and value may be null. The record
+  // has the timestamp and headers of the record being processed; from a punctuator, it has the time of the punctuation
+  // and no headers. Throws if called from init() or close(), for a negative timestamp, and for an unknown child.
   void forward(NullableArgument<KOut> key, NullableArgument<VOut> value, const ForwardOptions& options = {}) {
     this->raw_context().forward_as(key.get(), value.get(), options);
   }
 };
 
-// A processor that keeps the key, so that its output needs no repartitioning: for KStream::process_values().
+// A processor that keeps the key, so that its output needs no repartitioning: for KStream::process_values(). It is
+// otherwise used like a Processor.
 template <typename K, typename VIn, typename VOut = VIn>
 class FixedKeyProcessor : public detail::TypedProcessor<K, VIn, K, VOut> {
  public:
   static constexpr bool kKeepsKey = true;
 
  protected:
-  // Passes `value` to the children under the key of `input`.
+  // Like Processor::forward(), under the key of `input`. Pass the record that process() received: another key is not
+  // detected, and is not repartitioned.
   void forward(const Record<K, VIn>& input, NullableArgument<VOut> value, const ForwardOptions& options = {}) {
     this->raw_context().forward_as(input.key.get(), value.get(), options);
   }

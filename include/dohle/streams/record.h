@@ -24,7 +24,8 @@ using Duration = std::chrono::milliseconds;
 // The latest point in time. Time arithmetic saturates here instead of overflowing.
 inline constexpr std::int64_t kEndOfTimeMs = std::numeric_limits<std::int64_t>::max();
 
-// A view of a key or value that may be null. It is valid during the call that received it.
+// A view of a key or value that may be null. It does not own the object, and is valid only during the call that
+// received it.
 template <typename T>
 class Nullable {
  public:
@@ -51,7 +52,8 @@ class Nullable {
   const T* object_ = nullptr;
 };
 
-// A parameter that accepts a T, anything that converts to T, a std::optional<T>, a Nullable<T> or std::nullopt.
+// A parameter that accepts a T, anything that converts to T, a std::optional<T>, a Nullable<T> or std::nullopt. It
+// refers to the caller's argument, so use it only as a parameter type, never for a variable or member.
 template <typename T>
 class NullableArgument {
  public:
@@ -73,7 +75,8 @@ class NullableArgument {
   const T* object_ = nullptr;
 };
 
-// A record on its way through a topology. It is a view, valid during the call that received it.
+// A record that a topology is processing. Key, value and headers are views, valid only during the call that received
+// the record. `timestamp_ms` is its event time.
 template <typename K, typename V>
 struct Record {
   Nullable<K> key;

@@ -1,8 +1,11 @@
 // State stores: how to declare them, and the handles through which processors read and write them.
 //
 // Every store keeps a timestamp with each value, so there are no separate timestamped kinds. Keys are ordered by their
-// serialized bytes. A handle is cheap to copy, and valid until its task closes. If a serde or the disk fails, a call
-// throws an exception that must reach the task, which reports it.
+// serialized bytes. Reads return copies, or nothing if there is no value.
+//
+// A handle refers to one task's partition of a store. It is cheap to copy, valid until the task closes, and may be used
+// only on the task's thread. A default-constructed handle must be assigned before use. A call throws if a serde fails,
+// and a write also throws for a negative time or a read-only store. Let these exceptions reach the task.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +24,7 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// Where a store keeps its data. Either kind is rebuilt from its changelog when the data is lost.
+// Where a store keeps its data: in RocksDB below `state.dir`, or in memory. Lost data is rebuilt from the changelog.
 enum class StoreType : std::uint8_t { kPersistent, kInMemory };
 
 // What a versioned store did with a write.
@@ -31,14 +34,14 @@ enum class PutResult : std::uint8_t {
   kExpired,  // dropped: older than the history retention
 };
 
-// A stored value.
+// A copy of a stored value, and the timestamp that it was written with.
 template <typename V>
 struct ValueAndTimestamp {
   V value;
   std::int64_t timestamp_ms = 0;
 };
 
-// What an iteration yields.
+// A copy of one row of a store, as a range query returns it.
 template <typename K, typename V>
 struct StoreEntry {
   K key;
@@ -113,8 +116,9 @@ struct StoreSignature {
 
 }  // namespace detail
 
-// The result of a range query, for one pass with a range-based for loop. The store may be written meanwhile; such
-// writes may or may not be seen.
+// The result of a range query, for one pass with a range-based for loop. It reads the store as it advances, so it has
+// the lifetime and thread of the store's handle. Writes during the loop are allowed, and may or may not be seen. An
+// entry is valid until the iterator advances, and may be moved from.
 template <typename K, typename V>
 class StoreRange {
  public:
@@ -205,15 +209,15 @@ class KeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kKeyVa
   void put(const K& key, NullableArgument<V> value, std::optional<std::int64_t> timestamp_ms = {}) {
     this->write(key, {}, value.get(), timestamp_ms);
   }
-  // Returns the existing value, or else stores `value`.
+  // Returns the existing value; if there is none, stores `value` and returns nothing.
   std::optional<V> put_if_absent(const K& key, const V& value) {
     std::optional<V> existing = get(key);
     if (!existing) put(key, value);
     return existing;
   }
-  // Deletes the value.
+  // Deletes the value, if there is one.
   void remove(const K& key) { put(key, std::nullopt); }
-  // The entries with `from` <= key <= `to`. A null bound is open.
+  // The entries with `from` <= key <= `to`, in ascending order. A null bound is open.
   [[nodiscard]] StoreRange<K, V> range(NullableArgument<K> from, NullableArgument<K> to) const {
     return this->scan({from.get(), to.get()});
   }
@@ -221,24 +225,25 @@ class KeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kKeyVa
   [[nodiscard]] StoreRange<K, V> reverse_range(NullableArgument<K> from, NullableArgument<K> to) const {
     return this->scan({from.get(), to.get(), true});
   }
-  // All entries.
+  // All entries in ascending order.
   [[nodiscard]] StoreRange<K, V> all() const { return this->scan({}); }
   // All entries in descending order.
   [[nodiscard]] StoreRange<K, V> reverse_all() const { return this->scan({.backward = true}); }
 };
 
-// The values that each key had over time (KIP-889).
+// The values that each key had over time (KIP-889). The history reaches back by the history retention from the highest
+// timestamp that the store has seen, over all keys.
 template <typename K, typename V>
 class VersionedKeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kVersioned> {
  public:
   using VersionedKeyValueStore::StoreHandle::StoreHandle;
 
-  // The version that was valid at `as_of_ms`; by default the latest. Before the history retention, only the latest
-  // version can be found.
+  // The version that was valid at `as_of_ms`, by default the latest, with the time from which it is valid. For a time
+  // before the history, only the key's latest version can be found.
   [[nodiscard]] std::optional<ValueAndTimestamp<V>> get(const K& key, std::int64_t as_of_ms = kEndOfTimeMs) const {
     return this->read(key, {as_of_ms, as_of_ms});
   }
-  // Adds a version that is valid from `timestamp_ms`. Null marks the key as deleted from then on.
+  // Adds or replaces the version that is valid from `timestamp_ms`. Null marks the key as deleted from then on.
   PutResult put(const K& key, NullableArgument<V> value, std::int64_t timestamp_ms) {
     return this->write(key, {}, value.get(), timestamp_ms);
   }
@@ -246,8 +251,9 @@ class VersionedKeyValueStore : public detail::StoreHandle<K, V, detail::StoreKin
   PutResult remove(const K& key, std::int64_t timestamp_ms) { return put(key, std::nullopt, timestamp_ms); }
 };
 
-// Values by key and window start. A window expires once the store has seen a start that is later by the retention.
-// Times in queries are window starts, both inclusive. The windows of one key come in time order.
+// Values by key and window start. A window expires once the store has seen a start that is later by the retention;
+// reads no longer find it, even if it is written again. Times in queries are window starts, both inclusive. The windows
+// of one key come in time order; a query for several keys is not sorted by key or by time.
 template <typename K, typename V>
 class WindowStore : public detail::StoreHandle<K, V, detail::StoreKind::kWindow> {
  public:
@@ -257,7 +263,8 @@ class WindowStore : public detail::StoreHandle<K, V, detail::StoreKind::kWindow>
   [[nodiscard]] std::optional<V> fetch(const K& key, std::int64_t start_ms) const {
     return this->read_value(key, {start_ms, start_ms});
   }
-  // Sets the value, or deletes it if null. With duplicates retained, adds the value and ignores null.
+  // Sets the value, or deletes it if null. With duplicates retained, adds the value and ignores null. The timestamp
+  // defaults to that of the record being processed.
   void put(const K& key, NullableArgument<V> value, std::int64_t start_ms,
            std::optional<std::int64_t> timestamp_ms = {}) {
     this->write(key, {start_ms, start_ms}, value.get(), timestamp_ms);
@@ -283,7 +290,8 @@ class WindowStore : public detail::StoreHandle<K, V, detail::StoreKind::kWindow>
   [[nodiscard]] StoreRange<K, V> all() const { return this->scan({}); }
 };
 
-// Values by key and session. A session expires once the store has seen an end that is later by the retention.
+// Values by key and session. A session includes both its ends, and expires once the store has seen an end that is later
+// by the retention; reads no longer find it. The store does not merge overlapping sessions.
 template <typename K, typename V>
 class SessionStore : public detail::StoreHandle<K, V, detail::StoreKind::kSession> {
  public:
@@ -293,13 +301,13 @@ class SessionStore : public detail::StoreHandle<K, V, detail::StoreKind::kSessio
   [[nodiscard]] std::optional<V> fetch_session(const K& key, Window session) const {
     return this->read_value(key, session);
   }
-  // Sets the value, or deletes it if null.
+  // Sets the value, or deletes it if null. Throws if the session ends before it starts.
   void put(const K& key, Window session, NullableArgument<V> value) { this->write(key, session, value.get(), {}); }
   // Deletes the session.
   void remove(const K& key, Window session) { put(key, session, std::nullopt); }
-  // The sessions of `key`, earliest first.
+  // The sessions of `key`, in the order of their ends.
   [[nodiscard]] StoreRange<K, V> fetch(const K& key) const { return this->scan({&key, &key}); }
-  // The sessions of `key` that overlap the time from `earliest_end_ms` to `latest_start_ms`, earliest first.
+  // Like fetch(), but only sessions with end >= `earliest_end_ms` and start <= `latest_start_ms`.
   [[nodiscard]] StoreRange<K, V> find_sessions(const K& key, std::int64_t earliest_end_ms,
                                                std::int64_t latest_start_ms) const {
     return this->scan({&key, &key, false, earliest_end_ms, kEndOfTimeMs, latest_start_ms});
@@ -313,7 +321,7 @@ class SessionStore : public detail::StoreHandle<K, V, detail::StoreKind::kSessio
   [[nodiscard]] StoreRange<K, V> all() const { return this->scan({}); }
 };
 
-// Options of a store for the Processor API.
+// Options of a store for the Processor API. A serde that is not set is Serializer<T>.
 template <typename K, typename V>
 struct StoreOptions {
   Serde<K> key_serde = {};
@@ -324,7 +332,9 @@ struct StoreOptions {
   Settings log_config = {};  // topic settings of the changelog
 };
 
-// Declares a store, for Topology::add_state_store() and StreamsBuilder::add_state_store().
+// Declares a store, for Topology::add_state_store() and StreamsBuilder::add_state_store(). Its changelog is the topic
+// <application.id>-<name>-changelog, which is created automatically. Topology::validate() reports an illegal or
+// duplicate name, a missing serde, and a retention that is negative or shorter than the window size.
 class StoreBuilder {
  public:
   // A KeyValueStore<K, V>.

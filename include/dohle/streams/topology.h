@@ -27,43 +27,50 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// Returns the event time of a record, which arrives with its Kafka timestamp. `partition_time_ms` is the highest
-// event time of the partition so far, or -1. A negative result skips the record.
+// Returns the event time of a record, which arrives with its Kafka timestamp. `partition_time_ms` is the highest event
+// time of the partition so far, or -1. A negative result skips the record, and an exception goes to
+// `deserialization.exception.handler`. All stream threads call it concurrently.
 template <typename K, typename V>
 using TimestampExtractor = std::function<std::int64_t(const Record<K, V>& record, std::int64_t partition_time_ms)>;
 
-// Returns the partition for a record, from 0 to `partition_count` - 1; or nothing, to partition by key.
+// Returns the partition for a record, from 0 to `partition_count` - 1, or nothing to partition by key. Any other number
+// fails the record. All stream threads call it concurrently.
 template <typename K, typename V>
 using StreamPartitioner = std::function<std::optional<std::int32_t>(std::string_view topic, const Record<K, V>& record,
                                                                     std::int32_t partition_count)>;
 
-// Returns the topic for a record. The topic must exist.
+// Returns the topic for a record. The topic must exist, and an illegal name fails the record. All stream threads call
+// it concurrently.
 template <typename K, typename V>
 using TopicNameExtractor = std::function<std::string(const Record<K, V>& record)>;
 
-// Where to start in a partition without a committed offset.
+// Where to start in a partition without a valid committed offset. kDefault follows `auto.offset.reset`, and kNone fails
+// with kOffsetOutOfRange. Global stores ignore it.
 enum class AutoOffsetReset : std::uint8_t { kDefault, kEarliest, kLatest, kNone };
 
-// How to read a topic.
+// How to read a topic. A serde that is not set is Serializer<T>. A record that cannot be deserialized goes to
+// `deserialization.exception.handler`.
 template <typename K, typename V>
 struct Consumed {
   std::string name = {};  // of the source node, in the DSL
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
-  TimestampExtractor<K, V> timestamp_extractor = {};  // by default the Kafka timestamp, which must not be negative
+  TimestampExtractor<K, V> timestamp_extractor = {};  // by default `default.timestamp.extractor`
   AutoOffsetReset offset_reset = AutoOffsetReset::kDefault;
 };
 
-// How to write a topic.
+// How to write a topic. In the DSL, a serde that is not set is that of the stream, and the default partitioner hashes a
+// windowed key without its window. Topology::add_sink() uses Serializer<T>, and hashes the whole key.
 template <typename K, typename V>
 struct Produced {
   std::string name = {};  // of the sink node, in the DSL
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
-  StreamPartitioner<K, V> partitioner = {};  // by default the hash of the key, without its window
+  StreamPartitioner<K, V> partitioner = {};  // by default the hash of the serialized key
 };
 
-// A node that emits records of these types, as a parent for other nodes.
+// A node that emits records of these types, as a parent for other nodes. It holds only the name, so it also works with
+// a copy of its topology.
 template <typename K, typename V>
 struct Node {
   std::string name;
@@ -129,8 +136,11 @@ template <typename K, typename V>
 
 }  // namespace detail
 
-// A mistake, such as a duplicate name, does not interrupt building: the first one is returned by validate() and by
-// whatever runs the topology. Copies are independent. Not thread-safe.
+// Describes the processing; KafkaStreams and TopologyTestDriver run a copy of it. Node names must be unique, and a
+// node's parents must be added before it. A topology that is built by hand repartitions nothing.
+//
+// An invalid call, such as one with a duplicate name, does not interrupt building: validate() and whatever runs the
+// topology return the first error. Copies can be changed independently. Not thread-safe.
 class Topology {
  public:
   Topology();
@@ -138,7 +148,7 @@ class Topology {
   Topology& operator=(const Topology& other);
   ~Topology();
 
-  // Adds a node that reads `topics`. A topic can have only one source.
+  // Adds a node that reads `topics`, which must exist when the application runs. A topic can have only one source.
   template <typename K, typename V>
   Node<K, V> add_source(const std::string& name, std::initializer_list<std::string> topics,
                         const Consumed<K, V>& consumed = {}) {
@@ -146,7 +156,8 @@ class Topology {
     return {name};
   }
 
-  // Adds a node that runs the Processor that `supplier` returns on the output of `parents`.
+  // Adds a node that runs a Processor on the output of `parents`, of which there must be at least one. Processor
+  // describes `supplier`.
   template <typename Supplier, typename P = detail::Supplied<Supplier>>
   Node<typename P::OutputKey, typename P::OutputValue> add_processor(
       const std::string& name, Supplier supplier,
@@ -157,7 +168,8 @@ class Topology {
     return {name};
   }
 
-  // Adds a node that writes the output of `parent` to `topic`.
+  // Adds a node that writes the output of `parent` to `topic`, which must exist. Null keys and values are written as
+  // null.
   template <typename K, typename V>
   void add_sink(const std::string& name, std::string topic, const Node<K, V>& parent,
                 const Produced<K, V>& produced = {}) {
@@ -178,13 +190,16 @@ class Topology {
     add_raw_sink(name, detail::sink_definition<K, V>(std::move(extractor), produced), {parent.name});
   }
 
-  // Adds a store, and connects it to the processors of these names.
+  // Adds a store, and connects it to the processors of these names, which must have been added. Processors that share a
+  // store run in the same task. The store and its changelog are created only if a processor is connected to it.
   void add_state_store(const StoreBuilder& store, std::initializer_list<std::string> processors = {});
-  // Gives a processor access to stores that were added before.
+  // Gives a processor access to stores. Both must have been added, and neither may be global.
   void connect_processor_and_state_stores(const std::string& processor, std::initializer_list<std::string> stores);
 
-  // Adds a key-value store that every instance fills from all partitions of `topic`, through the Processor that
-  // `supplier` returns. All other processors can read it without being connected.
+  // Adds a key-value store that every instance fills from `topic`, through the Processor that `supplier` returns. That
+  // processor runs on a separate thread, and reads the partitions that the topic had when the instance started. It is
+  // also run to rebuild the store, which has neither a cache nor a changelog. All other processors can read the store
+  // without being connected, and start only when it is loaded.
   template <typename Supplier, typename P = detail::Supplied<Supplier>>
   void add_global_store(const StoreBuilder& store, const std::string& source_name, std::string topic,
                         const std::string& processor_name, Supplier supplier,
@@ -193,9 +208,12 @@ class Topology {
                          std::move(supplier));
   }
 
-  // The first mistake made in building, if any.
+  // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, and for repartition topics
+  // that must be co-partitioned but were given different partition counts. It does not contact a broker, so it cannot
+  // detect missing topics.
   [[nodiscard]] Result<> validate() const;
-  // The sub-topologies and their nodes, in the text of Java's TopologyDescription.
+  // The sub-topologies and their nodes, in the text of Java's TopologyDescription. It may be incomplete if validate()
+  // fails.
   [[nodiscard]] std::string describe() const;
 
   // For the library.
