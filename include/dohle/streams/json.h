@@ -12,6 +12,9 @@
 // A field is a bool, a number, a std::string, such a struct, or a std::optional, std::vector or std::map with string
 // keys of these. When reading, unknown members are ignored and missing ones keep their default. A member of the wrong
 // type, a number that does not fit, and null for anything but a std::optional are errors.
+//
+// When writing, every field is included, and an empty std::optional is null. Numbers that are not finite are the
+// strings "NaN", "Infinity" and "-Infinity", which are also read. A struct must be default-constructible.
 #pragma once
 
 #include <concepts>
@@ -162,7 +165,8 @@ struct JsonSerializer {
 
 }  // namespace detail
 
-// JSON for any type that can be a field, such as std::vector<std::string>.
+// JSON for any type that can be a field, such as std::vector<std::string>. Reading fails with kInvalidRecord if the
+// bytes are not valid JSON or do not fit T. A null key or value stays null; it is not the JSON text `null`.
 template <typename T>
 [[nodiscard]] Serde<T> json_serde() {
   return Serde<T>([](std::string_view /*topic*/, const T& value) { return detail::JsonSerializer<T>::write(value); },

@@ -37,14 +37,15 @@ enum class State : std::uint8_t {
 // Java's name: "RUNNING".
 [[nodiscard]] std::string_view to_string(State state);
 
-// What to do about an error that retrying does not solve.
+// What to do about an error that retrying does not solve. kReplaceThread acts as kShutdownClient for an error of the
+// group or of a global store, and while the instance is closing.
 enum class ErrorResponse : std::uint8_t {
   kShutdownClient,       // stop this instance
   kShutdownApplication,  // stop all instances
   kReplaceThread,        // drop the thread's uncommitted work, and continue from the last commit
 };
 
-// How far a store of an active task has been restored.
+// How far a store of an active task has been restored, in offsets of its changelog. `end_offset` is exclusive.
 struct RestoreProgress {
   std::string store;
   TopicPartition changelog;
@@ -54,13 +55,15 @@ struct RestoreProgress {
   [[nodiscard]] bool is_done() const { return next_offset >= end_offset; }
 };
 
-// All are optional. Stream threads call them, one call at a time. They may call state(), pause(), resume(),
-// request_close() and metrics(). Their exceptions are logged.
+// All are optional. They are called one at a time, on the instance's threads; on_state_change also runs in start(), and
+// in the call that closes an instance that was never started. They may call state(), pause(), resume(), request_close()
+// and metrics(), but nothing that blocks. Their exceptions are logged and dropped.
 struct Listeners {
   std::function<void(State current, State previous)> on_state_change = {};
   // At the start of a restore, after each batch, and at the end.
   std::function<void(const RestoreProgress&)> on_restore = {};
-  // Without it, kShutdownClient.
+  // Decides about an error that retrying does not solve. If it is not set or throws, the response is kShutdownClient.
+  // It is not called again once an error has begun to stop the instance.
   std::function<ErrorResponse(const Error&)> on_error = {};
 };
 
@@ -71,7 +74,7 @@ struct HostInfo {
   friend auto operator<=>(const HostInfo&, const HostInfo&) = default;
 };
 
-// Which instances hold a key.
+// Which instances hold a key. For a global store, it is this instance, and the partition is -1.
 struct KeyQueryMetadata {
   HostInfo active_host;
   std::vector<HostInfo> standby_hosts;
@@ -88,46 +91,65 @@ namespace detail {
 class KafkaStreamsCore;
 }
 
-// Thread-safe.
+// Thread-safe. Calls that block fail with kInvalidRequest on the instance's own threads, that is, from a processor, a
+// DSL function or a listener. A moved-from object can only be assigned or destroyed.
 class KafkaStreams {
  public:
-  // Checks the topology and the settings, and locks the state directory. Does not contact a broker.
+  // Checks and copies the topology and the settings, and creates and locks <state.dir>/<application.id>. Does not
+  // contact a broker. Fails with kStreamsInvalidTopology, for an invalid setting, or with kKafkaStorageError if another
+  // instance has locked the directory.
   [[nodiscard]] static Result<KafkaStreams> open(const Topology& topology, const Settings& settings,
                                                  Listeners listeners = {});
   KafkaStreams(KafkaStreams&& other) noexcept;
+  // Closes the instance that this object held, as the destructor does.
   KafkaStreams& operator=(KafkaStreams&& other) noexcept;
-  // Calls close(). Not from a stream thread.
+  // Closes the instance and blocks until it has stopped; call close() first to learn of an error. Must not run on one
+  // of the instance's threads.
   ~KafkaStreams();
 
-  // Deletes the application's local state, which is then restored from the changelogs. Only before start().
+  // Deletes this instance's local stores, which are then restored from their changelogs. It changes no topic or offset.
+  // Fails with kInvalidRequest unless the state is kCreated.
   Result<> clean_up();
-  // Starts the threads, and returns at once. Only once.
+  // Starts the threads, and returns without waiting for a broker. Later errors go to Listeners::on_error and wait().
+  // Fails with kInvalidRequest unless the state is kCreated, so a closed instance cannot be started again.
   Result<> start();
-  // Blocks until the instance has stopped, and returns the error that stopped it, if any.
+  // Blocks until the state is final, and returns the error that stopped the instance, if any. Fails with
+  // kInvalidRequest if the instance was neither started nor asked to close.
   Result<> wait();
   // Makes the threads commit, leave the group and stop. Does not block, and is safe in a signal handler.
   void request_close();
-  // request_close() and wait(). After `timeout`, what has not been committed is left to the next owner of the tasks.
+  // Calls request_close() and wait(), and may be repeated. After `timeout` the threads stop waiting for the brokers,
+  // and what has not been committed is left to the next owner of the tasks. A running processor is not interrupted, so
+  // the call can take longer.
   Result<> close(Duration timeout = std::chrono::seconds(30));
 
-  // Stops processing and punctuation until resume(). The instance keeps its tasks, commits, restores and serves
-  // queries.
+  // Stops processing and punctuation until resume(), without waiting for the records in progress. The instance keeps
+  // its tasks, commits, restores, updates global stores and serves queries, and state() does not change. It may be
+  // called before start().
   void pause();
   void resume();
   [[nodiscard]] bool is_paused() const;
   [[nodiscard]] State state() const;
 
-  // Sums over all threads and tasks, at most about a second old.
+  // The metrics by name, summed over all threads and tasks. The threads publish their values periodically, so they can
+  // be about a second old. A task's counters start at 0 when it is opened, so a sum can decrease.
   [[nodiscard]] Metrics metrics() const;
-  // The same by thread and task, in Prometheus' text format.
+  // The metrics by thread and task, in Prometheus' text format. Their names start with `kafka_streams_`.
   [[nodiscard]] std::string prometheus_metrics() const;
 
   // Interactive queries read this instance's partitions of a store, including writes that are not committed yet. They
-  // block until the stream threads have time, and must not be called from one. They fail with
-  // kRebalanceInProgress while a partition is being restored, and kNotLeaderOrFollower if none is here.
+  // block until the stream threads have time. Partitions are read one after another, not as one snapshot. The errors
+  // are:
+  //
+  // - kRebalanceInProgress: a selected partition is being restored; or the state is not kRunning, and the options set
+  //   neither `partition` nor `stale_stores`.
+  // - kNotLeaderOrFollower: no selected partition is on this instance.
+  // - kInvalidRequest: the topology has no such store, or its kind or types differ from those of the call.
+  // - kInvalidRecord: a serde failed, or `visit` threw a std::exception.
 
-  // Calls `visit(const Store&)` for each partition, on its stream thread, which processes nothing meanwhile.
-  // `Store` is a handle such as KeyValueStore<K, V>; it is valid during the call.
+  // Calls `visit(const Store&)` for each partition, on its stream thread, which processes nothing meanwhile. `Store` is
+  // a handle such as KeyValueStore<K, V>. The handle and its ranges are valid only during that call, and must not be
+  // used to write. After an error, some partitions may already have been visited.
   template <typename Store, typename Visit>
   Result<> query(std::string_view store, Visit visit, const QueryOptions& options = {}) const {
     return query_raw(store, Store::kSignature, options, [&](std::shared_ptr<detail::RawStore> raw) {
@@ -135,7 +157,8 @@ class KafkaStreams {
       visit(handle);
     });
   }
-  // The value of `key` in a key-value store.
+  // The value of `key` in a key-value store, or nothing if no selected partition has it. A key that belongs to another
+  // instance also gives nothing, unless `options.partition` names its partition; see query_metadata_for_key().
   template <typename K, typename V>
   [[nodiscard]] Result<std::optional<V>> get(std::string_view store, const K& key,
                                              const QueryOptions& options = {}) const {
@@ -145,7 +168,8 @@ class KafkaStreams {
     if (!read) return read.error();
     return value;
   }
-  // The entries with `from` <= key <= `to`, in key order within each partition. A null bound is open.
+  // The entries of a key-value store with `from` <= key <= `to`, ordered by serialized key within each partition. A
+  // null bound is open. All entries are copied into the result; use query() to read a large range.
   template <typename K, typename V>
   [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> range(std::string_view store, NullableArgument<K> from,
                                                             NullableArgument<K> to,
@@ -154,7 +178,7 @@ class KafkaStreams {
       return partition.range(Nullable<K>(from.get()), Nullable<K>(to.get()));
     });
   }
-  // The windows of `key` that start from `from_ms` to `to_ms`.
+  // The windows of `key` in a window store that start from `from_ms` to `to_ms`, both included.
   template <typename K, typename V>
   [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> fetch(std::string_view store, const K& key, std::int64_t from_ms,
                                                             std::int64_t to_ms,
@@ -162,12 +186,16 @@ class KafkaStreams {
     return collect<WindowStore<K, V>>(store, options,
                                       [&](const auto& partition) { return partition.fetch(key, from_ms, to_ms); });
   }
-  // The instances that hold `key`, if it is partitioned by its hash. All instances must set `application.server`.
+  // The instances that hold `key`, if the store's input is partitioned by the hash of the serialized key. It uses the
+  // last assignment that this instance received, and sends no request. All instances must set `application.server`.
+  // Fails with kInvalidConfig if this one does not, with kRebalanceInProgress while the owner is not known, and with
+  // kInvalidRequest for an unknown store or another key type.
   template <typename K>
   [[nodiscard]] Result<KeyQueryMetadata> query_metadata_for_key(std::string_view store, const K& key) const {
     return locate(store, typeid(K), &key);
   }
-  // The instances with an active partition of `store`.
+  // The instances with an active partition of `store` and an `application.server`, sorted. Empty until an assignment is
+  // known. Fails with kInvalidRequest for an unknown store.
   [[nodiscard]] Result<std::vector<HostInfo>> hosts_for_store(std::string_view store) const;
 
  private:

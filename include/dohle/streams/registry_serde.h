@@ -24,12 +24,16 @@ namespace detail {
 
 }  // namespace detail
 
-// Writes records with `schema`, and reads those of any schema; Avro records of another version are resolved to
-// `schema`. `settings` are those of SchemaRegistry::open(). `payload` converts T to what SchemaRegistry takes: JSON for
-// Avro and JSON Schema, a serialized message for Protobuf. The default serves std::string, in JsonForm::kExact, and
-// structs with json_fields(), in JsonForm::kPlain.
-// A failure of the registry skips no record: while it cannot be reached the task is retried for `task.timeout.ms`, and
-// if it rejects the credentials or the schema the task fails.
+// Returns a serde that writes records with `schema`, and reads those of any schema; Avro records of another version are
+// resolved to `schema`. `settings` and errors are those of SchemaRegistry::open(). Set `is_key` for a key serde, so
+// that it uses the key's subject. For a store, the subject is derived from its changelog.
+//
+// `payload` converts T to what SchemaRegistry takes: JSON for Avro and JSON Schema, a serialized message for Protobuf.
+// The default serves std::string, in JsonForm::kExact, and structs with json_fields(), in JsonForm::kPlain.
+//
+// The serde and its copies share one client, which a lock restricts to one thread at a time. The first record of each
+// schema blocks until the registry responds. A failure of the registry skips no record: while it cannot be reached the
+// task is retried for `task.timeout.ms`, and if it rejects the credentials or the schema the task fails.
 template <typename T>
 [[nodiscard]] Result<Serde<T>> registry_serde(const Settings& settings, Schema schema, bool is_key = false,
                                               const Serde<T>& payload = {}) {
@@ -52,7 +56,9 @@ template <typename T>
   return Serde<T>(detail::synchronized_codec(serde.type().codec));
 }
 
-// For a class that protoc has generated: without a registry, or as the `payload` of registry_serde().
+// Protobuf's binary encoding, for a class that protoc has generated: use it without a registry, or as the `payload` of
+// registry_serde(). Reading fails with kInvalidRecord if the bytes cannot be parsed. The program must link Protobuf's
+// library itself.
 template <typename Message>
 [[nodiscard]] Serde<Message> protobuf_serde() {
   return Serde<Message>([](std::string_view /*topic*/, const Message& message) { return message.SerializeAsString(); },

@@ -139,8 +139,8 @@ template <typename T>
 
 }  // namespace detail
 
-// A serializer and deserializer for T. Copies share their functions, which all stream threads call concurrently.
-// Null never reaches them.
+// A serializer and deserializer for T. Copies share their functions, which all stream threads call concurrently. Null
+// never reaches them. Their arguments are valid only during the call.
 template <typename T>
 class Serde {
  public:
@@ -162,11 +162,14 @@ class Serde {
     return Serde(detail::data_type<T>().codec);
   }
 
-  // The bytes of `object`.
+  // The bytes of `object`. Fails with kInvalidConfig if the serde is not set and T has no Serializer. An error or a
+  // std::exception from the function becomes kInvalidRecord; kNetworkException and fatal errors are returned as they
+  // are.
   [[nodiscard]] Result<std::string> serialize(std::string_view topic, const T& object) const {
     return detail::try_write(type().codec.get(), topic, &object);
   }
-  // The object that `bytes` hold. Null is an error.
+  // The object that `bytes` hold, with the errors of serialize(). Null is kInvalidRecord. A std::string_view result
+  // views `bytes`.
   [[nodiscard]] Result<T> deserialize(std::string_view topic, Bytes bytes) const {
     detail::Box box;
     if (const Result<> read = detail::try_read(type().codec.get(), topic, bytes, box); !read) return read.error();
@@ -180,13 +183,14 @@ class Serde {
   detail::CodecPtr codec_;
 };
 
-// For keys of tumbling, hopping and sliding windows of `size`: the key, then the window's start.
+// For keys of tumbling, hopping and sliding windows: the key, then the window's start as 8 bytes, big-endian. The end
+// is not stored but read as the start plus `size`, so `size` must be the windows' size or time difference.
 template <typename K>
 [[nodiscard]] Serde<Windowed<K>> time_windowed_serde(Duration size, const Serde<K>& key = {}) {
   return Serde<Windowed<K>>(detail::windowed_codec(key.type().codec, detail::kWindowedAccess<K>, size.count()));
 }
 
-// For keys of session windows: the key, then the window's end and start.
+// For keys of session windows: the key, then the window's end and start, each as 8 bytes, big-endian.
 template <typename K>
 [[nodiscard]] Serde<Windowed<K>> session_windowed_serde(const Serde<K>& key = {}) {
   return Serde<Windowed<K>>(detail::windowed_codec(key.type().codec, detail::kWindowedAccess<K>, -1));

@@ -6,8 +6,10 @@
 //   ASSERT_TRUE(lines.pipe_input(std::nullopt, "to be or not to be"));
 //   EXPECT_EQ(counts.read_key_values_to_map()->at("be"), 2);
 //
-// Every topic has one partition, and all sub-topologies run in one task. A call returns when all its consequences have
-// been processed. After an error from processing, the driver stays failed.
+// Every topic has one partition, and all sub-topologies run in one task, so the driver cannot reveal partitioning
+// errors. A call returns when all its consequences have been processed, including records that the topology writes and
+// reads back. After an error from processing, the driver stays failed and returns that error again. The driver, its
+// topics and its stores are not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +29,7 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// A record that the topology has written.
+// A copy of a record that the topology has written. An empty optional stands for null.
 template <typename K, typename V>
 struct TestRecord {
   std::optional<K> key = {};
@@ -48,14 +50,16 @@ using TestBytes = TestRecord<std::string, std::string>;
 
 }  // namespace detail
 
-// Valid as long as its driver.
+// Writes records to a source topic. Valid as long as its driver, also after a move or restart() of the driver.
 template <typename K, typename V>
 class TestInputTopic {
  public:
   TestInputTopic(detail::TestDriverCore& driver, std::string topic, const Serde<K>& key, const Serde<V>& value)
       : driver_(&driver), topic_(std::move(topic)), key_(key.type()), value_(value.type()) {}
 
-  // Processes one record. Its timestamp defaults to the driver's wall clock.
+  // Serializes and processes one record; key and value may be null. Its timestamp defaults to the driver's wall clock,
+  // which this call does not advance. Returns the error of a serde or of processing, or kUnknownTopicOrPartition if the
+  // topology does not read the topic.
   Result<> pipe_input(NullableArgument<K> key, NullableArgument<V> value, std::optional<std::int64_t> timestamp_ms = {},
                       const std::vector<Header>& headers = {}) const {
     return detail::pipe(*driver_, topic_, key_, value_, {key.get(), value.get(), timestamp_ms.value_or(0), headers},
@@ -69,14 +73,16 @@ class TestInputTopic {
   detail::DataType value_;
 };
 
-// Valid as long as its driver.
+// Reads what the topology has written to a topic. Valid as long as its driver. A read removes the records, also for
+// other objects that read the same topic.
 template <typename K, typename V>
 class TestOutputTopic {
  public:
   TestOutputTopic(detail::TestDriverCore& driver, std::string topic, Serde<K> key, Serde<V> value)
       : driver_(&driver), topic_(std::move(topic)), key_(std::move(key)), value_(std::move(value)) {}
 
-  // The records written since the last read. An error if one cannot be deserialized.
+  // The records written since the last read, in order. If one cannot be deserialized, returns the error and discards
+  // them all.
   [[nodiscard]] Result<std::vector<TestRecord<K, V>>> read_records() const {
     std::vector<TestRecord<K, V>> records;
     for (detail::TestBytes& bytes : detail::take_output(*driver_, topic_)) {
@@ -87,7 +93,8 @@ class TestOutputTopic {
     }
     return records;
   }
-  // The same records as a table: the last value of each key, without deleted and null keys.
+  // Like read_records(), but returns the last value of each key, without deleted and null keys. Records of earlier
+  // reads are not included.
   [[nodiscard]] Result<std::map<K, V>> read_key_values_to_map() const {
     Result<std::vector<TestRecord<K, V>>> records = read_records();
     if (!records) return records.error();
@@ -118,20 +125,24 @@ class TestOutputTopic {
 
 class TopologyTestDriver {
  public:
-  // `settings` are those of an application; `application.id` defaults to "test". All stores are in memory.
+  // Copies the topology and initializes its processors. `settings` are those of an application; `application.id`
+  // defaults to "test". All stores are in memory. The wall clock starts at `wall_clock_ms`, and moves only with
+  // advance_wall_clock_time(). Fails for an invalid topology or setting, or if a processor's init() throws.
   [[nodiscard]] static Result<TopologyTestDriver> open(const Topology& topology, const Settings& settings = {},
                                                        std::int64_t wall_clock_ms = 0);
   TopologyTestDriver(TopologyTestDriver&& other) noexcept;
   TopologyTestDriver& operator=(TopologyTestDriver&& other) noexcept;
   ~TopologyTestDriver();
 
-  // A topic that the topology reads.
+  // A topic that the topology reads; pipe_input() checks the name. A serde that is not set is Serializer<T>, not the
+  // serde of the topology's source.
   template <typename K, typename V>
   [[nodiscard]] TestInputTopic<K, V> create_input_topic(std::string topic, const Serde<K>& key = {},
                                                         const Serde<V>& value = {}) {
     return {*core_, std::move(topic), key, value};
   }
-  // A topic that the topology writes; changelogs and repartition topics go by their full names.
+  // A topic that the topology writes; changelogs and repartition topics go by their full names. An unknown name is not
+  // an error: the topic has no records. A serde that is not set is Serializer<T>.
   template <typename K, typename V>
   [[nodiscard]] TestOutputTopic<K, V> create_output_topic(std::string topic, const Serde<K>& key = {},
                                                           const Serde<V>& value = {}) {
@@ -140,7 +151,8 @@ class TopologyTestDriver {
   // The topics that have been written to, sorted.
   [[nodiscard]] std::vector<std::string> produced_topic_names() const;
 
-  // Moves the wall clock, and runs what is due by it.
+  // Moves the wall clock in one step, and runs each wall-clock punctuator that is due once. Fails with kInvalidRequest
+  // if `advance` is negative.
   Result<> advance_wall_clock_time(Duration advance);
   // By default the driver commits after each record, so caches hide no update. Without that, they merge updates as in
   // an application, until commit().
@@ -148,10 +160,13 @@ class TopologyTestDriver {
   // Flushes the caches, until no record is left in any repartition topic or cache.
   Result<> commit();
   // Commits, and replaces the task with one that restores its state from the changelogs, as on another instance.
-  // Handles of stores become invalid.
+  // Processors are created again, and stores without a changelog become empty. Global stores are kept. Handles of all
+  // other stores become invalid.
   Result<> restart();
 
-  // A store of the topology, to read or to fill. `Store` is a handle such as KeyValueStore<K, V>.
+  // A store of the topology, to read or to fill. `Store` is a handle such as KeyValueStore<K, V>, valid until restart()
+  // or the destruction of the driver. Fails with kResourceNotFound for an unknown name, and with kInvalidRequest if the
+  // kind or types differ.
   template <typename Store>
   [[nodiscard]] Result<Store> get_state_store(std::string_view name) {
     Result<std::shared_ptr<detail::RawStore>> store = find_store(name, Store::kSignature);
