@@ -11,13 +11,20 @@
 
 namespace dohle {
 
+// Without the whitespace that a .properties file can have around a value.
+[[nodiscard]] inline std::string_view trimmed_setting(std::string_view value) {
+  constexpr std::string_view kWhitespace = " \t\r\n\f";
+  value.remove_prefix(std::min(value.find_first_not_of(kWhitespace), value.size()));
+  return value.substr(0, value.find_last_not_of(kWhitespace) + 1);
+}
+
 // The items between commas, trimmed. Empty ones are left out.
 [[nodiscard]] inline std::vector<std::string> list_items(std::string_view list) {
   std::vector<std::string> items;
   while (!list.empty()) {
     const std::string_view item = list.substr(0, list.find(','));
     list.remove_prefix(std::min(item.size() + 1, list.size()));
-    if (!trimmed(item).empty()) items.emplace_back(trimmed(item));
+    if (!trimmed_setting(item).empty()) items.emplace_back(trimmed_setting(item));
   }
   return items;
 }
@@ -31,10 +38,11 @@ namespace dohle {
   return out;
 }
 
-// Trimmed; empty if it is not set.
-[[nodiscard]] inline std::string_view setting_text(const PropertyMap& settings, std::string_view key) {
+// Trimmed; `default_value` if it is not set.
+[[nodiscard]] inline std::string_view setting_text(const PropertyMap& settings, std::string_view key,
+                                                   std::string_view default_value = {}) {
   const auto at = settings.find(key);
-  return at == settings.end() ? std::string_view() : trimmed(at->second);
+  return at == settings.end() ? default_value : trimmed_setting(at->second);
 }
 
 }  // namespace dohle
