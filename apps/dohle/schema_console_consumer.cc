@@ -5,13 +5,14 @@
 #include <string>
 #include <utility>
 
+#include <base/check.h>
+#include <base/config_keys.h>
 #include <fmt/format.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <registry/registry_client.h>
 
 #include "dohle/schema_console_properties.h"
 #include "dohle/schema_registry.h"
-#include "tools/cli/property_values.h"
 #include "tools/console/console_plugins.h"
 #include "tools/console/message_formatter.h"
 
@@ -33,11 +34,13 @@ class SchemaDeserializer final : public RecordDeserializer {
  public:
   SchemaDeserializer(Properties properties, PrintedPart key, PrintedPart value)
       : properties_(std::move(properties)), key_(std::move(key)), value_(std::move(value)) {
-    read_bool(properties_, "print.schema.ids", prints_ids_);
-    read_bool(properties_, "preserve.json.field.name", preserves_field_names_);
-    read_bool(properties_, "json.fail.invalid.schema", validates_json_);
-    read_text(properties_, "schema.id.separator", id_separator_);
-    read_text(properties_, "null.literal", null_literal_);
+    const ConfigKeys keys{
+        config_key("print.schema.ids", prints_ids_, "Prints the schema id after the data."),
+        config_key("preserve.json.field.name", preserves_field_names_, "Keeps Protobuf's field names."),
+        config_key("json.fail.invalid.schema", validates_json_, "Validates JSON against its schema."),
+        config_key("schema.id.separator", id_separator_, "Precedes the schema id."),
+        config_key("null.literal", null_literal_, "Printed for null.")};
+    DOHLE_CHECK(read_keys(properties_, keys, kUntrimmed | kLenient));
   }
 
   Result<> open(runtime::Shard& shard) override {
@@ -100,7 +103,7 @@ Checked<PrintedPart> printed_part(Properties& properties, bool is_key) {
   const auto strategy = subject_strategy(properties, is_key);
   if (!strategy) return complain(strategy.error());
   PrintedPart out{.is_key = is_key, .has_schema = !is_key, .strategy = *strategy};
-  read_bool(properties, is_key ? "print.key" : "print.value", out.has_schema);
+  DOHLE_CHECK(read_keys(properties, {config_key(is_key ? "print.key" : "print.value", out.has_schema)}, kLenient));
   const auto named = properties.find(is_key ? "key.deserializer" : "value.deserializer");
   if (named == properties.end()) return out;
   if (uses_registry(named->second)) {

@@ -1,11 +1,12 @@
 // kafka-avro-console-producer and its JSON Schema and Protobuf variants: the console producer with a serializer that
 // writes lines of JSON with a schema from a Schema Registry.
-#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include <base/config_keys.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <registry/registry_client.h>
@@ -18,8 +19,6 @@ namespace dohle::app {
 namespace {
 
 using client::Properties;
-using client::property_bool;
-using client::property_text;
 using registry::RegisteredSchema;
 using registry::RegistryClient;
 using runtime::Task;
@@ -41,21 +40,19 @@ struct SchemaChoice {
 // Null where the property is not set.
 Result<Json> json_property(const Properties& properties, const std::string& key) {
   if (!properties.contains(key)) return Json();
-  auto json = parse_json(property_text(properties, key, ""));
+  auto json = parse_json(setting_text(properties, key));
   if (!json) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", key, json.error().message));
   return json;
 }
 
 Result<RegistryClient::Question> read_question(const Properties& properties, const std::string& part) {
   RegistryClient::Question out;
-  out.text = property_text(properties, part + ".schema", "");
-  if (const std::string file = property_text(properties, part + ".schema.file", "");
-      out.text.empty() && !file.empty()) {
+  out.text = setting_text(properties, part + ".schema");
+  if (const std::string file(setting_text(properties, part + ".schema.file")); out.text.empty() && !file.empty()) {
     auto loaded = load_text(file);
     if (!loaded) return fail(Errc::kNotFound, loaded.error().message);
     out.text = std::move(*loaded);
   }
-  DOHLE_ASSIGN(out.normalize, property_bool(properties, "normalize.schemas", false));
   DOHLE_ASSIGN(out.metadata, json_property(properties, part + ".metadata"));
   DOHLE_ASSIGN(Json listed, json_property(properties, part + ".refs"));
   auto references = registry::read_references(Json::object().add("references", std::move(listed)));
@@ -68,23 +65,27 @@ Result<RegistryClient::Question> read_question(const Properties& properties, con
 }
 
 Result<SchemaChoice> read_choice(const Properties& properties, std::string_view type, bool is_key) {
-  constexpr std::int64_t kMaxId = std::numeric_limits<std::int32_t>::max();
   const std::string part = is_key ? "key" : "value";
-  SchemaChoice out{.is_key = is_key, .message_name = property_text(properties, part + ".schema.full.name", "")};
+  SchemaChoice out{.is_key = is_key};
   DOHLE_ASSIGN(out.strategy, subject_strategy(properties, is_key));
   DOHLE_ASSIGN(out.question, read_question(properties, part));
   out.question.type = type;
-  DOHLE_ASSIGN(out.registers, property_bool(properties, "auto.register.schemas", true));
-  DOHLE_ASSIGN(out.registers, property_bool(properties, "auto.register", out.registers));
-  DOHLE_ASSIGN(out.id, client::property_number(properties, part + ".schema.id", -1, -1, kMaxId));
+  const std::string name_key = part + ".schema.full.name";
+  const std::string id_key = part + ".schema.id";
+  const ConfigKeys keys{config_key(name_key, out.message_name, "The Protobuf message."),
+                        config_key("normalize.schemas", out.question.normalize, "The registry normalizes the schema."),
+                        config_key("auto.register.schemas", out.registers, "Registers a missing schema."),
+                        config_key("auto.register", out.registers, "Overrides auto.register.schemas."),
+                        config_key(id_key, out.id, -1, INT32_MAX, "Replaces the given schema.")};
+  DOHLE_TRY(read_keys(properties, keys, kKafkaWording));
   if (out.id >= 0) out.question.text.clear();
   // As in Confluent's serializers, automatic registration takes precedence. A key without a schema stays text.
   if (out.id >= 0 || (out.question.text.empty() ? is_key : out.registers)) return out;
-  DOHLE_ASSIGN(out.id, client::property_number(properties, "use.schema.id", -1, -1, kMaxId));
-  DOHLE_ASSIGN(out.uses_latest, property_bool(properties, "use.latest.version", false));
-  DOHLE_ASSIGN(
-      out.is_strict,
-      property_bool(properties, out.id >= 0 ? "id.compatibility.strict" : "latest.compatibility.strict", true));
+  const ConfigKeys choices{config_key("use.schema.id", out.id, -1, INT32_MAX, "Writes with this schema."),
+                           config_key("use.latest.version", out.uses_latest, "Writes with the latest schema.")};
+  DOHLE_TRY(read_keys(properties, choices, kKafkaWording));
+  const char* strict = out.id >= 0 ? "id.compatibility.strict" : "latest.compatibility.strict";
+  DOHLE_TRY(read_keys(properties, {config_key(strict, out.is_strict, "Checks compatibility.")}, kKafkaWording));
   return out;
 }
 
@@ -157,17 +158,19 @@ class SchemaSerializer final : public RecordSerializer {
   static Result<std::unique_ptr<RecordSerializer>> make(const Properties& properties, std::string_view type) {
     auto out = std::make_unique<SchemaSerializer>();
     out->properties_ = properties;
-    DOHLE_ASSIGN(out->validates_json_, property_bool(properties, "json.fail.invalid.schema", true));
+    const ConfigKey validation = config_key("json.fail.invalid.schema", out->validates_json_, "Validates JSON input.");
+    DOHLE_TRY(read_keys(properties, {validation}, kKafkaWording));
     DOHLE_ASSIGN(out->value_.choice, read_choice(properties, type, false));
     if (!out->value_.choice.has_schema()) {
       return fail(Errc::kInvalidConfig, "--property value.schema='{...}' must be set: the schema of the values");
     }
     DOHLE_ASSIGN(out->key_.choice, read_choice(properties, type, true));
-    const std::string named = property_text(properties, "key.serializer", "");
+    const std::string named(setting_text(properties, "key.serializer"));
     if (uses_registry(named) && !out->key_.choice.has_schema()) {
       return fail(Errc::kInvalidConfig, fmt::format("{} needs key.schema, key.schema.file or key.schema.id", named));
     }
-    const bool parses_key = property_bool(properties, "parse.key", false).value_or(false);
+    bool parses_key = false;
+    DOHLE_TRY(read_keys(properties, {config_key("parse.key", parses_key, "Lines begin with a key.")}, kLenient));
     if (parses_key && out->key_.choice.has_schema() && (named.empty() || uses_registry(named))) return out;
     out->key_.plain = plain_serializer(named.empty() || uses_registry(named) ? "StringSerializer" : named);
     if (out->key_.plain == nullptr) return fail(Errc::kInvalidConfig, "There is no key.serializer " + named);

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <string>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 namespace dohle::app {
@@ -48,22 +49,22 @@ Checked<> check_schema_properties(const client::Properties& properties, const st
 }
 
 Result<registry::RegistryClient> open_registry(runtime::Shard& shard, const client::Properties& properties) {
-  const std::string source = client::property_text(properties, "basic.auth.credentials.source", "URL");
+  const std::string_view source = setting_text(properties, "basic.auth.credentials.source", "URL");
   std::string login;
   if (source == "USER_INFO") {
-    login = client::property_text(properties, "basic.auth.user.info",
-                                  client::property_text(properties, "schema.registry.basic.auth.user.info", ""));
+    login = setting_text(properties, "basic.auth.user.info",
+                         setting_text(properties, "schema.registry.basic.auth.user.info"));
   } else if (source != "URL") {
     return fail(Errc::kInvalidConfig,
                 fmt::format("basic.auth.credentials.source is {}; URL and USER_INFO are supported", source));
   }
   return registry::RegistryClient::open(
-      shard, client::property_text(properties, "schema.registry.url", "http://localhost:8081"), login,
+      shard, std::string(setting_text(properties, "schema.registry.url", "http://localhost:8081")), login,
       registry::registry_ssl_settings(properties));
 }
 
 Result<registry::SubjectNameStrategy> subject_strategy(const client::Properties& properties, bool is_key) {
-  return registry::read_subject_name_strategy(client::property_text(
+  return registry::read_subject_name_strategy(setting_text(
       properties, is_key ? "key.subject.name.strategy" : "value.subject.name.strategy", "TopicNameStrategy"));
 }
 

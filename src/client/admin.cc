@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/config_keys.h>
 #include <fmt/core.h>
 
 #include <protocol/messages/delete_records_request.h>
@@ -34,8 +35,8 @@ constexpr std::int16_t kLastOffsetCommitByName = 9;
 // The node that a configuration resource belongs to.
 std::int32_t owner_of(std::int8_t type, std::string_view name) {
   if ((type != kBrokerResource && type != kBrokerLoggerResource) || name.empty()) return kAnyBroker;
-  const auto node = property_number({{"", std::string(name)}}, "", kAnyBroker, 0, INT32_MAX);
-  return node ? static_cast<std::int32_t>(*node) : kAnyBroker;
+  const auto node = setting_integer(name);
+  return node && *node >= 0 && *node <= INT32_MAX ? static_cast<std::int32_t>(*node) : kAnyBroker;
 }
 
 std::map<std::string, std::vector<std::int32_t>> by_topic(const std::vector<TopicPartition>& partitions) {

@@ -1,18 +1,15 @@
 #include <client/consumer_config.h>
 
-#include <cctype>
-#include <limits>
-#include <type_traits>
 #include <utility>
 
+#include <base/config_keys.h>
 #include <base/duration.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 
 namespace dohle::client {
 
 namespace {
-
-constexpr std::int64_t kMaxInt = std::numeric_limits<std::int32_t>::max();
 
 std::unexpected<Error> not_one_of(std::string_view key, std::string_view value, std::string_view allowed) {
   return fail(Errc::kInvalidConfig,
@@ -38,7 +35,7 @@ Result<std::vector<Assignor>> assignors_of(std::string_view text) {
   return out;
 }
 
-Result<> read_reset(const std::string& text, ConsumerConfig& config) {
+Result<> read_reset(std::string_view text, ConsumerConfig& config) {
   constexpr std::string_view kByDuration = "by_duration:";
   constexpr std::pair<std::string_view, OffsetReset> kNamed[] = {
       {"latest", OffsetReset::kLatest}, {"earliest", OffsetReset::kEarliest}, {"none", OffsetReset::kNone}};
@@ -47,8 +44,7 @@ Result<> read_reset(const std::string& text, ConsumerConfig& config) {
     config.auto_offset_reset = reset;
     return {};
   }
-  const auto ms = text.starts_with(kByDuration) ? parse_duration_ms(std::string_view(text).substr(kByDuration.size()))
-                                                : std::nullopt;
+  const auto ms = text.starts_with(kByDuration) ? parse_duration_ms(text.substr(kByDuration.size())) : std::nullopt;
   if (ms.value_or(-1) < 0)
     return not_one_of("auto.offset.reset", text, "latest, earliest, none, by_duration:PnDTnHnMn.nS");
   config.auto_offset_reset = OffsetReset::kByDuration;
@@ -58,10 +54,9 @@ Result<> read_reset(const std::string& text, ConsumerConfig& config) {
 
 // Each protocol has settings of its own, which mean nothing to the other.
 Result<> read_protocol(const Properties& properties, ConsumerConfig& config) {
-  const std::string text = property_text(properties, "group.protocol", "classic");
-  std::string name = text;
-  for (char& c : name) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  if (name != "CLASSIC" && name != "CONSUMER") return not_one_of("group.protocol", text, "CLASSIC, CONSUMER");
+  std::string name = "CLASSIC";
+  const ConfigKey protocol = choice_key("group.protocol", name, {"CLASSIC", "CONSUMER"}, "The rebalance protocol.");
+  DOHLE_TRY(read_keys(properties, {protocol}, kKafkaWording));
   config.uses_consumer_protocol = name == "CONSUMER";
   const std::vector<std::string_view> unsuited_keys =
       config.uses_consumer_protocol ? std::vector<std::string_view>{"partition.assignment.strategy",
@@ -69,54 +64,48 @@ Result<> read_protocol(const Properties& properties, ConsumerConfig& config) {
                                     : std::vector<std::string_view>{"group.remote.assignor"};
   std::string unsuited;
   for (const std::string_view key : unsuited_keys) {
-    if (property_text(properties, key, "").empty()) continue;
+    if (setting_text(properties, key).empty()) continue;
     if (!unsuited.empty()) unsuited += ", ";
     unsuited += key;
   }
   if (!unsuited.empty()) {
     return fail(Errc::kInvalidConfig, fmt::format("{} cannot be set when group.protocol={}", unsuited, name));
   }
-  if (const auto assignor = property_text(properties, "group.remote.assignor", ""); !assignor.empty()) {
+  if (const auto assignor = setting_text(properties, "group.remote.assignor"); !assignor.empty()) {
     config.group_remote_assignor = assignor;
   }
   return {};
-}
-
-Result<IsolationLevel> isolation_of(const std::string& text) {
-  if (text == "read_uncommitted") return IsolationLevel::kReadUncommitted;
-  if (text == "read_committed") return IsolationLevel::kReadCommitted;
-  return not_one_of("isolation.level", text, "read_committed, read_uncommitted");
 }
 
 }  // namespace
 
 Result<ConsumerConfig> ConsumerConfig::from(const Properties& properties) {
   ConsumerConfig config;
-  if (const auto id = property_text(properties, "group.id", ""); !id.empty()) config.group_id = id;
-  if (const auto id = property_text(properties, "group.instance.id", ""); !id.empty()) config.group_instance_id = id;
+  if (const auto id = setting_text(properties, "group.id"); !id.empty()) config.group_id = id;
+  if (const auto id = setting_text(properties, "group.instance.id"); !id.empty()) config.group_instance_id = id;
   DOHLE_TRY(read_protocol(properties, config));
   DOHLE_ASSIGN(config.partition_assignment_strategy,
-               assignors_of(property_text(properties, "partition.assignment.strategy", "range,cooperative-sticky")));
-  DOHLE_TRY(read_reset(property_text(properties, "auto.offset.reset", "latest"), config));
-  DOHLE_ASSIGN(config.isolation_level, isolation_of(property_text(properties, "isolation.level", "read_uncommitted")));
-  DOHLE_ASSIGN(config.enable_auto_commit, property_bool(properties, "enable.auto.commit", config.group_id.has_value()));
-  DOHLE_ASSIGN(config.check_crcs, property_bool(properties, "check.crcs", true));
-  DOHLE_ASSIGN(config.allow_auto_create_topics, property_bool(properties, "allow.auto.create.topics", true));
-  const auto number = [&](std::string_view key, auto& field, std::int64_t min) -> Result<> {
-    DOHLE_ASSIGN(const std::int64_t value,
-                 property_number(properties, key, static_cast<std::int64_t>(field), min, kMaxInt));
-    field = static_cast<std::remove_reference_t<decltype(field)>>(value);
-    return {};
-  };
-  DOHLE_TRY(number("auto.commit.interval.ms", config.auto_commit_interval_ms, 0));
-  DOHLE_TRY(number("fetch.min.bytes", config.fetch_min_bytes, 0));
-  DOHLE_TRY(number("fetch.max.wait.ms", config.fetch_max_wait_ms, 0));
-  DOHLE_TRY(number("fetch.max.bytes", config.fetch_max_bytes, 0));
-  DOHLE_TRY(number("max.partition.fetch.bytes", config.max_partition_fetch_bytes, 0));
-  DOHLE_TRY(number("max.poll.records", config.max_poll_records, 1));
-  DOHLE_TRY(number("max.poll.interval.ms", config.max_poll_interval_ms, 1));
-  DOHLE_TRY(number("session.timeout.ms", config.session_timeout_ms, 1));
-  DOHLE_TRY(number("heartbeat.interval.ms", config.heartbeat_interval_ms, 1));
+               assignors_of(setting_text(properties, "partition.assignment.strategy", "range,cooperative-sticky")));
+  DOHLE_TRY(read_reset(setting_text(properties, "auto.offset.reset", "latest"), config));
+  std::string isolation = "read_uncommitted";
+  config.enable_auto_commit = config.group_id.has_value();
+  const ConfigKeys keys{
+      choice_key("isolation.level", isolation, {"read_committed", "read_uncommitted"},
+                 "Whether open and aborted transactions are visible.", kExactCase),
+      config_key("enable.auto.commit", config.enable_auto_commit, "Commits offsets periodically."),
+      config_key("check.crcs", config.check_crcs, "Verifies the checksum of each batch."),
+      config_key("allow.auto.create.topics", config.allow_auto_create_topics, "Lets a subscription create a topic."),
+      config_key("auto.commit.interval.ms", config.auto_commit_interval_ms, 0, INT32_MAX, "Time between commits."),
+      config_key("fetch.min.bytes", config.fetch_min_bytes, 0, INT32_MAX, "Data that a fetch waits for."),
+      config_key("fetch.max.wait.ms", config.fetch_max_wait_ms, 0, INT32_MAX, "How long a fetch waits for it."),
+      config_key("fetch.max.bytes", config.fetch_max_bytes, 0, INT32_MAX, "Size limit of a fetch response."),
+      config_key("max.partition.fetch.bytes", config.max_partition_fetch_bytes, 0, INT32_MAX, "Limit per partition."),
+      config_key("max.poll.records", config.max_poll_records, 1, INT32_MAX, "Records that one poll returns."),
+      config_key("max.poll.interval.ms", config.max_poll_interval_ms, 1, INT32_MAX, "Time allowed between polls."),
+      config_key("session.timeout.ms", config.session_timeout_ms, 1, INT32_MAX, "Time allowed without a heartbeat."),
+      config_key("heartbeat.interval.ms", config.heartbeat_interval_ms, 1, INT32_MAX, "Time between heartbeats.")};
+  DOHLE_TRY(read_keys(properties, keys, kKafkaWording));
+  if (isolation == "read_committed") config.isolation_level = IsolationLevel::kReadCommitted;
   return config;
 }
 

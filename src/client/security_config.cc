@@ -1,21 +1,21 @@
 #include <client/security_config.h>
 
-#include <cctype>
 #include <cstdlib>
 #include <optional>
 #include <string>
 
-#include <fmt/format.h>
-
+#include <base/config_keys.h>
 #include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
 
 namespace dohle::client {
 namespace {
 
-std::string security_protocol_of(const Properties& properties) {
-  std::string protocol = property_text(properties, "security.protocol", "PLAINTEXT");
-  for (char& c : protocol) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+Result<std::string> security_protocol_of(const Properties& properties) {
+  std::string protocol = "PLAINTEXT";
+  const ConfigKey key = choice_key("security.protocol", protocol, {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"},
+                                   "Whether connections use TLS and SASL.");
+  DOHLE_TRY(read_keys(properties, {key}, kKafkaWording));
   return protocol;
 }
 
@@ -23,15 +23,9 @@ std::string security_protocol_of(const Properties& properties) {
 
 Result<SecurityConfig> SecurityConfig::from(const Properties& properties, runtime::FileSystem& files,
                                             std::string_view jvm_options) {
-  const std::string protocol = security_protocol_of(properties);
+  DOHLE_ASSIGN(const std::string protocol, security_protocol_of(properties));
   const bool has_tls = protocol == "SSL" || protocol == "SASL_SSL";
   const bool has_sasl = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
-  if (!has_tls && !has_sasl && protocol != "PLAINTEXT") {
-    return fail(Errc::kInvalidConfig,
-                fmt::format("Invalid value {} for configuration security.protocol: String must be "
-                            "one of: PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL",
-                            property_text(properties, "security.protocol", "")));
-  }
   SecurityConfig out;
   if (has_tls) {
     DOHLE_ASSIGN(out.tls, tls::TlsContext::load(properties, tls::TlsRole::kClient, files));
@@ -57,7 +51,8 @@ transport::ClientSecurityRef SecurityConfig::on(runtime::Shard& shard) const {
 }
 
 Result<std::shared_ptr<const SecurityConfig>> load_security_config(const Properties& properties) {
-  if (security_protocol_of(properties) == "PLAINTEXT") return nullptr;
+  DOHLE_ASSIGN(const std::string protocol, security_protocol_of(properties));
+  if (protocol == "PLAINTEXT") return nullptr;
   const char* jvm_options = std::getenv("KAFKA_OPTS");
   DOHLE_ASSIGN(auto config, SecurityConfig::from(properties, *runtime::make_system_files(),
                                                  jvm_options != nullptr ? jvm_options : ""));

@@ -1,10 +1,10 @@
 #include <console/config.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <utility>
 
+#include <base/config_keys.h>
 #include <base/property_lists.h>
 #include <client/client_config.h>
 #include <fmt/format.h>
@@ -20,7 +20,8 @@ constexpr std::int64_t kMaxIntervalMs = std::int64_t{365} * 86'400'000;
 
 std::unexpected<Error> invalid(std::string message) { return fail(Errc::kInvalidConfig, std::move(message)); }
 
-std::string upper_case(std::string text) {
+std::string upper_case(std::string_view value) {
+  std::string text(value);
   for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return text;
 }
@@ -29,8 +30,8 @@ Result<ServiceConfig> read_service(const PropertyMap& settings, const std::strin
   ServiceConfig service;
   service.ssl = settings_under(settings, prefix + ".");
   std::erase_if(service.ssl, [](const auto& entry) { return !entry.first.starts_with("ssl."); });
-  service.user_info = client::property_text(settings, prefix + ".basic.auth.user.info", "");
-  for (const std::string& text : list_items(client::property_text(settings, prefix + ".url", ""))) {
+  service.user_info = setting_text(settings, prefix + ".basic.auth.user.info");
+  for (const std::string& text : list_items(setting_text(settings, prefix + ".url"))) {
     auto url = http::parse_url(text, http::UrlForm::kSchemeOptional);
     if (!url) return invalid(fmt::format("{}.url: {}", prefix, url.error().message));
     if (service.user_info.empty()) service.user_info = url->user_info;
@@ -56,30 +57,30 @@ Result<std::map<std::int32_t, http::Url>> read_metrics(const PropertyMap& settin
 }
 
 bool takes_passwords(const PropertyMap& settings) {
-  const std::string mechanism = upper_case(client::property_text(settings, "sasl.mechanism", ""));
-  return upper_case(client::property_text(settings, "security.protocol", "")).starts_with("SASL_") &&
+  const std::string mechanism = upper_case(setting_text(settings, "sasl.mechanism"));
+  return upper_case(setting_text(settings, "security.protocol")).starts_with("SASL_") &&
          (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"));
 }
 
 Result<ClusterConfig> read_cluster(std::string name, PropertyMap settings) {
   ClusterConfig cluster{.name = std::move(name)};
   if (!settings.contains("bootstrap.servers")) return invalid("bootstrap.servers is not set");
-  DOHLE_ASSIGN(cluster.has_kafka_login, client::property_bool(settings, "kafka.login", takes_passwords(settings)));
+  cluster.has_kafka_login = takes_passwords(settings);
+  const ConfigKeys keys{
+      config_key("kafka.login", cluster.has_kafka_login, "Users log in with their Kafka credentials."),
+      config_key("read.only", cluster.is_read_only, "Rejects all changes."),
+      config_key("refresh.interval.ms", cluster.refresh_interval_ms, 100, kMaxIntervalMs, "Time between samples."),
+      config_key("hanging.transaction.ms", cluster.hanging_transaction_ms, 100, kMaxIntervalMs,
+                 "Age at which an open transaction is reported."),
+      config_key("lag.warning.ms", cluster.lag_warning_ms, 100, kMaxIntervalMs, "Lag at which a group is reported.")};
+  DOHLE_TRY(read_keys(settings, keys, kKafkaWording));
   if (cluster.has_kafka_login && !takes_passwords(settings)) {
     return invalid("kafka.login needs a SASL security.protocol, and sasl.mechanism PLAIN or SCRAM");
   }
-  DOHLE_ASSIGN(cluster.is_read_only, client::property_bool(settings, "read.only", false));
   DOHLE_ASSIGN(cluster.registry, read_service(settings, "schema.registry"));
   DOHLE_ASSIGN(cluster.connect, read_service(settings, "connect"));
   DOHLE_ASSIGN(cluster.metrics_service, read_service(settings, "metrics"));
   DOHLE_ASSIGN(cluster.metrics, read_metrics(settings));
-  const std::array<std::pair<std::string_view, std::int64_t*>, 3> intervals{
-      {{"refresh.interval.ms", &cluster.refresh_interval_ms},
-       {"hanging.transaction.ms", &cluster.hanging_transaction_ms},
-       {"lag.warning.ms", &cluster.lag_warning_ms}}};
-  for (const auto& [key, value] : intervals) {
-    DOHLE_ASSIGN(*value, client::property_number(settings, key, *value, 100, kMaxIntervalMs));
-  }
   // A person is waiting for each request.
   settings.insert({{"client.id", "dohle-console"},
                    {"request.timeout.ms", "8000"},
@@ -100,7 +101,7 @@ PropertyMap settings_of(const PropertyMap& all, const std::string& name) {
 
 Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings) {
   std::vector<ClusterConfig> clusters;
-  for (const std::string& name : list_items(client::property_text(settings, "clusters", "local"))) {
+  for (const std::string& name : list_items(setting_text(settings, "clusters", "local"))) {
     if (!std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_'; })) {
       return invalid(fmt::format("clusters: the name '{}' may only have letters, digits, '-' and '_'", name));
     }
@@ -116,7 +117,7 @@ Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings) {
 }
 
 Result<std::string> read_base_path(const PropertyMap& settings) {
-  std::string path = client::property_text(settings, "base.path", "/");
+  std::string path(setting_text(settings, "base.path", "/"));
   if (!path.ends_with('/')) path += '/';
   if (!path.starts_with('/') || path.starts_with("//") || http::encode_percent(path, "/") != path) {
     return invalid("base.path must be a path such as /kafka");
@@ -126,7 +127,8 @@ Result<std::string> read_base_path(const PropertyMap& settings) {
 
 Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings) {
   constexpr std::string_view kSetting = "allow.remote.access.without.login";
-  DOHLE_ASSIGN(const bool is_allowed, client::property_bool(settings, kSetting, false));
+  bool is_allowed = false;
+  DOHLE_TRY(read_keys(settings, {config_key(kSetting, is_allowed, "Skips this check.")}, kKafkaWording));
   if (is_allowed || http::is_loopback(config.listener.host) || !config.password_file.empty()) return {};
   const auto open = std::ranges::find(config.clusters, false, &ClusterConfig::has_kafka_login);
   if (open == config.clusters.end()) return {};
@@ -160,7 +162,7 @@ PropertyMap with_credentials(const ClusterConfig& cluster, std::string_view user
 
 Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {
   ConsoleConfig config;
-  const std::string listener = client::property_text(settings, "listeners", "127.0.0.1:9000");
+  const std::string listener(setting_text(settings, "listeners", "127.0.0.1:9000"));
   auto url = http::parse_url(listener.contains("://") ? listener : "http://" + listener, http::UrlForm::kListener);
   if (!url) return invalid("listeners: " + url.error().message);
   config.https = settings_under(settings, "listeners.https.");
@@ -168,9 +170,10 @@ Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {
   DOHLE_ASSIGN(config.server, http::rest_options(settings, config.listener.host));
   DOHLE_ASSIGN(config.base_path, read_base_path(settings));
   DOHLE_ASSIGN(config.clusters, read_clusters(settings));
-  config.password_file = client::property_text(settings, "password.file", "");
-  DOHLE_ASSIGN(config.session_timeout_ms,
-               client::property_number(settings, "login.timeout.ms", config.session_timeout_ms, 1000, kMaxIntervalMs));
+  const ConfigKeys keys{config_key("password.file", config.password_file, "The users who may log in."),
+                        config_key("login.timeout.ms", config.session_timeout_ms, 1000, kMaxIntervalMs,
+                                   "Idle time that ends a session.")};
+  DOHLE_TRY(read_keys(settings, keys, kKafkaWording));
   DOHLE_TRY(check_exposure(config, settings));
   return config;
 }

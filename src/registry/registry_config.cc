@@ -1,9 +1,7 @@
 #include <registry/registry_config.h>
 
-#include <algorithm>
-#include <array>
-#include <limits>
-
+#include <base/config_keys.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <http/rest_options.h>
 #include <http/url.h>
@@ -13,23 +11,10 @@
 namespace dohle::registry {
 namespace {
 
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    const auto comma = std::min(text.find(','), text.size());
-    std::string_view item = text.substr(0, comma);
-    while (!item.empty() && item.front() == ' ') item.remove_prefix(1);
-    while (!item.empty() && item.back() == ' ') item.remove_suffix(1);
-    if (!item.empty()) out.emplace_back(item);
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return out;
-}
-
 // "http://0.0.0.0:8081" each. Without a host it listens on all addresses, as in Confluent's registry.
 Result<std::vector<http::Url>> read_listeners(const std::string& text) {
   std::vector<http::Url> out;
-  for (const std::string& item : split(text)) {
+  for (const std::string& item : list_items(text)) {
     auto url = http::parse_url(item, http::UrlForm::kListener);
     if (!url) return fail(Errc::kInvalidConfig, fmt::format("listeners: {} is not http://host:port", item));
     if (url->host.empty()) url->host = "0.0.0.0";
@@ -43,14 +28,11 @@ constexpr std::string_view kStore = "kafkastore.";
 
 // For the connection to Kafka: kafkastore.x is x, and what stands there without it goes below.
 Result<client::ClientConfig> read_client(const PropertyMap& properties) {
-  client::Properties client;
-  for (const auto& [key, value] : properties) {
-    if (key.starts_with(kStore)) client.insert_or_assign(key.substr(kStore.size()), value);
-  }
-  const std::string protocol = client::property_text(client, "security.protocol", "PLAINTEXT");
+  client::Properties client = settings_under(properties, kStore);
+  const std::string protocol(setting_text(client, "security.protocol", "PLAINTEXT"));
   std::string servers;
   std::string other;
-  for (const std::string& item : split(client::property_text(client, "bootstrap.servers", ""))) {
+  for (const std::string& item : list_items(setting_text(client, "bootstrap.servers"))) {
     const auto scheme = item.find("://");
     if (scheme != std::string::npos && item.substr(0, scheme) != protocol) {
       other = item;  // as in Confluent's registry, the list may have addresses for several protocols
@@ -74,19 +56,10 @@ Result<client::ClientConfig> read_client(const PropertyMap& properties) {
 }
 
 // Names of the Java registry that say nothing here: one sentence for each that is set.
-void warn_of(const PropertyMap& properties, std::vector<std::string>& warnings) {
-  static constexpr std::array<std::string_view, 8> kKnown = {"listeners",
-                                                             "schema.registry.group.id",
-                                                             "debug",
-                                                             "host.name",
-                                                             "schema.compatibility.level",
-                                                             "mode.mutability",
-                                                             "schema.validate.fields",
-                                                             "schema.validate.new.schemas"};
+void warn_of(const PropertyMap& properties, const ConfigKeys& keys, std::vector<std::string>& warnings) {
   for (const auto& [key, value] : properties) {
     if (http::is_rest_setting(key) || key.starts_with("ssl.") || key.starts_with("authentication.")) continue;
-    if (key.starts_with(kStore) || std::ranges::find(kKnown, key) != kKnown.end()) continue;
-    if (key == "avro.compatibility.level") continue;
+    if (key.starts_with(kStore) || defines_key(keys, key) || key == "listeners" || key == "debug") continue;
     warnings.push_back(fmt::format("{} has no effect here", key));
   }
 }
@@ -96,26 +69,31 @@ void warn_of(const PropertyMap& properties, std::vector<std::string>& warnings) 
 Result<RegistryConfig> RegistryConfig::from(const PropertyMap& properties) {
   RegistryConfig out;
   DOHLE_ASSIGN(out.client, read_client(properties));
-  const client::Properties& texts = properties;
   if (const auto listeners = properties.find("listeners"); listeners != properties.end()) {
     DOHLE_ASSIGN(out.listeners, read_listeners(listeners->second));
     out.listeners_were_set = true;
   }
-  DOHLE_ASSIGN(out.rest, http::rest_options(properties, client::property_text(texts, "host.name", "")));
+  std::string host_name;
+  std::string level = out.compatibility_level;
+  const ConfigKeys keys{
+      config_key("host.name", host_name, "The name under which the registry is reached."),
+      config_key("kafkastore.topic", out.topic, "The topic that stores the schemas."),
+      config_key("schema.registry.group.id", out.group_id, "Identifies the registry's cluster."),
+      config_key("kafkastore.topic.replication.factor", out.topic_replication_factor, 1, INT16_MAX,
+                 "If it is created."),
+      config_key("kafkastore.topic.replication.factor.strict", out.is_replication_factor_strict,
+                 "Does not lower the factor to the number of brokers."),
+      config_key("kafkastore.init.timeout.ms", out.init_timeout_ms, 0, INT32_MAX, "Initial wait for brokers."),
+      // Confluent's default of 500 ms would give up while a leader changes.
+      config_key("kafkastore.timeout.ms", out.timeout_ms, 1, 600'000, "Time limit of a write to the topic."),
+      config_key("avro.compatibility.level", level, "Deprecated name of the next."),
+      config_key("schema.compatibility.level", level, "The default compatibility level."),
+      config_key("schema.validate.fields", out.validate_fields, "Enforces reserved field names."),
+      config_key("schema.validate.new.schemas", out.validate_new_schemas, "Validates new schemas strictly."),
+      config_key("mode.mutability", out.mode_is_mutable, "Whether the mode can be changed.")};
+  DOHLE_TRY(read_keys(properties, keys, kKafkaWording));
+  DOHLE_ASSIGN(out.rest, http::rest_options(properties, host_name));
   out.settings = properties;
-  out.topic = client::property_text(texts, "kafkastore.topic", out.topic);
-  out.group_id = client::property_text(texts, "schema.registry.group.id", out.group_id);
-  DOHLE_ASSIGN(const std::int64_t factor, client::property_number(texts, "kafkastore.topic.replication.factor", 3, 1,
-                                                                  std::numeric_limits<std::int16_t>::max()));
-  out.topic_replication_factor = static_cast<std::int16_t>(factor);
-  DOHLE_ASSIGN(out.is_replication_factor_strict,
-               client::property_bool(texts, "kafkastore.topic.replication.factor.strict", false));
-  DOHLE_ASSIGN(out.init_timeout_ms, client::property_number(texts, "kafkastore.init.timeout.ms", out.init_timeout_ms, 0,
-                                                            std::numeric_limits<std::int32_t>::max()));
-  // Confluent's default of 500 ms would give up while a leader changes.
-  DOHLE_ASSIGN(out.timeout_ms, client::property_number(texts, "kafkastore.timeout.ms", out.timeout_ms, 1, 600'000));
-  const std::string older = client::property_text(texts, "avro.compatibility.level", out.compatibility_level);
-  const std::string level = client::property_text(texts, "schema.compatibility.level", older);
   const auto known = read_level(level);
   if (!known) {
     return fail(Errc::kInvalidConfig, fmt::format("schema.compatibility.level: {} is invalid; valid values are none, "
@@ -123,10 +101,7 @@ Result<RegistryConfig> RegistryConfig::from(const PropertyMap& properties) {
                                                   level));
   }
   out.compatibility_level = *known;
-  DOHLE_ASSIGN(out.validate_fields, client::property_bool(texts, "schema.validate.fields", false));
-  DOHLE_ASSIGN(out.validate_new_schemas, client::property_bool(texts, "schema.validate.new.schemas", true));
-  DOHLE_ASSIGN(out.mode_is_mutable, client::property_bool(texts, "mode.mutability", true));
-  warn_of(properties, out.warnings);
+  warn_of(properties, keys, out.warnings);
   return out;
 }
 

@@ -5,12 +5,12 @@
 #include <cctype>
 #include <optional>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include <base/check.h>
-#include <base/trim.h>
 
 #include "certificate.h"
 #include "key_store.h"
@@ -34,9 +34,8 @@ std::unexpected<Error> invalid_tls(std::string sentence) { return fail(Errc::kIn
 
 // An empty value counts as not set, which is what templates for containers produce.
 std::optional<std::string> tls_setting(const PropertyMap& settings, std::string_view key) {
-  const auto found = settings.find(key);
-  if (found == settings.end() || trimmed(found->second).empty()) return std::nullopt;
-  return std::string(trimmed(found->second));
+  const std::string_view text = setting_text(settings, key);
+  return text.empty() ? std::nullopt : std::optional<std::string>(text);
 }
 
 std::string ascii_upper(std::string text) {
@@ -45,15 +44,7 @@ std::string ascii_upper(std::string text) {
 }
 
 std::vector<std::string> tls_list(const PropertyMap& settings, std::string_view key) {
-  const std::string text = tls_setting(settings, key).value_or("");
-  std::vector<std::string> out;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find(',', at), text.size());
-    const std::string_view item = trimmed(std::string_view(text).substr(at, end - at));
-    if (!item.empty()) out.emplace_back(item);
-    at = end + 1;
-  }
-  return out;
+  return list_items(setting_text(settings, key));
 }
 
 struct LoadedStore {

@@ -2,10 +2,11 @@
 
 #include <array>
 
+#include <base/check.h>
+#include <base/config_keys.h>
 #include <fmt/core.h>
 
 #include "cli/options.h"
-#include "cli/property_values.h"
 
 namespace dohle::app {
 
@@ -31,13 +32,14 @@ std::optional<std::string> LineSplitter::next() {
 
 std::expected<LineReader, std::string> LineReader::from(const client::Properties& properties) {
   LineReader out;
-  read_bool(properties, "parse.key", out.parse_key_);
-  read_bool(properties, "parse.headers", out.parse_headers_);
-  read_bool(properties, "ignore.error", out.ignore_error_);
-  read_text(properties, "key.separator", out.key_separator_);
-  read_text(properties, "headers.delimiter", out.headers_delimiter_);
-  read_text(properties, "headers.separator", out.headers_separator_);
-  read_text(properties, "headers.key.separator", out.headers_key_separator_);
+  const ConfigKeys keys{config_key("parse.key", out.parse_key_, "Lines begin with a key."),
+                        config_key("parse.headers", out.parse_headers_, "Lines begin with headers."),
+                        config_key("ignore.error", out.ignore_error_, "Accepts lines without a separator."),
+                        config_key("key.separator", out.key_separator_, "Follows the key."),
+                        config_key("headers.delimiter", out.headers_delimiter_, "Follows the headers."),
+                        config_key("headers.separator", out.headers_separator_, "Separates headers."),
+                        config_key("headers.key.separator", out.headers_key_separator_, "Follows a header's key.")};
+  DOHLE_CHECK(read_keys(properties, keys, kUntrimmed | kLenient));
   if (const auto marker = properties.find("null.marker"); marker != properties.end()) out.null_marker_ = marker->second;
 
   struct Named {

@@ -5,9 +5,9 @@
 #include <cmath>
 
 #include <base/bytes.h>
+#include <base/check.h>
+#include <base/config_keys.h>
 #include <fmt/core.h>
-
-#include "cli/property_values.h"
 
 namespace dohle::app {
 
@@ -108,18 +108,19 @@ Checked<MessageFormatter> MessageFormatter::make(std::string_view class_name, co
 }
 
 void MessageFormatter::read_properties(const client::Properties& properties) {
-  read_bool(properties, "print.timestamp", print_timestamp_);
-  read_bool(properties, "print.key", print_key_);
-  read_bool(properties, "print.offset", print_offset_);
-  read_bool(properties, "print.delivery", print_delivery_);
-  read_bool(properties, "print.epoch", print_epoch_);
-  read_bool(properties, "print.partition", print_partition_);
-  read_bool(properties, "print.headers", print_headers_);
-  read_bool(properties, "print.value", print_value_);
-  read_text(properties, "key.separator", key_separator_);
-  read_text(properties, "line.separator", line_separator_);
-  read_text(properties, "headers.separator", headers_separator_);
-  read_text(properties, "null.literal", null_literal_);
+  const ConfigKeys keys{config_key("print.timestamp", print_timestamp_, "Prints the timestamp."),
+                        config_key("print.key", print_key_, "Prints the key."),
+                        config_key("print.offset", print_offset_, "Prints the offset."),
+                        config_key("print.delivery", print_delivery_, "Prints the delivery count."),
+                        config_key("print.epoch", print_epoch_, "Prints the leader epoch."),
+                        config_key("print.partition", print_partition_, "Prints the partition."),
+                        config_key("print.headers", print_headers_, "Prints the headers."),
+                        config_key("print.value", print_value_, "Prints the value."),
+                        config_key("key.separator", key_separator_, "Follows the key."),
+                        config_key("line.separator", line_separator_, "Follows each record."),
+                        config_key("headers.separator", headers_separator_, "Separates headers."),
+                        config_key("null.literal", null_literal_, "Printed for null.")};
+  DOHLE_CHECK(read_keys(properties, keys, kUntrimmed | kLenient));
 }
 
 Checked<> MessageFormatter::put(std::optional<Bytes> bytes, const std::optional<Deserializer>& deserializer,

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/heartbeat_response.h>
@@ -82,7 +83,7 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
     if (failure.message.ends_with('.')) failure.message.pop_back();
     co_return fmt::format("{}. {}", failure.message, advice_for(*failure.security_cause));
   }
-  std::string configured = client::property_text(properties, "security.protocol", "PLAINTEXT");
+  std::string configured(setting_text(properties, "security.protocol", "PLAINTEXT"));
   for (char& c : configured) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   const PortProbe plain = co_await probe_port(shard, properties, address, false);
   const PortProbe port = plain.responds ? plain : co_await probe_port(shard, properties, address, true);

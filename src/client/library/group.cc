@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/config_keys.h>
 #include <client/cluster.h>
 #include <client/consumer_config.h>
 #include <client/group_participant.h>
@@ -111,10 +112,9 @@ Result<GroupMember> GroupMember::open(const Settings& settings, GroupBehaviour b
     return Error{ErrorCode::kInvalidRequest, "A group member needs protocol_type, offers, assign and assigned"};
   }
   client::GroupConfig group = config->group();
-  const auto timeout_ms =
-      client::property_number(properties, "rebalance.timeout.ms", kRebalanceTimeoutMs, 1, INT32_MAX);
-  if (!timeout_ms) return detail::error_of(timeout_ms.error());
-  group.rebalance_timeout_ms = *timeout_ms;
+  group.rebalance_timeout_ms = kRebalanceTimeoutMs;
+  const ConfigKey key = config_key("rebalance.timeout.ms", group.rebalance_timeout_ms, 1, INT32_MAX, "Time to rejoin.");
+  if (const auto read = read_keys(properties, {key}, kKafkaWording); !read) return detail::error_of(read.error());
   const auto make = [&](runtime::Shard& shard) {
     return std::make_shared<detail::OwnGroupMember>(shard, *client, std::move(group), std::move(behaviour));
   };

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <string>
 
+#include <base/config_keys.h>
 #include <client/consumer_config.h>
 #include <client/share_consumer.h>
 #include <fmt/core.h>
@@ -32,31 +32,23 @@ Result<> reject_consumer_group_settings(const Properties& properties) {
   return fail(Errc::kInvalidConfig, names + " cannot be set when using a share group.");
 }
 
-// Whether a setting with two values has the one that is not its default. Case and surrounding blanks are ignored.
-Result<bool> is_alternative(const Properties& properties, std::string_view key, std::string_view default_value,
-                            std::string_view alternative) {
-  const std::string given = property_text(properties, key, default_value);
-  std::string value = given;
-  value.erase(value.find_last_not_of(" \t") + 1).erase(0, value.find_first_not_of(" \t"));
-  for (char& c : value) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  if (value == default_value || value == alternative) return value == alternative;
-  return fail(Errc::kInvalidConfig, fmt::format("Invalid value {} for configuration {}: String must be one of: {}, {}",
-                                                given, key, default_value, alternative));
-}
-
 }  // namespace
 
 Result<ShareConsumerConfig> ShareConsumerConfig::from(const Properties& properties) {
   DOHLE_TRY(reject_consumer_group_settings(properties));
   DOHLE_ASSIGN(const ConsumerConfig common, ConsumerConfig::from(properties));
   if (!common.group_id) return fail(Errc::kInvalidConfig, "A share consumer needs a group.id");
-  DOHLE_ASSIGN(const bool is_explicit,
-               is_alternative(properties, "share.acknowledgement.mode", "implicit", "explicit"));
-  DOHLE_ASSIGN(const bool limits_records,
-               is_alternative(properties, "share.acquire.mode", "batch_optimized", "record_limit"));
+  std::string acknowledgement = "implicit";
+  std::string acquire_mode = "batch_optimized";
+  const ConfigKeys keys{choice_key("share.acknowledgement.mode", acknowledgement, {"implicit", "explicit"},
+                                   "Whether a poll accepts the records of the previous one."),
+                        choice_key("share.acquire.mode", acquire_mode, {"batch_optimized", "record_limit"},
+                                   "Whether max.poll.records may be exceeded to complete a batch.")};
+  DOHLE_TRY(read_keys(properties, keys, kKafkaWording));
+  const bool limits_records = acquire_mode == "record_limit";
   return ShareConsumerConfig{
       .group_id = *common.group_id,
-      .explicit_acknowledgement = is_explicit,
+      .explicit_acknowledgement = acknowledgement == "explicit",
       .acquire_mode = limits_records ? ShareAcquireMode::kRecordLimit : ShareAcquireMode::kBatchOptimized,
       .fetch_min_bytes = common.fetch_min_bytes,
       .fetch_max_wait_ms = static_cast<std::int32_t>(common.fetch_max_wait_ms),

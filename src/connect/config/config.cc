@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
-#include <base/trim.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "config/resolved_config.h"
@@ -18,35 +17,6 @@ std::string lower(std::string_view text) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + ('a' - 'A'));
   }
   return out;
-}
-
-std::optional<std::int64_t> number_of(std::string_view text) {
-  text = trimmed(text);
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
-
-// Null when the value is none of those that the key lists.
-const std::string_view* allowed_word(const ConfigKey& key, std::string_view value) {
-  const auto at = std::ranges::find_if(key.allowed, [&](auto word) { return lower(word) == lower(trimmed(value)); });
-  return at == key.allowed.end() ? nullptr : &*at;
-}
-
-std::optional<std::string> why_not(const ConfigKey& key, const std::string& value) {
-  if (key.type == KeyType::kInt || key.type == KeyType::kLong) {
-    const auto number = number_of(value);
-    const std::int64_t max = key.type == KeyType::kInt ? INT32_MAX : INT64_MAX;
-    if (number && *number >= key.min && *number <= max) return std::nullopt;
-    if (key.min == INT64_MIN) return fmt::format("{} is '{}'; expected an integer", key.name, value);
-    return fmt::format("{} is '{}'; expected an integer of at least {}", key.name, value, key.min);
-  }
-  if (key.type == KeyType::kBoolean && lower(value) != "true" && lower(value) != "false") {
-    return fmt::format("{} is '{}'; expected true or false", key.name, value);
-  }
-  if (key.allowed.empty() || allowed_word(key, value) != nullptr) return std::nullopt;
-  return fmt::format("{} is '{}'; expected one of {}", key.name, value, fmt::join(key.allowed, ", "));
 }
 
 bool is_secret(const ConfigKeys& keys, std::string_view name) {
@@ -98,7 +68,7 @@ Config::Config(const ConfigKeys& keys, PropertyMap values) : values_(std::move(v
     const auto at = values_.find(key.name);
     if (at == values_.end()) continue;
     // A word is accepted in any case, and is read in one.
-    if (const std::string_view* word = allowed_word(key, at->second)) at->second = *word;
+    if (const std::string_view* word = find_allowed(key, at->second)) at->second = *word;
   }
 }
 
@@ -107,7 +77,7 @@ const std::string& Config::text(std::string_view key) const {
   const auto at = values_.find(key);
   return at == values_.end() ? kNothing : at->second;
 }
-std::int64_t Config::number(std::string_view key) const { return number_of(text(key)).value_or(0); }
+std::int64_t Config::number(std::string_view key) const { return setting_integer(text(key)).value_or(0); }
 bool Config::flag(std::string_view key) const { return is(key, "true"); }
 bool Config::is(std::string_view key, std::string_view word) const { return lower(text(key)) == lower(word); }
 std::vector<std::string> Config::list(std::string_view key) const { return split_list(text(key)); }
@@ -118,31 +88,18 @@ ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
     const auto at = values.find(key.name);
     if (at == values.end() || (at->second.empty() && !key.otherwise)) {
       if (!key.otherwise) out.push_back({std::string(key.name), fmt::format("{} is missing", key.name)});
-    } else if (auto why = why_not(key, at->second); why && at->second != key.otherwise) {
-      out.push_back({std::string(key.name), std::move(*why)});
+    } else if (at->second != key.otherwise) {
+      // Config::flag() does not trim.
+      auto checked = check_key(key, at->second, key.type == KeyType::kBoolean ? kUntrimmed : 0);
+      if (!checked) out.push_back({std::string(key.name), std::move(checked.error().message)});
     }
   }
   return out;
 }
 
-PropertyMap with_prefix(const PropertyMap& values, std::string_view prefix) {
-  PropertyMap out;
-  for (auto at = values.lower_bound(prefix); at != values.end() && at->first.starts_with(prefix); ++at) {
-    out.emplace(at->first.substr(prefix.size()), at->second);
-  }
-  return out;
-}
+PropertyMap with_prefix(const PropertyMap& values, std::string_view prefix) { return settings_under(values, prefix); }
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    const auto comma = text.find(',');
-    const std::string_view item = trimmed(text.substr(0, comma));
-    if (!item.empty()) out.emplace_back(item);
-    text = comma == std::string_view::npos ? std::string_view() : text.substr(comma + 1);
-  }
-  return out;
-}
+std::vector<std::string> split_list(std::string_view text) { return list_items(text); }
 
 std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value) {
   if (is_reference(value)) return value;

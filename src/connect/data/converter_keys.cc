@@ -87,6 +87,20 @@ const ConfigKeys& json_schema_keys() {
 
 }  // namespace
 
+ConfigKey decimal_format_key(std::string& variable) {
+  const ConfigKey listed = decimal_format();
+  ConfigKey key = choice_key(listed.name, variable, listed.allowed, listed.about);
+  key.expected = "BASE64 or NUMERIC";
+  return key;
+}
+
+ConfigKey converter_number_key(std::string_view name, std::int64_t& variable) {
+  ConfigKey key = config_key(name, variable, INT64_MIN, INT64_MAX, {});
+  key.expected = "a number";
+  key.rules = kLenient;
+  return key;
+}
+
 const ConfigKeys* converter_keys(std::string_view class_name) {
   static const ConfigKeys kNone{converter_type()};
   const auto is_meant = [&](std::string_view known) {

@@ -6,7 +6,7 @@
 
 #include <connect/json_text.h>
 
-#include "data/converter_settings.h"
+#include "data/converter_keys.h"
 #include "data/json_payload.h"
 
 namespace dohle::connect {
@@ -145,17 +145,13 @@ class JsonConverter final : public Converter {
 
 Result<std::unique_ptr<Converter>> make_json_converter(const PropertyMap& settings, bool /*is_key*/) {
   JsonConverter::Config config;
-  DOHLE_TRY(read_flag(settings, "schemas.enable", config.schemas));
-  DOHLE_TRY(read_flag(settings, "replace.null.with.default", config.data.replace_null_with_default));
-  if (const auto at = settings.find("decimal.format"); at != settings.end()) {
-    const std::string format = to_lower(at->second);
-    if (format != "base64" && format != "numeric") {
-      return fail(Errc::kInvalidConfig, "decimal.format is '" + at->second + "'; expected BASE64 or NUMERIC");
-    }
-    config.data.numeric_decimals = format == "numeric";
-  }
+  std::string decimals = "BASE64";
   auto cached = static_cast<std::int64_t>(config.cached_schemas);
-  DOHLE_TRY(read_number(settings, "schemas.cache.size", cached));
+  const ConfigKeys keys{config_key("schemas.enable", config.schemas),
+                        config_key("replace.null.with.default", config.data.replace_null_with_default),
+                        decimal_format_key(decimals), converter_number_key("schemas.cache.size", cached)};
+  DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
+  config.data.numeric_decimals = decimals == "NUMERIC";
   config.cached_schemas = static_cast<std::size_t>(std::max<std::int64_t>(cached, 0));
   if (const auto at = settings.find("schema.content"); at != settings.end() && !at->second.empty()) {
     auto json = parse_json(at->second, Fractions::kExact);

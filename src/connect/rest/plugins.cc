@@ -17,7 +17,7 @@ namespace dohle::connect {
 namespace {
 
 std::string_view type_name(KeyType type) {
-  constexpr std::array<std::string_view, 7> kNames{"STRING", "INT", "LONG", "BOOLEAN", "LIST", "PASSWORD", "CLASS"};
+  constexpr std::string_view kNames[] = {"STRING", "INT", "LONG", "BOOLEAN", "LIST", "PASSWORD", "CLASS", "DOUBLE"};
   return kNames[static_cast<std::size_t>(type)];
 }
 

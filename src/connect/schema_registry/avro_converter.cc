@@ -1,9 +1,9 @@
 #include <memory>
 #include <utility>
 
+#include <base/config_keys.h>
 #include <formats/avro/avro_schema.h>
 
-#include "data/converter_settings.h"
 #include "schema_registry/avro_data.h"
 #include "schema_registry/avro_schemas.h"
 #include "schema_registry/converters.h"
@@ -47,17 +47,15 @@ class AvroFormat final : public SchemaFormat {
 Result<std::unique_ptr<Converter>> make_avro_converter(const PropertyMap& settings, bool is_key) {
   AvroOptions options;
   bool ignores_defaults = false;
-  DOHLE_TRY(read_flag(settings, "enhanced.avro.schema.support", options.enhanced));
-  DOHLE_TRY(read_flag(settings, "connect.meta.data", options.metadata));
-  DOHLE_TRY(read_flag(settings, "scrub.invalid.names", options.scrubs_names));
-  DOHLE_TRY(read_flag(settings, "allow.optional.map.keys", options.optional_map_keys));
-  DOHLE_TRY(read_flag(settings, "flatten.singleton.unions", options.flattens_singletons));
-  DOHLE_TRY(read_flag(settings, "ignore.default.for.nullables", ignores_defaults));
+  const ConfigKeys keys{config_key("enhanced.avro.schema.support", options.enhanced),
+                        config_key("connect.meta.data", options.metadata),
+                        config_key("scrub.invalid.names", options.scrubs_names),
+                        config_key("allow.optional.map.keys", options.optional_map_keys),
+                        config_key("flatten.singleton.unions", options.flattens_singletons),
+                        config_key("ignore.default.for.nullables", ignores_defaults)};
+  DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
-  DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key,
-                                                    {"enhanced.avro.schema.support", "connect.meta.data",
-                                                     "scrub.invalid.names", "allow.optional.map.keys",
-                                                     "flatten.singleton.unions", "ignore.default.for.nullables"}));
+  DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
   return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<AvroFormat>(options));
 }
 

@@ -1,10 +1,11 @@
 #include <memory>
+#include <string>
 #include <utility>
 
 #include <connect/json_text.h>
 #include <formats/json_schema/json_schema.h>
 
-#include "data/converter_settings.h"
+#include "data/converter_keys.h"
 #include "schema_registry/converters.h"
 #include "schema_registry/json_schemas.h"
 #include "schema_registry/json_values.h"
@@ -55,23 +56,17 @@ Result<std::unique_ptr<Converter>> make_json_schema_converter(const PropertyMap&
   JsonSchemaOptions options;
   bool ignores_defaults = false;
   bool validates = false;
-  DOHLE_TRY(read_flag(settings, "object.additional.properties", options.allows_more));
-  DOHLE_TRY(read_flag(settings, "use.optional.for.nonrequired", options.optional_unless_required));
-  DOHLE_TRY(read_flag(settings, "flatten.singleton.unions", options.flattens_singletons));
-  DOHLE_TRY(read_flag(settings, "ignore.default.for.nullables", ignores_defaults));
-  DOHLE_TRY(read_flag(settings, "json.fail.invalid.schema", validates));
+  std::string decimals = "BASE64";
+  const ConfigKeys keys{config_key("object.additional.properties", options.allows_more),
+                        config_key("use.optional.for.nonrequired", options.optional_unless_required),
+                        config_key("flatten.singleton.unions", options.flattens_singletons),
+                        config_key("ignore.default.for.nullables", ignores_defaults),
+                        config_key("json.fail.invalid.schema", validates),
+                        decimal_format_key(decimals)};
+  DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
-  if (const auto at = settings.find("decimal.format"); at != settings.end()) {
-    const std::string format = to_lower(at->second);
-    if (format != "base64" && format != "numeric") {
-      return fail(Errc::kInvalidConfig, "decimal.format is '" + at->second + "'; expected BASE64 or NUMERIC");
-    }
-    options.numeric_decimals = format == "numeric";
-  }
-  DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key,
-                                                    {"object.additional.properties", "use.optional.for.nonrequired",
-                                                     "flatten.singleton.unions", "ignore.default.for.nullables",
-                                                     "json.fail.invalid.schema", "decimal.format"}));
+  options.numeric_decimals = decimals == "NUMERIC";
+  DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
   return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<JsonSchemaFormat>(options, validates));
 }
 

@@ -1,10 +1,10 @@
 #include <memory>
 #include <utility>
 
-#include <google/protobuf/dynamic_message.h>
+#include <base/config_keys.h>
 #include <formats/protobuf/protobuf_schema.h>
+#include <google/protobuf/dynamic_message.h>
 
-#include "data/converter_settings.h"
 #include "schema_registry/converters.h"
 #include "schema_registry/protobuf_schemas.h"
 #include "schema_registry/protobuf_values.h"
@@ -89,24 +89,20 @@ class ProtobufFormat final : public SchemaFormat {
 Result<std::unique_ptr<Converter>> make_protobuf_converter(const PropertyMap& settings, bool is_key) {
   ProtobufOptions options;
   bool ignores_defaults = false;
-  DOHLE_TRY(read_flag(settings, "enhanced.protobuf.schema.support", options.full_names));
-  DOHLE_TRY(read_flag(settings, "scrub.invalid.names", options.scrubs_names));
-  DOHLE_TRY(read_flag(settings, "int.for.enums", options.enums_are_numbers));
-  DOHLE_TRY(read_flag(settings, "optional.for.nullables", options.labels_nullables));
-  DOHLE_TRY(read_flag(settings, "optional.for.proto2", options.labels_count_in_old));
-  DOHLE_TRY(read_flag(settings, "wrapper.for.nullables", options.wraps_nullables));
-  DOHLE_TRY(read_flag(settings, "wrapper.for.raw.primitives", options.wrappers_are_values));
-  DOHLE_TRY(read_flag(settings, "generate.struct.for.nulls", options.makes_missing));
-  DOHLE_TRY(read_flag(settings, "generate.index.for.unions", options.numbers_unions));
-  DOHLE_TRY(read_flag(settings, "flatten.unions", options.flattens_unions));
-  DOHLE_TRY(read_flag(settings, "ignore.default.for.nullables", ignores_defaults));
+  const ConfigKeys keys{config_key("enhanced.protobuf.schema.support", options.full_names),
+                        config_key("scrub.invalid.names", options.scrubs_names),
+                        config_key("int.for.enums", options.enums_are_numbers),
+                        config_key("optional.for.nullables", options.labels_nullables),
+                        config_key("optional.for.proto2", options.labels_count_in_old),
+                        config_key("wrapper.for.nullables", options.wraps_nullables),
+                        config_key("wrapper.for.raw.primitives", options.wrappers_are_values),
+                        config_key("generate.struct.for.nulls", options.makes_missing),
+                        config_key("generate.index.for.unions", options.numbers_unions),
+                        config_key("flatten.unions", options.flattens_unions),
+                        config_key("ignore.default.for.nullables", ignores_defaults)};
+  DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
-  DOHLE_ASSIGN(SchemaStore store,
-               SchemaStore::from(settings, is_key,
-                                 {"enhanced.protobuf.schema.support", "scrub.invalid.names", "int.for.enums",
-                                  "optional.for.nullables", "optional.for.proto2", "wrapper.for.nullables",
-                                  "wrapper.for.raw.primitives", "generate.struct.for.nulls",
-                                  "generate.index.for.unions", "flatten.unions", "ignore.default.for.nullables"}));
+  DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
   return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options));
 }
 

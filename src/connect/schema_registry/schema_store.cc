@@ -11,7 +11,7 @@
 
 #include <connect/connector.h>
 
-#include "data/converter_settings.h"
+#include "data/converter_keys.h"
 
 namespace dohle::connect {
 
@@ -21,24 +21,15 @@ using runtime::Task;
 
 namespace {
 
-// Those that SchemaStore reads, and some that only Java's client needs.
-constexpr std::array<std::string_view, 17> kCommon = {"schema.registry.url",
-                                                      "auto.register.schemas",
-                                                      "normalize.schemas",
-                                                      "use.latest.version",
-                                                      "latest.compatibility.strict",
-                                                      "id.compatibility.strict",
-                                                      "use.schema.id",
-                                                      "key.subject.name.strategy",
-                                                      "value.subject.name.strategy",
-                                                      "basic.auth.credentials.source",
-                                                      "basic.auth.user.info",
-                                                      "schema.registry.basic.auth.user.info",
-                                                      "max.schemas.per.subject",
-                                                      "latest.cache.size",
-                                                      "latest.cache.ttl.sec",
-                                                      "schemas.cache.config",
-                                                      "schemas.cache.size"};
+// Those that SchemaStore reads outside its table, and some that only Java's client needs.
+constexpr std::array<std::string_view, 13> kCommon = {
+    "schema.registry.url",         "latest.compatibility.strict",
+    "id.compatibility.strict",     "key.subject.name.strategy",
+    "value.subject.name.strategy", "basic.auth.credentials.source",
+    "basic.auth.user.info",        "schema.registry.basic.auth.user.info",
+    "max.schemas.per.subject",     "latest.cache.size",
+    "latest.cache.ttl.sec",        "schemas.cache.config",
+    "schemas.cache.size"};
 constexpr std::size_t kMaxChosen = 10'000;
 
 std::string text_at(const PropertyMap& settings, std::string_view key) {
@@ -60,7 +51,7 @@ Task<void> keep(Task<Result<T>> task, std::optional<Result<T>>* into) {
 
 }  // namespace
 
-Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, std::vector<std::string_view> own) {
+Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, const ConfigKeys& own) {
   Config config;
   config.is_key = is_key;
   config.urls = text_at(settings, "schema.registry.url");
@@ -71,12 +62,12 @@ Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, 
     return fail(Errc::kInvalidConfig,
                 fmt::format("schema.registry.url: {}; expected http://host:port", url.error().message));
   }
-  DOHLE_TRY(read_flag(settings, "auto.register.schemas", config.registers));
-  DOHLE_TRY(read_flag(settings, "normalize.schemas", config.normalizes));
-  DOHLE_TRY(read_flag(settings, "use.latest.version", config.takes_latest));
-  DOHLE_TRY(read_number(settings, "use.schema.id", config.fixed_id));
-  DOHLE_TRY(read_flag(settings, config.fixed_id >= 0 ? "id.compatibility.strict" : "latest.compatibility.strict",
-                      config.is_strict));
+  const ConfigKeys keys{
+      config_key("auto.register.schemas", config.registers), config_key("normalize.schemas", config.normalizes),
+      config_key("use.latest.version", config.takes_latest), converter_number_key("use.schema.id", config.fixed_id)};
+  DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
+  const char* strict = config.fixed_id >= 0 ? "id.compatibility.strict" : "latest.compatibility.strict";
+  DOHLE_TRY(read_keys(settings, {config_key(strict, config.is_strict)}, kUntrimmed));
   const std::string strategy = text_at(settings, is_key ? "key.subject.name.strategy" : "value.subject.name.strategy");
   if (!strategy.empty()) {
     DOHLE_ASSIGN(config.subjects, registry::read_subject_name_strategy(strategy));
@@ -88,8 +79,8 @@ Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, 
   config.ssl = registry::registry_ssl_settings(settings);
   for (const auto& [key, value] : settings) {
     if (key.starts_with("schema.registry.ssl.")) continue;
-    const auto known = [&](const auto& keys) { return std::ranges::find(keys, key) != keys.end(); };
-    if (!known(kCommon) && !known(own)) config.without_effect.push_back(key);
+    const bool is_common = defines_key(keys, key) || std::ranges::find(kCommon, key) != kCommon.end();
+    if (!is_common && !defines_key(own, key)) config.without_effect.push_back(key);
   }
   return SchemaStore(std::move(config));
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/config_keys.h>
 #include <base/properties.h>
 #include <base/result.h>
 #include <registry/registry_client.h>
@@ -24,8 +25,7 @@ class SchemaStore {
   using Parsed = std::shared_ptr<const registry::ParsedSchema>;
 
   // `own` are the settings that the converter itself reads: others are named in a warning when it begins to work.
-  [[nodiscard]] static Result<SchemaStore> from(const PropertyMap& settings, bool is_key,
-                                                std::vector<std::string_view> own);
+  [[nodiscard]] static Result<SchemaStore> from(const PropertyMap& settings, bool is_key, const ConfigKeys& own);
 
   // While the registry is away, the error is worth another try; else it is kMalformed, and names the subject.
   //

@@ -8,10 +8,11 @@
 #include <fmt/format.h>
 
 #include <base/bytes.h>
+#include <base/config_keys.h>
+#include <base/json.h>
 #include <base/result.h>
 #include <formats/avro/avro_schema.h>
 #include <formats/avro/binary.h>
-#include <base/json.h>
 #include <formats/record_id.h>
 #include <registry/registry_connection.h>
 #include <registry/subject_name.h>
@@ -65,16 +66,6 @@ const registry::avro::Schema& avro_root(const registry::ParsedSchema& schema) {
   return static_cast<const registry::AvroSchema&>(schema).document().root();
 }
 
-dohle::Result<> read_flag(const Settings& settings, const std::string& key, bool& into) {
-  const auto found = settings.find(key);
-  if (found == settings.end()) return {};
-  if (found->second != "true" && found->second != "false") {
-    return fail(Errc::kInvalidConfig, fmt::format("{} is '{}', and true or false is expected", key, found->second));
-  }
-  into = found->second == "true";
-  return {};
-}
-
 dohle::Result<> read_strategy(const Settings& settings, const std::string& key, registry::SubjectNameStrategy& into) {
   if (const auto found = settings.find(key); found != settings.end()) {
     DOHLE_ASSIGN(into, registry::read_subject_name_strategy(found->second));
@@ -84,17 +75,15 @@ dohle::Result<> read_strategy(const Settings& settings, const std::string& key, 
 
 dohle::Result<Options> read_options(const Settings& settings) {
   Options out;
-  const auto text = [&](const char* key) {
-    const auto found = settings.find(key);
-    return found == settings.end() ? std::string() : found->second;
-  };
-  out.urls = text("schema.registry.url");
+  const PropertyMap properties(settings.begin(), settings.end());
+  const ConfigKeys keys{config_key("schema.registry.url", out.urls, "http://host:port, or a comma-separated list."),
+                        password_key("basic.auth.user.info", out.login, "user:password"),
+                        config_key("auto.register.schemas", out.registers, "Whether missing schemas are registered."),
+                        config_key("use.latest.version", out.takes_latest, "Writes with the subject's latest schema."),
+                        config_key("normalize.schemas", out.normalizes, "Whether the registry normalizes schemas.")};
+  DOHLE_TRY(read_keys(properties, keys, kUntrimmed));
   if (out.urls.empty()) return fail(Errc::kInvalidConfig, "schema.registry.url is missing: expected http://host:port");
-  out.login = text("basic.auth.user.info");
-  out.ssl = registry::registry_ssl_settings({settings.begin(), settings.end()});
-  DOHLE_TRY(read_flag(settings, "auto.register.schemas", out.registers));
-  DOHLE_TRY(read_flag(settings, "use.latest.version", out.takes_latest));
-  DOHLE_TRY(read_flag(settings, "normalize.schemas", out.normalizes));
+  out.ssl = registry::registry_ssl_settings(properties);
   DOHLE_TRY(read_strategy(settings, "key.subject.name.strategy", out.keys));
   DOHLE_TRY(read_strategy(settings, "value.subject.name.strategy", out.values));
   return out;

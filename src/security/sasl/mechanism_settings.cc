@@ -24,14 +24,6 @@ std::string_view login_module_of(SaslMechanism mechanism) {
 
 }  // namespace
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> items;
-  for (const std::string_view field : split_fields(text, ',')) {
-    if (!trimmed(field).empty()) items.emplace_back(trimmed(field));
-  }
-  return items;
-}
-
 bool is_kafka_class(std::string_view name, std::string_view relative_name) {
   return name.ends_with(fmt::format("org.apache.kafka.common.security.{}", relative_name));
 }
@@ -71,25 +63,10 @@ std::string MechanismSettings::text(std::string_view name, std::string_view defa
   return std::string(value && !trimmed(*value).empty() ? trimmed(*value) : default_value);
 }
 
-Result<std::int64_t> MechanismSettings::integer(std::string_view name, std::int64_t default_value, std::int64_t min,
-                                                std::int64_t max) const {
-  const std::string value = text(name);
-  if (value.empty()) return default_value;
-  if (const auto number = parse_number<std::int64_t>(value); number && *number >= min && *number <= max) return *number;
-  return fail(Errc::kInvalidConfig, fmt::format("{}: '{}' is not an integer from {} to {}", name, value, min, max));
-}
-
-Result<double> MechanismSettings::fraction(std::string_view name, double default_value, double min, double max) const {
-  const std::string value = text(name);
-  if (value.empty()) return default_value;
-  if (const auto number = parse_number<double>(value); number && *number >= min && *number <= max) return *number;
-  return fail(Errc::kInvalidConfig, fmt::format("{}: '{}' is not a number from {} to {}", name, value, min, max));
-}
-
-Result<bool> MechanismSettings::flag(std::string_view name) const {
-  const std::string value = ascii_lower(text(name, "false"));
-  if (value == "true" || value == "false") return value == "true";
-  return fail(Errc::kInvalidConfig, fmt::format("{}: '{}' is neither true nor false", name, value));
+Result<> MechanismSettings::read(const ConfigKeys& keys) const {
+  PropertyMap values;
+  for (const ConfigKey& key : keys) values.emplace(key.name, text(key.name));
+  return read_keys(values, keys, kBlankIsUnset);
 }
 
 std::string MechanismSettings::scoped_text(std::string_view name) const {

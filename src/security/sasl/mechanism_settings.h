@@ -1,21 +1,19 @@
 // The settings and the JAAS entry of one mechanism, of a client or of a listener, with Kafka's precedence.
 #pragma once
 
-#include <cstdint>
 #include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <base/config_keys.h>
 #include <base/result.h>
 #include <security/jaas.h>
 #include <security/sasl.h>
 
 namespace dohle::security {
 
-// Splits at commas, trims, and drops empty items.
-[[nodiscard]] std::vector<std::string> split_list(std::string_view text);
 // Whether `name` is org.apache.kafka.common.security.`relative_name`, also if a shaded jar has put a prefix before it.
 [[nodiscard]] bool is_kafka_class(std::string_view name, std::string_view relative_name);
 // Empty if the option is not there.
@@ -37,10 +35,8 @@ class MechanismSettings {
   // With the listener and mechanism prefix, else with the listener prefix, else without. Trimmed; blank counts as
   // not set.
   [[nodiscard]] std::string text(std::string_view name, std::string_view default_value = {}) const;
-  [[nodiscard]] Result<std::int64_t> integer(std::string_view name, std::int64_t default_value, std::int64_t min = 0,
-                                             std::int64_t max = INT32_MAX) const;
-  [[nodiscard]] Result<double> fraction(std::string_view name, double default_value, double min, double max) const;
-  [[nodiscard]] Result<bool> flag(std::string_view name) const;
+  // read_keys() on the values that text() finds.
+  [[nodiscard]] Result<> read(const ConfigKeys& keys) const;
 
   // JAAS configuration and callback handlers of a listener count only with both prefixes.
   [[nodiscard]] std::string scoped_name(std::string_view name) const { return mechanism_prefix_ + std::string(name); }

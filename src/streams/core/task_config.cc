@@ -1,8 +1,6 @@
 #include "core/task_config.h"
 
-#include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <ranges>
 #include <utility>
 
@@ -13,49 +11,36 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-constexpr std::string_view kMaxTaskIdle = "max.task.idle.ms";
-constexpr std::string_view kStreamTimeIdle = "stream.time.idle.ms";
-constexpr std::string_view kWindowEmitInterval = "__emit.interval.ms.kstreams.windowed.aggregation__";
-constexpr std::string_view kJoinEmitInterval = "__emit.interval.ms.kstreams.outer.join.spurious.results.fix__";
 constexpr std::string_view kDeserializationHandler = "deserialization.exception.handler";
 constexpr std::string_view kOldDeserializationHandler = "default.deserialization.exception.handler";
 constexpr std::string_view kProcessingHandler = "processing.exception.handler";
-constexpr std::string_view kDeadLetterTopic = "errors.dead.letter.queue.topic.name";
 constexpr std::string_view kOptimization = "topology.optimization";
 constexpr std::string_view kTimestampExtractor = "default.timestamp.extractor";
 
-std::string text_setting(const Settings& settings, std::string_view name) {
-  const auto found = settings.find(std::string(name));
-  return found == settings.end() ? std::string() : std::string(trimmed(found->second));
-}
-
-std::string lower_case_setting(const Settings& settings, std::string_view name) {
-  std::string text = text_setting(settings, name);
+std::string lower_cased_text(std::string text) {
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return text;
 }
 
 // Also accepts the names of Java's built-in handlers.
-Result<> read_policy(const Settings& settings, std::string_view name, ErrorPolicy& out) {
-  const std::string value = lower_case_setting(settings, name);
+Result<> read_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
+  const std::string value = lower_cased_text(text);
   if (value == "fail" || value.starts_with("org.apache.kafka.streams.errors.logandfail")) {
     out = ErrorPolicy::kFail;
   } else if (value == "skip" || value.starts_with("org.apache.kafka.streams.errors.logandcontinue")) {
     out = ErrorPolicy::kSkip;
   } else if (!value.empty()) {
-    return Error{ErrorCode::kInvalidConfig,
-                 fmt::format("{} must be 'fail' or 'skip', not '{}'", name, text_setting(settings, name))};
+    return Error{ErrorCode::kInvalidConfig, fmt::format("{} must be 'fail' or 'skip', not '{}'", name, text)};
   }
   return {};
 }
 
-DefaultTimestamp read_default_timestamp(const Settings& settings) {
+DefaultTimestamp read_default_timestamp(const std::string& value) {
   constexpr std::pair<std::string_view, DefaultTimestamp> kClasses[] = {
       {"FailOnInvalidTimestamp", DefaultTimestamp::kFailOnInvalid},
       {"LogAndSkipOnInvalidTimestamp", DefaultTimestamp::kSkipInvalid},
       {"UsePartitionTimeOnInvalidTimestamp", DefaultTimestamp::kPartitionTimeOnInvalid},
       {"WallclockTimestampExtractor", DefaultTimestamp::kWallClock}};
-  const std::string value = text_setting(settings, kTimestampExtractor);
   for (const auto& [name, kind] : kClasses) {
     if (value == name || value == "org.apache.kafka.streams.processor." + std::string(name)) return kind;
   }
@@ -66,39 +51,51 @@ DefaultTimestamp read_default_timestamp(const Settings& settings) {
   return DefaultTimestamp::kFailOnInvalid;
 }
 
+// Settings that need more than the table to be interpreted.
+struct TaskClassNames {
+  std::string old_deserialization, deserialization, processing, extractor;
+};
+
+ConfigKeys task_keys(TaskConfig& config, TaskClassNames& names) {
+  return {
+      config_key(kOldDeserializationHandler, names.old_deserialization, "Deprecated name of the next."),
+      config_key(kDeserializationHandler, names.deserialization, "'fail' or 'skip' for an unreadable record."),
+      config_key(kProcessingHandler, names.processing, "'fail' or 'skip' when a processor fails."),
+      config_key(kTimestampExtractor, names.extractor, "One of Java's built-in extractors."),
+      config_key("max.task.idle.ms", config.max_task_idle_ms, -1, INT64_MAX, "Wait for an empty input."),
+      config_key("stream.time.idle.ms", config.stream_time_idle_ms, -1, INT64_MAX, "Idle time that closes windows."),
+      config_key("__emit.interval.ms.kstreams.windowed.aggregation__", config.window_emit_interval_ms, 0, INT64_MAX,
+                 "Time between scans for closed windows."),
+      config_key("__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", config.join_emit_interval_ms, 0,
+                 INT64_MAX, "Time between scans for unjoined records."),
+      config_key("errors.dead.letter.queue.topic.name", config.dead_letter_topic, "The topic for failed records.")};
+}
+
 }  // namespace
 
-Result<> read_number(const Settings& settings, std::string_view name, std::int64_t minimum, std::int64_t& out) {
-  if (!settings.contains(std::string(name))) return {};
-  const std::string text = text_setting(settings, name);
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || value < minimum) {
-    return Error{ErrorCode::kInvalidConfig,
-                 fmt::format("{} must be an integer of at least {}, not '{}'", name, minimum, text)};
-  }
-  out = value;
+Result<> read_settings(const Settings& settings, const ConfigKeys& keys) {
+  const auto read = read_keys(PropertyMap(settings.begin(), settings.end()), keys);
+  if (!read) return Error{ErrorCode::kInvalidConfig, read.error().message};
   return {};
 }
 
 Result<TaskConfig> TaskConfig::parse(const Settings& settings) {
   TaskConfig config;
-  for (const Result<>& read : {read_number(settings, kMaxTaskIdle, -1, config.max_task_idle_ms),
-                               read_number(settings, kStreamTimeIdle, -1, config.stream_time_idle_ms),
-                               read_number(settings, kWindowEmitInterval, 0, config.window_emit_interval_ms),
-                               read_number(settings, kJoinEmitInterval, 0, config.join_emit_interval_ms),
-                               read_policy(settings, kOldDeserializationHandler, config.on_deserialization_error),
-                               read_policy(settings, kDeserializationHandler, config.on_deserialization_error),
-                               read_policy(settings, kProcessingHandler, config.on_processing_error)}) {
+  TaskClassNames names;
+  for (const Result<>& read :
+       {read_settings(settings, task_keys(config, names)),
+        read_policy(kOldDeserializationHandler, names.old_deserialization, config.on_deserialization_error),
+        read_policy(kDeserializationHandler, names.deserialization, config.on_deserialization_error),
+        read_policy(kProcessingHandler, names.processing, config.on_processing_error)}) {
     if (!read) return read.error();
   }
-  config.dead_letter_topic = text_setting(settings, kDeadLetterTopic);
-  config.default_timestamp = read_default_timestamp(settings);
+  config.default_timestamp = read_default_timestamp(names.extractor);
   return config;
 }
 
 Result<Optimizations> Optimizations::parse(const Settings& settings) {
-  const std::string value = lower_case_setting(settings, kOptimization);
+  const auto found = settings.find(std::string(kOptimization));
+  const std::string value = found == settings.end() ? "" : lower_cased_text(std::string(trimmed(found->second)));
   if (value == "all") return Optimizations{true, true, true};
   Optimizations chosen;
   if (value == "none") return chosen;
@@ -121,12 +118,10 @@ Result<Optimizations> Optimizations::parse(const Settings& settings) {
 }
 
 bool TaskConfig::is_setting(std::string_view name) {
-  constexpr std::string_view kNames[] = {
-      kMaxTaskIdle,        kStreamTimeIdle,         kWindowEmitInterval,
-      kJoinEmitInterval,   kDeserializationHandler, kOldDeserializationHandler,
-      kProcessingHandler,  kDeadLetterTopic,        kOptimization,
-      kTimestampExtractor, "application.id",        "windowstore.changelog.additional.retention.ms"};
-  return name.starts_with("topic.") || std::ranges::find(kNames, name) != std::end(kNames);
+  TaskConfig config;
+  TaskClassNames names;
+  return name.starts_with("topic.") || defines_key(task_keys(config, names), name) || name == kOptimization ||
+         name == "application.id" || name == "windowstore.changelog.additional.retention.ms";
 }
 
 }  // namespace dohle::v1::streams::detail

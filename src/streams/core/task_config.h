@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include <base/config_keys.h>
 #include <dohle/record.h>
 #include <dohle/result.h>
 
@@ -42,8 +43,7 @@ struct Optimizations {
   }
 };
 
-// Leaves `out` as it is if the setting is absent.
-[[nodiscard]] Result<> read_number(const Settings& settings, std::string_view name, std::int64_t minimum,
-                                   std::int64_t& out);
+// read_keys() for the types of the public API.
+[[nodiscard]] Result<> read_settings(const Settings& settings, const ConfigKeys& keys);
 
 }  // namespace dohle::v1::streams::detail

@@ -218,9 +218,8 @@ Result<TopologyTestDriver> TopologyTestDriver::open(const Topology& topology, co
   auto config = detail::TaskConfig::parse(all);
   if (!config) return config.error();
   std::int64_t cache_bytes = 10 << 20;
-  if (const Result<> read = detail::read_number(all, "statestore.cache.max.bytes", 0, cache_bytes); !read) {
-    return read.error();
-  }
+  const ConfigKey cache = config_key("statestore.cache.max.bytes", cache_bytes, 0, INT64_MAX, "Record cache size.");
+  if (const Result<> read = detail::read_settings(all, {cache}); !read) return read.error();
   auto core =
       std::make_unique<detail::TestDriverCore>(std::move(*plan), std::move(*config), cache_bytes, wall_clock_ms);
   if (const Result<> started = core->start_global_task(); !started) return started.error();

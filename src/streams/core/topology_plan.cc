@@ -100,9 +100,9 @@ Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topolo
   if (!is_legal_name(plan->application_id)) {
     return Error{ErrorCode::kInvalidConfig, "application.id must be set, to letters, digits, '.', '_' and '-'"};
   }
-  const Result<> read =
-      read_number(settings, "windowstore.changelog.additional.retention.ms", 0, defaults.additional_retention_ms);
-  if (!read) return read.error();
+  const ConfigKey retention = config_key("windowstore.changelog.additional.retention.ms",
+                                         defaults.additional_retention_ms, 0, INT64_MAX, "Allows for clock drift.");
+  if (const Result<> read = read_settings(settings, {retention}); !read) return read.error();
 
   const Result<Optimizations> optimizations = Optimizations::parse(settings);
   if (!optimizations) return optimizations.error();

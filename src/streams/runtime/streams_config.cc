@@ -1,8 +1,6 @@
 #include "runtime/streams_config.h"
 
 #include <algorithm>
-#include <cctype>
-#include <limits>
 #include <utility>
 
 #include <base/log.h>
@@ -13,11 +11,6 @@ namespace dohle::v1::streams::detail {
 namespace {
 
 Error invalid_config(std::string message) { return {ErrorCode::kInvalidConfig, std::move(message)}; }
-
-std::string lower_cased(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
 
 // `defaults`, overridden by the settings without a prefix, and then by those with each of `prefixes`.
 client::Properties properties_for(const Settings& settings, client::Properties defaults,
@@ -75,38 +68,28 @@ Result<> read_clients(const Settings& settings, StreamsConfig& config) {
                                     config.producer.own.transaction_timeout_ms, config.commit_interval_ms));
 }
 
-Result<> read_numbers(const Settings& settings, StreamsConfig& config) {
-  for (const Result<>& read : {read_number(settings, "num.stream.threads", 1, config.threads),
-                               read_number(settings, "commit.interval.ms", 0, config.commit_interval_ms),
-                               read_number(settings, "poll.ms", 0, config.poll_ms),
-                               read_number(settings, "task.timeout.ms", 0, config.task_timeout_ms),
-                               read_number(settings, "repartition.purge.interval.ms", 0, config.purge_interval_ms),
-                               read_number(settings, "buffered.records.per.partition", 1, config.buffered_records),
-                               read_number(settings, "replication.factor", -1, config.replication_factor),
-                               read_number(settings, "cache.max.bytes.buffering", 0, config.cache_bytes),
-                               read_number(settings, "statestore.cache.max.bytes", 0, config.cache_bytes),
-                               read_number(settings, "state.memory.max.bytes", 1 << 20, config.memory_bytes),
-                               read_number(settings, "state.checkpoint.interval.ms", 0, config.checkpoint_interval_ms),
-                               read_number(settings, "state.cleanup.delay.ms", 0, config.cleanup_delay_ms)}) {
-    if (!read) return read;
-  }
-  constexpr std::int64_t kMaxThreads = 1024;
-  if (config.threads > kMaxThreads) return invalid_config("num.stream.threads must be at most 1024");
-  if (config.replication_factor == 0 || config.replication_factor > std::numeric_limits<std::int16_t>::max()) {
-    return invalid_config("replication.factor must be -1, or from 1 to 32767");
-  }
-  return {};
+ConfigKeys instance_keys(StreamsConfig& config) {
+  return {config_key("num.stream.threads", config.threads, 1, 1024, "Threads that process tasks."),
+          config_key("commit.interval.ms", config.commit_interval_ms, 0, INT64_MAX, "Time between commits."),
+          config_key("poll.ms", config.poll_ms, 0, INT64_MAX, "How long a thread waits for input."),
+          config_key("task.timeout.ms", config.task_timeout_ms, 0, INT64_MAX, "How long a stalled task is retried."),
+          config_key("repartition.purge.interval.ms", config.purge_interval_ms, 0, INT64_MAX, "Time between purges."),
+          config_key("buffered.records.per.partition", config.buffered_records, 1, INT64_MAX, "Input queue limit."),
+          config_key("replication.factor", config.replication_factor, -1, INT16_MAX, "For internal topics."),
+          config_key("cache.max.bytes.buffering", config.cache_bytes, 0, INT64_MAX, "Deprecated name of the next."),
+          config_key("statestore.cache.max.bytes", config.cache_bytes, 0, INT64_MAX, "Record cache size."),
+          config_key("state.memory.max.bytes", config.memory_bytes, 1 << 20, INT64_MAX, "Memory of persistent stores."),
+          config_key("state.checkpoint.interval.ms", config.checkpoint_interval_ms, 0, INT64_MAX,
+                     "Time between checkpoints."),
+          config_key("state.cleanup.delay.ms", config.cleanup_delay_ms, 0, INT64_MAX, "Retention of unassigned state."),
+          config_key("state.dir", config.state_dir, "The directory of persistent stores.")};
 }
 
 // Whether `name` is one of the words of `list`, which begins and ends with a space.
 bool is_listed(std::string_view list, std::string_view name) { return list.contains(fmt::format(" {} ", name)); }
 
 bool has_effect(std::string_view name) {
-  constexpr std::string_view kOwn =
-      " application.server buffered.records.per.partition cache.max.bytes.buffering commit.interval.ms group.protocol"
-      " num.stream.threads poll.ms processing.guarantee repartition.purge.interval.ms replication.factor"
-      " state.checkpoint.interval.ms state.cleanup.delay.ms state.dir state.memory.max.bytes"
-      " statestore.cache.max.bytes task.timeout.ms ";
+  constexpr std::string_view kOwn = " application.server group.protocol processing.guarantee ";
   constexpr std::string_view kOfClients =
       " acks auto.offset.reset batch.size bootstrap.servers buffer.memory check.crcs client.id client.rack"
       " default.api.timeout.ms delivery.timeout.ms enable.idempotence fetch.max.bytes fetch.max.wait.ms"
@@ -120,8 +103,9 @@ bool has_effect(std::string_view name) {
   constexpr std::string_view kOfSerdes =
       " auto.register.schemas basic.auth.user.info key.subject.name.strategy normalize.schemas use.latest.version"
       " value.subject.name.strategy ";
-  if (TaskConfig::is_setting(name) || is_listed(kOwn, name) || is_listed(kOfSerdes, name) ||
-      name.starts_with("client.tag.") || name.starts_with("schema.registry.")) {
+  StreamsConfig unused;
+  if (TaskConfig::is_setting(name) || defines_key(instance_keys(unused), name) || is_listed(kOwn, name) ||
+      is_listed(kOfSerdes, name) || name.starts_with("client.tag.") || name.starts_with("schema.registry.")) {
     return true;
   }
   for (const std::string_view prefix :
@@ -149,26 +133,26 @@ void warn_about_ignored(const std::string& name) {
 
 Result<StreamsConfig> StreamsConfig::parse(const Settings& settings) {
   StreamsConfig config;
-  const client::Properties all(settings.begin(), settings.end());
   Result<TaskConfig> task = TaskConfig::parse(settings);
   if (!task) return task.error();
   config.task = std::move(*task);
 
-  const std::string guarantee = lower_cased(client::property_text(all, "processing.guarantee", "at_least_once"));
+  std::string guarantee = "at_least_once";
+  std::string protocol = "streams";
+  std::string server;
+  const ConfigKeys keys{
+      choice_key("processing.guarantee", guarantee, {"at_least_once", "exactly_once_v2"}, "Delivery semantics."),
+      choice_key("group.protocol", protocol, {"streams"}, "The rebalance protocol."),
+      config_key("application.server", server, "The host:port of this instance, for interactive queries.")};
+  if (const Result<> read = read_settings(settings, keys); !read) return read.error();
   config.is_exactly_once = guarantee == "exactly_once_v2";
-  if (!config.is_exactly_once && guarantee != "at_least_once") {
-    return invalid_config("processing.guarantee must be at_least_once or exactly_once_v2, not '" + guarantee + "'");
-  }
   if (config.is_exactly_once) config.commit_interval_ms = 100;
-  if (lower_cased(client::property_text(all, "group.protocol", "streams")) != "streams") {
-    return invalid_config("group.protocol supports only 'streams'");
-  }
-  if (const Result<> read = read_numbers(settings, config); !read) return read.error();
+  if (const Result<> read = read_settings(settings, instance_keys(config)); !read) return read.error();
+  if (config.replication_factor == 0) return invalid_config("replication.factor must be -1, or from 1 to 32767");
   if (const Result<> read = read_clients(settings, config); !read) return read.error();
 
-  config.state_dir = client::property_text(all, "state.dir", "/tmp/kafka-streams");
   if (config.state_dir.empty()) return invalid_config("state.dir must not be empty");
-  if (const std::string server = client::property_text(all, "application.server", ""); !server.empty()) {
+  if (!server.empty()) {
     const auto parsed = client::parse_servers(server);
     if (!parsed || parsed->size() != 1) return invalid_config("application.server must be host:port, not " + server);
     config.server = HostInfo{parsed->front().host, parsed->front().port};

@@ -34,7 +34,7 @@ struct StreamsConfig {
   std::int64_t memory_bytes = std::int64_t{128} << 20U;
   std::int64_t checkpoint_interval_ms = 30'000;
   std::int64_t cleanup_delay_ms = 600'000;
-  std::string state_dir;
+  std::string state_dir = "/tmp/kafka-streams";
   std::optional<HostInfo> server;
   Settings tags;
 

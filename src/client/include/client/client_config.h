@@ -49,10 +49,4 @@ struct ClientConfig {
   [[nodiscard]] static Result<ClientConfig> from(const Properties& properties);
 };
 
-// One value of `properties`; the default when it is absent. kInvalidConfig when it is not a number in [min, max].
-[[nodiscard]] Result<std::int64_t> property_number(const Properties& properties, std::string_view key,
-                                                   std::int64_t otherwise, std::int64_t min, std::int64_t max);
-[[nodiscard]] Result<bool> property_bool(const Properties& properties, std::string_view key, bool otherwise);
-[[nodiscard]] std::string property_text(const Properties& properties, std::string_view key, std::string_view otherwise);
-
 }  // namespace dohle::client

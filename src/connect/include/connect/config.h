@@ -7,21 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include <base/config_keys.h>
 #include <base/properties.h>
 
 namespace dohle::connect {
-
-enum class KeyType : std::uint8_t { kString, kInt, kLong, kBoolean, kList, kPassword, kClass };
-
-struct ConfigKey {
-  std::string_view name;
-  KeyType type = KeyType::kString;
-  std::optional<std::string_view> otherwise = {};  // none: it has to be set
-  std::string_view about = {};
-  std::vector<std::string_view> allowed = {};  // texts, in whatever case; none: any
-  std::int64_t min = INT64_MIN;                // of a number
-};
-using ConfigKeys = std::vector<ConfigKey>;
 
 struct ConfigError {
   std::string key;

@@ -54,20 +54,20 @@ Result<AssertionSettings> read_assertion_settings(const MechanismSettings& setti
   DOHLE_TRY(check_oauth_file(settings, "sasl.oauthbearer.assertion.private.key.file", out.private_key_file));
   out.template_file = settings.text("sasl.oauthbearer.assertion.template.file");
   DOHLE_TRY(check_oauth_file(settings, "sasl.oauthbearer.assertion.template.file", out.template_file));
-  out.passphrase = settings.text("sasl.oauthbearer.assertion.private.key.passphrase");
-  const std::string algorithm = ascii_lower(settings.text("sasl.oauthbearer.assertion.algorithm", "RS256"));
-  if (algorithm != "rs256" && algorithm != "es256") {
-    return fail(Errc::kInvalidConfig, "sasl.oauthbearer.assertion.algorithm must be RS256 or ES256");
-  }
-  out.algorithm = algorithm == "rs256" ? "RS256" : "ES256";
+  out.algorithm = "RS256";
+  out.lifetime_seconds = 300;
+  out.not_before_seconds = 60;
+  DOHLE_TRY(settings.read(
+      {password_key("sasl.oauthbearer.assertion.private.key.passphrase", out.passphrase, "Decrypts the private key."),
+       choice_key("sasl.oauthbearer.assertion.algorithm", out.algorithm, {"RS256", "ES256"}, "The signature."),
+       config_key("sasl.oauthbearer.assertion.claim.exp.seconds", out.lifetime_seconds, 0, 86'400, "Its lifetime."),
+       config_key("sasl.oauthbearer.assertion.claim.nbf.seconds", out.not_before_seconds, 0, 3600, "Backdates it."),
+       config_key("sasl.oauthbearer.assertion.claim.jti.include", out.includes_id, "Adds a unique id.")}));
   for (const std::string_view name : {"sasl.oauthbearer.assertion.claim.aud", "sasl.oauthbearer.assertion.claim.iss",
                                       "sasl.oauthbearer.assertion.claim.sub"}) {
     if (std::string value = settings.text(name); !value.empty())
       out.claims.add(std::string(name.substr(name.rfind('.') + 1)), std::move(value));
   }
-  DOHLE_ASSIGN(out.lifetime_seconds, settings.integer("sasl.oauthbearer.assertion.claim.exp.seconds", 300, 0, 86'400));
-  DOHLE_ASSIGN(out.not_before_seconds, settings.integer("sasl.oauthbearer.assertion.claim.nbf.seconds", 60, 0, 3600));
-  DOHLE_ASSIGN(out.includes_id, settings.flag("sasl.oauthbearer.assertion.claim.jti.include"));
   return out;
 }
 
@@ -93,7 +93,8 @@ Result<> read_client_credentials(const MechanismSettings& settings, const JaasEn
                 "OAUTHBEARER needs sasl.oauthbearer.client.credentials.client.id and "
                 "sasl.oauthbearer.client.credentials.client.secret, or the JAAS options clientId and clientSecret");
   }
-  DOHLE_ASSIGN(const bool encodes, settings.flag("sasl.oauthbearer.header.urlencode"));
+  bool encodes = false;
+  DOHLE_TRY(settings.read({config_key("sasl.oauthbearer.header.urlencode", encodes, "URL-encodes the credentials.")}));
   if (encodes) {
     for (std::string* value : {&id, &secret, &scope}) *value = http::encode_percent(*value);
   }
@@ -203,19 +204,25 @@ Result<OAuthLoginSettings> read_token_source(const MechanismSettings& settings) 
 
 Result<OAuthLoginSettings> read_oauth_login_settings(const MechanismSettings& settings) {
   DOHLE_ASSIGN(OAuthLoginSettings out, read_token_source(settings));
-  DOHLE_ASSIGN(const auto connect_ms, settings.integer("sasl.login.connect.timeout.ms", 10'000));
-  DOHLE_ASSIGN(const auto read_ms, settings.integer("sasl.login.read.timeout.ms", 10'000));
+  std::int64_t connect_ms = 10'000;
+  std::int64_t read_ms = 10'000;
+  std::int64_t min_period_seconds = 60;
+  std::int64_t buffer_seconds = 300;
+  out.refresh = {.window_factor = 0.8, .window_jitter = 0.05, .retry_backoff_ms = 100, .max_retry_backoff_ms = 10'000};
+  DOHLE_TRY(settings.read(
+      {config_key("sasl.login.connect.timeout.ms", connect_ms, 0, INT32_MAX, "For the token endpoint."),
+       config_key("sasl.login.read.timeout.ms", read_ms, 0, INT32_MAX, "For the token endpoint."),
+       config_key("sasl.login.refresh.window.factor", out.refresh.window_factor, 0.5, 1, "Part of a token's lifetime."),
+       config_key("sasl.login.refresh.window.jitter", out.refresh.window_jitter, 0, 0.25, "Random addition to it."),
+       config_key("sasl.login.refresh.min.period.seconds", min_period_seconds, 0, 900, "Time before a refresh."),
+       config_key("sasl.login.refresh.buffer.seconds", buffer_seconds, 0, 3600, "Margin before a token expires."),
+       config_key("sasl.login.retry.backoff.ms", out.refresh.retry_backoff_ms, 0, INT32_MAX, "First retry delay."),
+       config_key("sasl.login.retry.backoff.max.ms", out.refresh.max_retry_backoff_ms, 0, INT32_MAX, "Its limit.")}));
   // To Java, 0 means no limit.
   out.endpoint.connect_timeout = std::chrono::milliseconds(connect_ms > 0 ? connect_ms : INT32_MAX / 2);
   out.endpoint.read_timeout = std::chrono::milliseconds(read_ms > 0 ? read_ms : INT32_MAX / 2);
-  DOHLE_ASSIGN(out.refresh.window_factor, settings.fraction("sasl.login.refresh.window.factor", 0.8, 0.5, 1));
-  DOHLE_ASSIGN(out.refresh.window_jitter, settings.fraction("sasl.login.refresh.window.jitter", 0.05, 0, 0.25));
-  DOHLE_ASSIGN(const auto min_period_seconds, settings.integer("sasl.login.refresh.min.period.seconds", 60, 0, 900));
-  DOHLE_ASSIGN(const auto buffer_seconds, settings.integer("sasl.login.refresh.buffer.seconds", 300, 0, 3600));
   out.refresh.min_period_ms = min_period_seconds * 1000;
   out.refresh.buffer_ms = buffer_seconds * 1000;
-  DOHLE_ASSIGN(out.refresh.retry_backoff_ms, settings.integer("sasl.login.retry.backoff.ms", 100));
-  DOHLE_ASSIGN(out.refresh.max_retry_backoff_ms, settings.integer("sasl.login.retry.backoff.max.ms", 10'000));
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/json.h>
+#include <base/property_lists.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <runtime/shard.h>
@@ -19,7 +20,7 @@ constexpr std::size_t kMaxOAuthResponseBytes = 1U << 20U;
 Result<> check_allow_list(const MechanismSettings& settings, std::string_view property, std::string_view setting,
                           const std::string& value) {
   const auto found = settings.system_properties().find(property);
-  if (found != settings.system_properties().end() && std::ranges::count(split_list(found->second), value) > 0)
+  if (found != settings.system_properties().end() && std::ranges::count(list_items(found->second), value) > 0)
     return {};
   return fail(Errc::kInvalidConfig,
               fmt::format("{}: the value is not allowed; list it in -D{}=... in KAFKA_OPTS", setting, property));

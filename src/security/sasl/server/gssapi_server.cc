@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include <base/property_lists.h>
+
 #include "sasl/blocking_calls.h"
 #include "sasl/kerberos/gss_context.h"
 #include "sasl/server/kerberos_rules.h"
@@ -97,7 +99,7 @@ Result<ServerMechanismFactory> configure_gssapi_server(const MechanismSettings& 
   }
   if (server.source.principal == "*") server.source.principal.clear();
   DOHLE_ASSIGN(server.rules,
-               KerberosRules::parse(split_list(settings.text("sasl.kerberos.principal.to.local.rules", "DEFAULT"))));
+               KerberosRules::parse(list_items(settings.text("sasl.kerberos.principal.to.local.rules", "DEFAULT"))));
   return [server = std::move(server)](const ServerContext& context) {
     return std::make_unique<GssapiServer>(server, context.runtime);
   };

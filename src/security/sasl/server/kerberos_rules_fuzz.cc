@@ -5,6 +5,7 @@
 
 #include <base/bytes.h>
 #include <base/check.h>
+#include <base/property_lists.h>
 
 #include "ascii.h"
 #include "sasl/mechanism_settings.h"
@@ -15,7 +16,7 @@ namespace {
 
 void check_input(std::string_view text) {
   const std::string_view principal = consume_until(text, '\n').value_or("a/b@R");
-  const auto rules = KerberosRules::parse(split_list(text));
+  const auto rules = KerberosRules::parse(list_items(text));
   if (rules) DOHLE_CHECK(!rules->short_name(principal, "R").value_or("").contains('@'));
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -35,8 +36,11 @@ Result<JwksSettings> read_jwks_settings(const MechanismSettings& settings, const
   JwksSettings jwks{.refresh_interval = std::chrono::milliseconds(refresh_ms)};
   DOHLE_ASSIGN(jwks.endpoint, read_oauth_endpoint(settings, login, setting, url));
   if (!jwks.endpoint.server) jwks.refresh_interval = std::min(jwks.refresh_interval, kMinJwksReloadInterval);
-  DOHLE_ASSIGN(const auto backoff_ms, settings.integer("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", 100));
-  DOHLE_ASSIGN(const auto max_ms, settings.integer("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", 10'000));
+  std::int64_t backoff_ms = 100;
+  std::int64_t max_ms = 10'000;
+  DOHLE_TRY(settings.read(
+      {config_key("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", backoff_ms, 0, INT32_MAX, "First retry delay."),
+       config_key("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", max_ms, 0, INT32_MAX, "Its limit.")}));
   jwks.retry_backoff = std::chrono::milliseconds(std::max<std::int64_t>(backoff_ms, 1));
   jwks.max_retry_backoff = std::chrono::milliseconds(max_ms);
   return jwks;
@@ -45,7 +49,8 @@ Result<JwksSettings> read_jwks_settings(const MechanismSettings& settings, const
 // The expected "audience" or "issuer". Leaving it out needs explicit consent.
 Result<> require_expectation(const MechanismSettings& settings, std::string_view waiver, bool is_set) {
   const std::string_view claim = waiver.substr(waiver.rfind('.') + 1);
-  DOHLE_ASSIGN(const bool is_waived, settings.flag(waiver));
+  bool is_waived = false;
+  DOHLE_TRY(settings.read({config_key(waiver, is_waived, "Accepts any value of the claim.")}));
   if (is_set || is_waived) return {};
   return fail(Errc::kInvalidConfig,
               fmt::format("OAUTHBEARER needs sasl.oauthbearer.expected.{0}; to accept tokens of any {0}, set "
@@ -70,15 +75,17 @@ Result<OAuthValidatorSettings> read_kafka_validator(const MechanismSettings& set
                             kUrlSetting, settings.scoped_name(kServerHandlerSetting), kUnsecuredValidator));
   }
   OAuthValidatorSettings out{.rules = {.subject_claim = settings.text("sasl.oauthbearer.sub.claim.name", "sub"),
-                                       .audiences = split_list(settings.text("sasl.oauthbearer.expected.audience")),
+                                       .audiences = list_items(settings.text("sasl.oauthbearer.expected.audience")),
                                        .issuer = settings.text("sasl.oauthbearer.expected.issuer"),
                                        .requires_issued_at = true}};
   DOHLE_TRY(require_expectation(settings, "sasl.oauthbearer.allow.unverified.audience", !out.rules.audiences.empty()));
   DOHLE_TRY(require_expectation(settings, "sasl.oauthbearer.allow.unverified.issuer", !out.rules.issuer.empty()));
-  DOHLE_ASSIGN(const auto skew_seconds, settings.integer("sasl.oauthbearer.clock.skew.seconds", 30));
+  std::int64_t skew_seconds = 30;
+  std::int64_t refresh_ms = 3'600'000;
+  DOHLE_TRY(settings.read(
+      {config_key("sasl.oauthbearer.clock.skew.seconds", skew_seconds, 0, INT32_MAX, "Tolerance for a token's times."),
+       config_key("sasl.oauthbearer.jwks.endpoint.refresh.ms", refresh_ms, 1, kMaxRefreshMs, "Key reload interval.")}));
   out.rules.clock_skew_ms = skew_seconds * 1000;
-  DOHLE_ASSIGN(const auto refresh_ms,
-               settings.integer("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3'600'000, 1, kMaxRefreshMs));
   DOHLE_ASSIGN(out.jwks, read_jwks_settings(settings, login, kUrlSetting, url, refresh_ms));
   return out;
 }

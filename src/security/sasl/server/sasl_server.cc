@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/log_text.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "ascii.h"
@@ -66,14 +67,15 @@ Result<std::shared_ptr<const SaslServerConfig>> read_sasl_server_config(const Se
   auto enabled = settings(fmt::format("listener.name.{}.{}", ascii_lower(listener), kSetting));
   if (!enabled) enabled = settings(kSetting);
   auto config = std::make_shared<SaslServerConfig>();
-  for (const std::string& name : split_list(enabled.value_or("GSSAPI"))) {
+  for (const std::string& name : list_items(enabled.value_or("GSSAPI"))) {
     DOHLE_ASSIGN(const SaslMechanism mechanism, read_mechanism_name(kSetting, name));
     if (config->index_of(mechanism) < config->mechanisms.size()) continue;
     const MechanismSettings own(settings, java, mechanism, listener);
     auto factory = configure_server_mechanism(own);
     if (!factory && !enabled) factory.error().message += " (GSSAPI is the default of sasl.enabled.mechanisms)";
     if (!factory) return fail(factory.error());
-    DOHLE_ASSIGN(const std::int64_t max_reauth_ms, own.integer("connections.max.reauth.ms", 0, INT64_MIN, INT64_MAX));
+    std::int64_t max_reauth_ms = 0;
+    DOHLE_TRY(own.read({config_key("connections.max.reauth.ms", max_reauth_ms, INT64_MIN, INT64_MAX, "0: no limit.")}));
     config->mechanisms.push_back(mechanism);
     config->factories.push_back(std::move(*factory));
     config->max_reauth_ms.push_back(std::max<std::int64_t>(max_reauth_ms, 0));
