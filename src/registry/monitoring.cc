@@ -2,21 +2,20 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
+#include <base/prometheus.h>
 
 namespace dohle::registry {
 namespace {
 
-std::string metric_header(std::string_view name, std::string_view help) {
-  return fmt::format("# HELP dohle_registry_{0} {1}\n# TYPE dohle_registry_{0} {2}\n", name, help,
-                     name.ends_with("_total") ? "counter" : "gauge");
-}
-
 std::string gauge(std::string_view name, std::string_view help, std::size_t value) {
-  return metric_header(name, help) + fmt::format("dohle_registry_{} {}\n", name, value);
+  std::string text;
+  prometheus::append_header(text, name, prometheus::Type::kGauge, help);
+  prometheus::append_sample(text, name, "", static_cast<std::int64_t>(value));
+  return text;
 }
 
 Checked<std::string> catalog_metrics(const Catalog& catalog) {
@@ -27,19 +26,22 @@ Checked<std::string> catalog_metrics(const Catalog& catalog) {
     subjects += live > 0 ? 1 : 0;
     versions += static_cast<std::size_t>(live);
   }
-  return gauge("subjects", "Subjects that are not deleted.", subjects) +
-         gauge("schema_versions", "Versions of all subjects that are not deleted.", versions);
+  return gauge("dohle_registry_subjects", "Subjects that are not deleted.", subjects) +
+         gauge("dohle_registry_schema_versions", "Versions of all subjects that are not deleted.", versions);
 }
 
 runtime::Task<http::Response> metrics_page(Service* service) {
   std::string page = (co_await service->ask(catalog_metrics, false)).value_or("");
-  page += gauge("kafka_reachable", "1 if the last read of the schemas topic succeeded.", service->is_current() ? 1 : 0);
-  page += metric_header("responses_total", "Responses about subjects, schemas and settings, by HTTP status.");
+  page += gauge("dohle_registry_kafka_reachable", "1 if the last read of the schemas topic succeeded.",
+                service->is_current() ? 1 : 0);
+  constexpr std::string_view kResponses = "dohle_registry_responses_total";
+  prometheus::append_header(page, kResponses, prometheus::Type::kCounter,
+                            "Responses about subjects, schemas and settings, by HTTP status.");
   for (const auto& [status, count] : service->response_counts()) {
-    page += fmt::format("dohle_registry_responses_total{{status=\"{}\"}} {}\n", status, count);
+    prometheus::append_sample(page, kResponses, prometheus::label_text({{"status", std::to_string(status)}}),
+                              static_cast<std::int64_t>(count));
   }
-  co_return http::Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
-                           .body = {Slice::copy_of(as_bytes(page))}};
+  co_return http::Response{.content_type = prometheus::kContentType, .body = {Slice::copy_of(as_bytes(page))}};
 }
 
 // In the format of Connect's /health.

@@ -6,8 +6,8 @@ namespace dohle::broker {
 namespace {
 
 using enum Metric;
-constexpr auto kCounter = MetricKind::kCounter;
-constexpr auto kGauge = MetricKind::kGauge;
+constexpr auto kCounter = prometheus::Type::kCounter;
+constexpr auto kGauge = prometheus::Type::kGauge;
 
 constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kMessagesIn, "kafka_server_brokertopicmetrics_messagesin_total", kCounter, "topic",
@@ -253,6 +253,5 @@ static_assert(is_in_order());
 
 std::span<const MetricRow> metric_table() { return kTable; }
 const MetricRow& row_of(Metric metric) { return kTable[static_cast<std::size_t>(metric)]; }
-std::string_view to_string(MetricKind kind) { return kind == MetricKind::kCounter ? "counter" : "gauge"; }
 
 }  // namespace dohle::broker

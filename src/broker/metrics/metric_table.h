@@ -6,6 +6,8 @@
 #include <span>
 #include <string_view>
 
+#include <base/prometheus.h>
+
 namespace dohle::broker {
 
 enum class Metric : std::uint8_t {
@@ -136,12 +138,10 @@ enum class Metric : std::uint8_t {
 };
 inline constexpr std::size_t kMetricCount = static_cast<std::size_t>(Metric::kEnd);
 
-enum class MetricKind : std::uint8_t { kCounter, kGauge };
-
 struct MetricRow {
   Metric metric;
   std::string_view name;
-  MetricKind kind;
+  prometheus::Type kind;
   std::string_view labels;  // their names, separated by commas; for people
   std::string_view help;    // one sentence
 };
@@ -149,6 +149,5 @@ struct MetricRow {
 // In the order of Metric, which is the order of the text.
 [[nodiscard]] std::span<const MetricRow> metric_table();
 [[nodiscard]] const MetricRow& row_of(Metric metric);
-[[nodiscard]] std::string_view to_string(MetricKind kind);
 
 }  // namespace dohle::broker

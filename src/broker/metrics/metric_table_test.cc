@@ -34,7 +34,7 @@ TEST(MetricTable, NamesSayWhatTheyAre) {
     // One of Kafka's is the count of events, and others say how many there are now.
     const bool is_gauge = row.metric == Metric::kUncleanablePartitions || row.name.ends_with("_group_count");
     const bool counts = row.name.ends_with("_total") || (row.name.ends_with("_count") && !is_gauge);
-    EXPECT_EQ(counts, row.kind == MetricKind::kCounter) << row.name;
+    EXPECT_EQ(counts, row.kind == prometheus::Type::kCounter) << row.name;
     EXPECT_EQ(row.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_"), std::string_view::npos) << row.name;
     EXPECT_TRUE(row.help.ends_with('.')) << row.name;
     EXPECT_EQ(row.help.find('\\'), std::string_view::npos) << row.name;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <array>
-#include <initializer_list>
 #include <map>
 #include <string>
 #include <string_view>
@@ -10,15 +9,13 @@
 #include <vector>
 
 #include <base/buffer.h>
+#include <base/prometheus.h>
 
 #include "metrics/metric_table.h"
 
 namespace dohle::broker {
 
-using Label = std::pair<std::string_view, std::string_view>;
-
-// As it stands between braces, escaped.
-[[nodiscard]] std::string label_text(std::initializer_list<Label> labels);
+using prometheus::label_text;
 
 class Samples {
  public:

@@ -61,10 +61,5 @@ TEST_F(SamplesTest, WhatHasNoEndIsWrittenAsPrometheusReadsIt) {
       text_of(all).ends_with("{partition=\"0\"} 0.5\ndohle_consumergroup_drain_seconds{partition=\"1\"} +Inf\n"));
 }
 
-TEST(LabelText, IsEscaped) {
-  EXPECT_EQ(label_text({{"consumergroup", "a\"b\\c\nd"}, {"topic", "t"}}),
-            "consumergroup=\"a\\\"b\\\\c\\nd\",topic=\"t\"");
-}
-
 }  // namespace
 }  // namespace dohle::broker

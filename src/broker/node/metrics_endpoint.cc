@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <base/prometheus.h>
+
 #include "telemetry/client_telemetry.h"
 
 namespace dohle::broker {
@@ -30,7 +32,7 @@ http::Routes MetricsEndpoint::routes(NodeHealth& health) {
 
 runtime::Task<http::Response> MetricsEndpoint::answer(MetricsEndpoint* self) {
   const auto hold = co_await self->one_at_a_time_.lock();
-  http::Response out{.content_type = "text/plain; version=0.0.4; charset=utf-8"};
+  http::Response out{.content_type = prometheus::kContentType};
   out.body = (co_await scrape(self->sources_)).text();
   const auto now = self->sources_.shards.at(0).clock().now();
   const std::string of_clients = co_await self->sources_.broker.telemetry()->text(now);

@@ -4,8 +4,7 @@
 #include <chrono>
 #include <iterator>
 
-#include <fmt/format.h>
-
+#include <base/prometheus.h>
 #include <protocol/messages/get_telemetry_subscriptions_response.h>
 #include <runtime/sync.h>
 
@@ -147,10 +146,9 @@ runtime::Task<std::string> ClientTelemetry::text(MonotonicTime now) {
   std::string name;
   for (auto family = families_.begin(); family != families_.end(); family = families_.upper_bound(name)) {
     name = family->first;
-    fmt::format_to(std::back_inserter(out), "# TYPE {} {}\n", name, family->second.is_counter ? "counter" : "gauge");
-    for (const auto& [labels, value] : family->second.series) {
-      fmt::format_to(std::back_inserter(out), "{}{{{}}} {}\n", name, labels, value);
-    }
+    const auto type = family->second.is_counter ? prometheus::Type::kCounter : prometheus::Type::kGauge;
+    prometheus::append_header(out, name, type);
+    for (const auto& [labels, value] : family->second.series) prometheus::append_sample(out, name, labels, value);
     lines += family->second.series.size();
     if (lines < kLinesPerTurn) continue;
     lines = 0;

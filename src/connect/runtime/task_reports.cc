@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
+#include <base/prometheus.h>
 
 #include "runtime/task_run.h"
 
@@ -17,31 +17,23 @@ std::optional<std::int64_t> progress_number(const Value& progress, std::string_v
   return number == nullptr ? std::nullopt : std::optional(*number);
 }
 
-std::string label_value(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\\' || c == '"' || c == '\n') out += '\\';
-    out += c == '\n' ? 'n' : c;
-  }
-  return out;
-}
-
 // Connectors are listed for the whole group, from the status topic, so that one without tasks shows too.
 std::string connector_metrics(const Herder& herder) {
-  std::string page =
-      "# HELP dohle_connect_connector_state 1 for the state of each connector of the worker's group.\n"
-      "# TYPE dohle_connect_connector_state gauge\n";
+  static constexpr std::string_view kState = "dohle_connect_connector_state";
+  static constexpr std::string_view kTasks = "dohle_connect_worker_tasks";
+  std::string page;
+  prometheus::append_header(page, kState, prometheus::Type::kGauge,
+                            "1 for the state of each connector of the worker's group.");
   herder.look([&page](const Herder::View& view) {
     for (const auto& [name, connector] : view.configs.connectors()) {
       const Status* status = view.statuses.find({name, StatusState::kConnector});
-      page += fmt::format("dohle_connect_connector_state{{connector=\"{}\",state=\"{}\"}} 1\n", label_value(name),
-                          status == nullptr ? "UNASSIGNED" : label_value(status->state));
+      const std::string_view state = status == nullptr ? "UNASSIGNED" : std::string_view(status->state);
+      prometheus::append_sample(page, kState, prometheus::label_text({{"connector", name}, {"state", state}}), 1.0);
     }
   });
-  return page + fmt::format(
-                    "# HELP dohle_connect_worker_tasks Tasks that run on this worker.\n"
-                    "# TYPE dohle_connect_worker_tasks gauge\ndohle_connect_worker_tasks {}\n",
-                    herder.running().size());
+  prometheus::append_header(page, kTasks, prometheus::Type::kGauge, "Tasks that run on this worker.");
+  prometheus::append_sample(page, kTasks, "", static_cast<std::int64_t>(herder.running().size()));
+  return page;
 }
 
 }  // namespace
@@ -68,14 +60,15 @@ runtime::Task<http::Response> metrics_response(const Herder& herder) {
   const std::vector<TaskReport> reports = task_reports(herder);
   std::string page = connector_metrics(herder);
   using Sample = std::optional<double> (*)(const TaskReport&);
-  const auto add = [&](std::string_view name, std::string_view help, Sample sample) {
-    page += fmt::format("# HELP dohle_connect_task_{0} {1}\n# TYPE dohle_connect_task_{0} {2}\n", name, help,
-                        name.ends_with("_total") ? "counter" : "gauge");
+  const auto add = [&](std::string_view suffix, std::string_view help, Sample sample) {
+    const std::string name = "dohle_connect_task_" + std::string(suffix);
+    prometheus::append_header(page, name, prometheus::type_of(name), help);
     for (const TaskReport& report : reports) {
       const auto value = sample(report);
-      if (value)
-        page += fmt::format("dohle_connect_task_{}{{connector=\"{}\",task=\"{}\"}} {}\n", name,
-                            label_value(report.connector), report.task, *value);
+      if (!value) continue;
+      const std::string labels =
+          prometheus::label_text({{"connector", report.connector}, {"task", std::to_string(report.task)}});
+      prometheus::append_sample(page, name, labels, *value);
     }
   };
   using Number = std::optional<double>;
@@ -89,8 +82,7 @@ runtime::Task<http::Response> metrics_response(const Herder& herder) {
       [](const TaskReport& task) -> Number { return task.lag; });
   add("lag_seconds", "How far a mirror is behind its source.",
       [](const TaskReport& task) { return task.lag_ms ? Number(static_cast<double>(*task.lag_ms) / 1000) : Number(); });
-  co_return http::Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
-                           .body = {Slice::copy_of(as_bytes(page))}};
+  co_return http::Response{.content_type = prometheus::kContentType, .body = {Slice::copy_of(as_bytes(page))}};
 }
 
 }  // namespace dohle::connect

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <base/prometheus.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -132,24 +133,25 @@ Metrics Instance::metrics() const {
   return sums;
 }
 
-// The labels need no escaping: an application id is a legal topic name.
 std::string Instance::prometheus_metrics() const {
   std::map<std::string, std::string> families;
   const auto add = [&](const MetricSample& sample, std::string labels) {
     std::string name = "kafka_streams_" + std::string(sample.name);
     std::ranges::replace(name, '-', '_');
-    if (!sample.task.empty()) labels += ",task_id=\"" + sample.task + '"';
-    families[name] +=
-        fmt::format("{}{{application_id=\"{}\"{}}} {}\n", name, plan->application_id, labels, sample.value);
+    if (!sample.task.empty()) labels += "," + prometheus::label_text({{"task_id", sample.task}});
+    prometheus::append_sample(families[name], name, labels, sample.value);
   };
-  for (const MetricSample& sample : own_metrics()) add(sample, "");
+  const std::string application = prometheus::label_text({{"application_id", plan->application_id}});
+  for (const MetricSample& sample : own_metrics()) add(sample, application);
   const auto hold = reports_.enter();
   for (const auto& [thread, samples] : samples_) {
-    for (const MetricSample& sample : samples) add(sample, fmt::format(",thread=\"{}\"", thread + 1));
+    const std::string labels = application + "," + prometheus::label_text({{"thread", std::to_string(thread + 1)}});
+    for (const MetricSample& sample : samples) add(sample, labels);
   }
   std::string text;
   for (const auto& [name, lines] : families) {
-    text += fmt::format("# TYPE {} {}\n{}", name, name.ends_with("_total") ? "counter" : "gauge", lines);
+    prometheus::append_header(text, name, prometheus::type_of(name));
+    text += lines;
   }
   return text;
 }
