@@ -1,11 +1,9 @@
 #include <base/json.h>
 
 #include <algorithm>
-#include <limits>
 #include <set>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 namespace dohle {
 
@@ -38,6 +36,12 @@ Json Json::array(std::vector<Json> items) {
 Json Json::object() {
   Json out;
   out.kind_ = Kind::kObject;
+  return out;
+}
+
+Json Json::object(std::vector<Member> members) {
+  Json out = object();
+  out.members_ = std::move(members);
   return out;
 }
 
@@ -183,39 +187,27 @@ Json sorted(const Json& json) {
 
 namespace {
 
-// Builds a Json from what the library reads.
-class Builder : public nlohmann::json_sax<nlohmann::json> {
+class Builder final : public JsonHandler {
  public:
-  bool null() override { return put(Json()); }
-  bool boolean(bool value) override { return put(Json(value)); }
-  bool number_integer(number_integer_t value) override { return put(Json(static_cast<std::int64_t>(value))); }
-  bool number_unsigned(number_unsigned_t value) override {
-    if (value > static_cast<number_unsigned_t>(std::numeric_limits<std::int64_t>::max())) {
-      return put(Json::number(std::to_string(value)));
-    }
-    return put(Json(static_cast<std::int64_t>(value)));
-  }
-  bool number_float(number_float_t /*value*/, const string_t& text) override { return put(Json::number(text)); }
-  bool string(string_t& value) override { return put(Json(std::move(value))); }
-  bool binary(binary_t& /*value*/) override { return false; }
-  bool start_object(std::size_t /*count*/) override { return open(Json::object()); }
-  bool start_array(std::size_t /*count*/) override { return open(Json::array()); }
-  bool key(string_t& name) override {
-    open_.back().name = std::move(name);
+  explicit Builder(RepeatedKeys repeated) : repeated_(repeated) {}
+
+  void on_null() override { put(Json()); }
+  void on_bool(bool value) override { put(Json(value)); }
+  void on_integer(std::int64_t value) override { put(Json(value)); }
+  bool on_number(double /*nearest*/, const std::string& text) override {
+    put(Json::number(text));
     return true;
   }
-  bool end_object() override {
-    open_.back().value.drop_repeated();
-    return close();
+  void on_string(std::string& text) override { put(Json(std::move(text))); }
+  void on_key(std::string& name) override { open_.back().name = std::move(name); }
+  void on_object_start() override { open_.push_back({Json::object(), {}}); }
+  void on_object_end() override {
+    if (repeated_ == RepeatedKeys::kKeepLast) open_.back().value.drop_repeated();
+    close();
   }
-  bool end_array() override { return close(); }
-  bool parse_error(std::size_t position, const std::string& /*token*/,
-                   const nlohmann::detail::exception& /*why*/) override {
-    error_ = fmt::format("it is not valid JSON at character {}", position);
-    return false;
-  }
+  void on_array_start() override { open_.push_back({Json::array(), {}}); }
+  void on_array_end() override { close(); }
 
-  [[nodiscard]] const std::string& error() const { return error_; }
   [[nodiscard]] Json take() { return std::move(root_); }
 
  private:
@@ -223,7 +215,7 @@ class Builder : public nlohmann::json_sax<nlohmann::json> {
     Json value;
     std::string name;  // of the member that comes next
   };
-  bool put(Json value) {
+  void put(Json value) {
     if (open_.empty()) {
       root_ = std::move(value);
     } else if (open_.back().value.is_object()) {
@@ -231,33 +223,33 @@ class Builder : public nlohmann::json_sax<nlohmann::json> {
     } else {
       open_.back().value.add(std::move(value));
     }
-    return true;
   }
-  bool open(Json value) {
-    if (open_.size() == kMaxJsonDepth) {
-      error_ = fmt::format("it is nested more than {} levels deep", kMaxJsonDepth);
-      return false;
-    }
-    open_.push_back({std::move(value), {}});
-    return true;
-  }
-  bool close() {
+  void close() {
     Json done = std::move(open_.back().value);
     open_.pop_back();
-    return put(std::move(done));
+    put(std::move(done));
   }
 
+  RepeatedKeys repeated_;
   Json root_;
   std::vector<Open> open_;
-  std::string error_;
 };
 
 }  // namespace
 
-Result<Json> parse_json(std::string_view text) {
-  Builder builder;
-  if (!nlohmann::json::sax_parse(text.begin(), text.end(), &builder)) return fail(Errc::kMalformed, builder.error());
+std::expected<Json, JsonError> read_json_tree(std::string_view text, JsonReadOptions options, RepeatedKeys repeated) {
+  Builder builder(repeated);
+  DOHLE_TRY(read_json(text, builder, options));
   return builder.take();
+}
+
+Result<Json> parse_json(std::string_view text) {
+  auto json = read_json_tree(text, {});
+  if (json) return std::move(*json);
+  if (json.error().cause == JsonError::Cause::kTooDeep) {
+    return fail(Errc::kMalformed, fmt::format("it is nested more than {} levels deep", kMaxJsonDepth));
+  }
+  return fail(Errc::kMalformed, fmt::format("it is not valid JSON at character {}", json.error().bytes_read));
 }
 
 }  // namespace dohle

@@ -38,7 +38,7 @@ std::vector<Sample> samples_of(std::string_view name) {
     sample.bytes = base64_decode(raw).value();
     std::string json;
     std::getline(words, json);
-    sample.json = Json::parse(json).value();
+    sample.json = parse_json(json).value();
   }
   return out;
 }
@@ -55,7 +55,7 @@ TEST_P(Golden, AgreesWithKafka) {
     const auto json = message.json_of(reader, sample.version);
     ASSERT_TRUE(json.has_value()) << json.error().message;
     EXPECT_EQ(reader.remaining(), 0u);
-    EXPECT_EQ(json->print(), sample.json.print());
+    EXPECT_EQ(json->dump(), sample.json.dump());
 
     Reader again(sample.bytes);
     const auto encoded = message.decode_and_encode(again, sample.version);

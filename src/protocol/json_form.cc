@@ -1,6 +1,8 @@
 #include <protocol/json.h>
 
 #include <algorithm>
+#include <charconv>
+#include <cmath>
 #include <cstring>
 #include <limits>
 #include <optional>
@@ -8,6 +10,7 @@
 
 #include <base/base64.h>
 #include <base/check.h>
+#include <base/java_number.h>
 #include <base/reader.h>
 #include <protocol/wire.h>
 
@@ -21,13 +24,13 @@ struct FormReader {
   bool flexible;
 
   [[nodiscard]] Json structure(Reader& r, const StructSchema& schema) const {
-    Json::Object out;
+    std::vector<Json::Member> out;
     std::vector<std::size_t> places;  // where a tagged field belongs: Kafka prints fields in the schema's order
     for (const FieldSchema& field : schema.fields) {
       places.push_back(out.size());
       if (field.untagged.contains(version)) out.emplace_back(field.name, value(r, field, false));
     }
-    if (!flexible) return Json(std::move(out));
+    if (!flexible) return Json::object(std::move(out));
     std::vector<std::pair<std::size_t, Json>> tagged;  // by the field's index
     for (std::uint32_t left = wire::read_tag_count(r); left > 0 && r.ok(); --left) {
       std::uint32_t tag = 0;
@@ -42,7 +45,7 @@ struct FormReader {
     for (auto& [index, json] : tagged) {
       out.emplace(out.begin() + static_cast<std::ptrdiff_t>(places[index]), schema.fields[index].name, std::move(json));
     }
-    return Json(std::move(out));
+    return Json::object(std::move(out));
   }
 
   [[nodiscard]] Json value(Reader& r, const FieldSchema& field, bool in_tag) const {
@@ -50,9 +53,9 @@ struct FormReader {
     if (!field.is_array) return element(r, field, nullable, in_tag);
     const auto count = wire::read_count(r, flexible && !field.plain, nullable, 1);
     if (!count) return {};
-    Json::Array out;
-    for (std::size_t i = 0; i < *count && r.ok(); ++i) out.push_back(element(r, field, false, in_tag));
-    return Json(std::move(out));
+    Json out = Json::array();
+    for (std::size_t i = 0; i < *count && r.ok(); ++i) out.add(element(r, field, false, in_tag));
+    return out;
   }
 
   [[nodiscard]] Json element(Reader& r, const FieldSchema& field, bool nullable, bool in_tag) const {
@@ -74,7 +77,7 @@ struct FormReader {
       case FieldType::kInt64:
         return whole(r.read<std::int64_t>());
       case FieldType::kFloat64:
-        return Json(r.read_double());
+        return json_of_double(r.read_double());
       case FieldType::kUuid:
         return Json(r.read_uuid().to_string());
       case FieldType::kString: {
@@ -108,7 +111,7 @@ struct FormWriter {
   }
 
   void structure(Writer& w, const StructSchema& schema, const Json& node) {
-    if (node.as_object() == nullptr) return say(schema.name, "expected an object");
+    if (!node.is_object()) return say(schema.name, "expected an object");
     std::vector<std::pair<const FieldSchema*, const Json*>> tagged;
     for (const FieldSchema& field : schema.fields) {
       const Json* member = node.find(field.name);
@@ -134,31 +137,28 @@ struct FormWriter {
     if (!field.is_array) return element(w, field, node, nullable, in_tag);
     const bool compact = flexible && !field.plain;
     if (node.is_null() && nullable) return wire::write_null_array(w, compact, true);
-    const auto* elements = node.as_array();
-    if (elements == nullptr) return say(field.name, "expected an array");
-    wire::write_count(w, compact, elements->size());
-    for (const Json& one : *elements) element(w, field, one, false, in_tag);
+    if (!node.is_array()) return say(field.name, "expected an array");
+    wire::write_count(w, compact, node.items().size());
+    for (const Json& one : node.items()) element(w, field, one, false, in_tag);
   }
 
   template <typename T>
   void whole(Writer& w, const FieldSchema& field, const Json& node) {
-    const auto* number = node.as_int();
-    if (number == nullptr) return say(field.name, "expected an integer");
-    if (!std::in_range<T>(*number)) return say(field.name, "number out of range");
-    w.write(static_cast<T>(*number));
+    if (!node.is_integer()) return say(field.name, "expected an integer");
+    if (!std::in_range<T>(node.as_integer())) return say(field.name, "number out of range");
+    w.write(static_cast<T>(node.as_integer()));
   }
 
   void text_or_bytes(Writer& w, const FieldSchema& field, const Json& node, bool nullable) {
     const bool compact = flexible && !field.plain;
     const bool is_text = field.type == FieldType::kString;
-    const auto* text = node.as_string();
-    if (text == nullptr) {
+    if (!node.is_string()) {
       if (!node.is_null() || !nullable) return say(field.name, is_text ? "expected a string" : "expected base64");
       return is_text ? wire::write_string(w, compact, true, std::nullopt)
                      : wire::write_bytes(w, compact, true, std::nullopt);
     }
-    if (is_text) return wire::write_string(w, compact, *text);
-    auto raw = base64_decode(*text);
+    if (is_text) return wire::write_string(w, compact, node.as_string());
+    auto raw = base64_decode(node.as_string());
     if (!raw) return say(field.name, "expected base64");
     wire::write_bytes(w, compact, Blob(std::move(*raw)));
   }
@@ -166,8 +166,8 @@ struct FormWriter {
   void element(Writer& w, const FieldSchema& field, const Json& node, bool nullable, bool in_tag) {
     switch (field.type) {
       case FieldType::kBool:
-        if (node.as_bool() == nullptr) return say(field.name, "expected true or false");
-        return w.write_bool(*node.as_bool());
+        if (node.kind() != Json::Kind::kBool) return say(field.name, "expected true or false");
+        return w.write_bool(node.as_bool());
       case FieldType::kInt8:
         return whole<std::int8_t>(w, field, node);
       case FieldType::kInt16:
@@ -180,12 +180,15 @@ struct FormWriter {
         return whole<std::uint32_t>(w, field, node);
       case FieldType::kInt64:
         return whole<std::int64_t>(w, field, node);
-      case FieldType::kFloat64:
-        if (node.as_int() != nullptr) return w.write_double(static_cast<double>(*node.as_int()));
-        if (node.as_double() == nullptr) return say(field.name, "expected a number");
-        return w.write_double(*node.as_double());
+      case FieldType::kFloat64: {
+        const std::string text = node.dump();
+        double number = 0;
+        const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+        if (parsed.ec != std::errc()) return say(field.name, "expected a number");
+        return w.write_double(number);
+      }
       case FieldType::kUuid: {
-        const auto uuid = node.as_string() != nullptr ? Uuid::parse(*node.as_string()) : fail(Errc::kMalformed);
+        const auto uuid = node.is_string() ? Uuid::parse(node.as_string()) : fail(Errc::kMalformed);
         if (!uuid) return say(field.name, "expected a uuid");
         return w.write_uuid(*uuid);
       }
@@ -203,6 +206,10 @@ struct FormWriter {
 };
 
 }  // namespace
+
+Json json_of_double(double value) {
+  return std::isfinite(value) ? Json::number(java_double(value)) : Json(java_double(value));
+}
 
 Result<Json> json_of_bytes(const MessageSchema& schema, Bytes bytes, std::int16_t version) {
   if (version < schema.min_version || version > schema.max_version) {

@@ -1,29 +1,53 @@
 #include "cli/json_file.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <base/text_encoding.h>
 #include <fmt/core.h>
 
 namespace dohle::app {
+namespace {
 
-using protocol::Json;
+// Columns count characters, not bytes.
+std::unexpected<Complaint> json_syntax_error(std::string_view text, std::size_t offset) {
+  const auto starts_character = [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) != 0x80U; };
+  const std::string_view before = text.substr(0, offset);
+  const std::string_view line = before.substr(before.rfind('\n') + 1);
+  const std::string_view rest = text.substr(offset);
+  std::string why = "the text ends too early";
+  if (!rest.empty()) {
+    const auto end = std::find_if(rest.begin() + 1, rest.end(), starts_character);
+    why = fmt::format("unexpected '{}'", std::string_view(rest.begin(), end));
+  }
+  return complain(fmt::format("JSON does not parse at line {}, column {}: {}", 1 + std::ranges::count(before, '\n'),
+                              1 + std::ranges::count_if(line, starts_character), why));
+}
 
-Checked<Json> parse_json(std::string_view bytes) {
-  auto json = Json::parse(plain_text(bytes));
-  if (!json) return complain(json.error());
+}  // namespace
+
+Checked<Json> parse_json_file(std::string_view bytes) {
+  constexpr std::size_t kMaxDepth = 64;
+  const std::string text = plain_text(bytes);
+  auto json = read_json_tree(text, {.max_depth = kMaxDepth}, RepeatedKeys::kKeepAll);
+  if (!json && json.error().cause == JsonError::Cause::kTooDeep) {
+    return complain(fmt::format("JSON does not parse: it is nested more than {} levels deep", kMaxDepth));
+  }
+  if (!json) return json_syntax_error(text, json.error().offset);
+  // The reader stops at a zero byte.
+  if (text.contains('\0')) return json_syntax_error(text, text.find('\0'));
   return std::move(*json);
 }
 
 std::unexpected<Complaint> JsonPlace::is_not(std::string_view what) const {
   constexpr std::size_t kMostShown = 60;
-  std::string shown = value_->print();
+  std::string shown = value_->dump();
   if (shown.size() > kMostShown) shown = shown.substr(0, kMostShown) + "...";
   return complain(fmt::format("{} must be {}, and is {}", path_.empty() ? "The whole text" : path_, what, shown));
 }
 
 Checked<std::optional<JsonPlace>> JsonPlace::find(std::string_view name) const {
-  if (value_->as_object() == nullptr) return is_not("an object in braces");
+  if (!value_->is_object()) return is_not("an object in braces");
   const Json* found = value_->find(name);
   if (found == nullptr) return std::nullopt;
   return JsonPlace(*found, path_.empty() ? std::string(name) : fmt::format("{}.{}", path_, name));
@@ -37,23 +61,23 @@ Checked<JsonPlace> JsonPlace::member(std::string_view name) const {
 }
 
 Checked<std::vector<JsonPlace>> JsonPlace::elements() const {
-  const Json::Array* array = value_->as_array();
-  if (array == nullptr) return is_not("a list in brackets");
+  if (!value_->is_array()) return is_not("a list in brackets");
   std::vector<JsonPlace> out;
-  out.reserve(array->size());
-  for (const Json& element : *array) out.push_back(JsonPlace(element, fmt::format("{}[{}]", path_, out.size())));
+  out.reserve(value_->items().size());
+  for (const Json& element : value_->items()) {
+    out.push_back(JsonPlace(element, fmt::format("{}[{}]", path_, out.size())));
+  }
   return out;
 }
 
 Checked<std::string> JsonPlace::text() const {
-  if (const std::string* text = value_->as_string()) return *text;
+  if (value_->is_string()) return value_->as_string();
   return is_not("a quoted string");
 }
 
 Checked<std::int32_t> JsonPlace::number() const {
-  const std::int64_t* number = value_->as_int();
-  if (number == nullptr || !std::in_range<std::int32_t>(*number)) return is_not("an integer");
-  return static_cast<std::int32_t>(*number);
+  if (!value_->is_integer() || !std::in_range<std::int32_t>(value_->as_integer())) return is_not("an integer");
+  return static_cast<std::int32_t>(value_->as_integer());
 }
 
 namespace {

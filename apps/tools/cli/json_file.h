@@ -8,18 +8,19 @@
 #include <string_view>
 #include <vector>
 
-#include <protocol/json_value.h>
+#include <base/json.h>
 
 #include "tool.h"
 
 namespace dohle::app {
 
-[[nodiscard]] Checked<protocol::Json> parse_json(std::string_view bytes);
+// The bytes may be UTF-8 or UTF-16. A syntax error is reported with its line and column.
+[[nodiscard]] Checked<Json> parse_json_file(std::string_view bytes);
 
 // A value and the way to it, such as partitions[2].replicas: complaints begin with it. Views the value.
 class JsonPlace {
  public:
-  explicit JsonPlace(const protocol::Json& value) : JsonPlace(value, {}) {}
+  explicit JsonPlace(const Json& value) : JsonPlace(value, {}) {}
 
   [[nodiscard]] const std::string& path() const { return path_; }
   // A member of an object; nothing when it is not there.
@@ -32,10 +33,10 @@ class JsonPlace {
   [[nodiscard]] Checked<std::vector<std::string>> texts() const;
 
  private:
-  JsonPlace(const protocol::Json& value, std::string path) : value_(&value), path_(std::move(path)) {}
+  JsonPlace(const Json& value, std::string path) : value_(&value), path_(std::move(path)) {}
   [[nodiscard]] std::unexpected<Complaint> is_not(std::string_view what) const;
 
-  const protocol::Json* value_;
+  const Json* value_;
   std::string path_;
 };
 

@@ -9,27 +9,35 @@ using namespace std::string_literals;  // NOLINT: texts with zero bytes
 
 TEST(JsonFile, ReadsWhatEditorsAndSpreadsheetsSave) {
   const std::string plain = "{\"a\":[1,\"\xC3\xA4\xF0\x9F\x90\xA6\"]}";
-  EXPECT_EQ(parse_json(plain)->print(), plain);
-  EXPECT_EQ(parse_json("\xEF\xBB\xBF{\r\n  \"a\": [1, \"\xC3\xA4\xF0\x9F\x90\xA6\"]\r\n}\r\n")->print(), plain);
+  EXPECT_EQ(parse_json_file(plain)->dump(), plain);
+  EXPECT_EQ(parse_json_file("\xEF\xBB\xBF{\r\n  \"a\": [1, \"\xC3\xA4\xF0\x9F\x90\xA6\"]\r\n}\r\n")->dump(), plain);
   // UTF-16 of both orders, the second letter in two halves.
   const std::string little = "\xFF\xFE[\0\"\0\xE4\0\x3D\xD8\x26\xDC\"\0]\0"s;
   const std::string big = "\xFE\xFF\0[\0\"\0\xE4\xD8\x3D\xDC\x26\0\"\0]"s;
-  EXPECT_EQ(parse_json(little)->print(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
-  EXPECT_EQ(parse_json(big)->print(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
+  EXPECT_EQ(parse_json_file(little)->dump(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
+  EXPECT_EQ(parse_json_file(big)->dump(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
 }
 
 TEST(JsonFile, SaysWhereItDoesNotParse) {
-  EXPECT_EQ(parse_json("{\"a\": 1,\r\n \"\xC3\xA4\": ]}").error().message,
+  EXPECT_EQ(parse_json_file("{\"a\": 1,\r\n \"\xC3\xA4\": ]}").error().message,
             "JSON does not parse at line 2, column 7: unexpected ']'");
-  EXPECT_EQ(parse_json("{\"a\":").error().message, "JSON does not parse at line 1, column 6: the text ends too early");
+  EXPECT_EQ(parse_json_file("{\"a\":").error().message,
+            "JSON does not parse at line 1, column 6: the text ends too early");
   // Quotes of a word processor.
-  EXPECT_EQ(parse_json("{\xE2\x80\x9C").error().message,
+  EXPECT_EQ(parse_json_file("{\xE2\x80\x9C").error().message,
             "JSON does not parse at line 1, column 2: unexpected '\xE2\x80\x9C'");
+}
+
+TEST(JsonFile, RejectsTrailingTextAndDeepNesting) {
+  EXPECT_EQ(parse_json_file("{} 12").error().message, "JSON does not parse at line 1, column 4: unexpected '1'");
+  EXPECT_FALSE(parse_json_file("{}\0{}"s).has_value());
+  EXPECT_TRUE(parse_json_file(std::string(64, '[') + std::string(64, ']')).has_value());
+  EXPECT_FALSE(parse_json_file(std::string(65, '[') + std::string(65, ']')).has_value());
 }
 
 TEST(JsonFile, ComplaintsNameTheWayToTheValue) {
   const auto json =
-      parse_json(R"({"partitions":[{"topic":"a","partition":"0"},{"topic":"a","partition":3000000000}]})");
+      parse_json_file(R"({"partitions":[{"topic":"a","partition":"0"},{"topic":"a","partition":3000000000}]})");
   ASSERT_TRUE(json.has_value());
   const auto partitions = JsonPlace(*json).member("partitions")->elements();
   ASSERT_TRUE(partitions.has_value());

@@ -75,7 +75,7 @@ Checked<> check(const ParsedOptions& options) {
 Checked<std::set<TopicPartition>> read_partitions(const std::string& path) {
   const auto text = load_text(path);
   if (!text) return complain("Unable to read file " + path);
-  const auto json = parse_json(*text);
+  const auto json = parse_json_file(*text);
   if (!json) return std::unexpected(json.error());
   const auto list = JsonPlace(*json).find("partitions");
   if (!list) return std::unexpected(list.error());

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
+#include <base/json.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <protocol/json_value.h>
 
 #include "tool.h"
 #include "tools.h"
@@ -12,7 +12,6 @@
 namespace dohle::app {
 
 using client::Admin;
-using protocol::Json;
 using runtime::Task;
 
 namespace {
@@ -35,15 +34,14 @@ int fail_with(const std::string& message) {
 // Members in the order in which Kafka's tool happens to print them.
 Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
                     const std::set<std::string>& topics) {
-  Json::Array partitions;
+  Json partitions = Json::array();
   for (const auto& topic : directory.topics) {
     if (!topics.empty() && !topics.contains(topic.name.str())) continue;
     for (const auto& partition : topic.partitions) {
-      partitions.emplace_back(
-          Json::Object{{"partition", fmt::format("{}-{}", topic.name.get(), partition.partition_index)},
-                       {"size", partition.partition_size},
-                       {"offsetLag", partition.offset_lag},
-                       {"isFuture", partition.is_future_key}});
+      partitions.add(Json::object({{"partition", fmt::format("{}-{}", topic.name.get(), partition.partition_index)},
+                                   {"size", partition.partition_size},
+                                   {"offsetLag", partition.offset_lag},
+                                   {"isFuture", partition.is_future_key}}));
     }
   }
   Json error;
@@ -51,7 +49,7 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
     const std::string text = exception_text(item_error(directory.error_code, std::nullopt));
     error = Json(text.substr(0, text.find(':')));
   }
-  return Json::Object{{"partitions", std::move(partitions)}, {"error", error}, {"logDir", directory.log_dir.str()}};
+  return Json::object({{"partitions", std::move(partitions)}, {"error", error}, {"logDir", directory.log_dir.str()}});
 }
 
 Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int32_t> wanted) {
@@ -70,18 +68,18 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
   fmt::print("Querying brokers for log directories information\n");
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
-  Json::Array brokers;
+  Json brokers = Json::array();
   for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, std::move(request))) {
     if (!answer) co_return fail_with(exception_text(answer.error()));
     if (answer->body.error_code != 0) {
       co_return fail_with(exception_text(item_error(answer->body.error_code, std::nullopt)));
     }
-    Json::Array directories;
-    for (const auto& directory : answer->body.results) directories.push_back(directory_json(directory, topics));
-    brokers.emplace_back(Json::Object{{"broker", std::int64_t{id}}, {"logDirs", std::move(directories)}});
+    Json directories = Json::array();
+    for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));
+    brokers.add(Json::object({{"broker", id}, {"logDirs", std::move(directories)}}));
   }
   fmt::print("Received log directory information from brokers {}\n", fmt::join(wanted, ","));
-  fmt::print("{}\n", Json(Json::Object{{"brokers", std::move(brokers)}, {"version", std::int64_t{1}}}).print());
+  fmt::print("{}\n", Json::object({{"brokers", std::move(brokers)}, {"version", std::int64_t{1}}}).dump());
   co_return 0;
 }
 

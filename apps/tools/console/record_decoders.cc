@@ -1,6 +1,7 @@
 #include "console/record_decoders.h"
 
 #include <array>
+#include <vector>
 
 #include <base/base64.h>
 #include <base/reader.h>
@@ -18,8 +19,6 @@
 #include <records/control.h>
 
 namespace dohle::app {
-
-using protocol::Json;
 
 namespace {
 
@@ -60,10 +59,10 @@ Json json_of(const Message& message, std::int16_t version) {
 
 // The embedded messages of the consumer protocol instead of their bytes, where they can be read.
 template <typename Embedded>
-void open_up(Json::Object& member, std::string_view field) {
+void open_up(std::vector<Json::Member>& member, std::string_view field) {
   for (auto& [name, value] : member) {
-    if (name != field || value.as_string() == nullptr) continue;
-    const auto bytes = base64_decode(*value.as_string());
+    if (name != field || !value.is_string()) continue;
+    const auto bytes = base64_decode(value.as_string());
     if (!bytes) return;
     Reader reader{Bytes(*bytes)};
     const auto version = reader.read<std::int16_t>();
@@ -76,19 +75,19 @@ void open_up(Json::Object& member, std::string_view field) {
 Json json_of(const protocol::GroupMetadataValue& group, std::int16_t version) {
   Json out = protocol::to_json(group, version);
   if (std::string_view(group.protocol_type.get()) != "consumer") return out;
-  Json::Object top = *out.as_object();
+  std::vector<Json::Member> top = out.members();
   for (auto& [name, value] : top) {
     if (name != "members") continue;
-    Json::Array members;
-    for (const Json& one : *value.as_array()) {
-      Json::Object member = *one.as_object();
+    Json members = Json::array();
+    for (const Json& one : value.items()) {
+      std::vector<Json::Member> member = one.members();
       open_up<protocol::ConsumerProtocolSubscription>(member, "subscription");
       open_up<protocol::ConsumerProtocolAssignment>(member, "assignment");
-      members.emplace_back(std::move(member));
+      members.add(Json::object(std::move(member)));
     }
-    value = Json(std::move(members));
+    value = std::move(members);
   }
-  return Json(std::move(top));
+  return Json::object(std::move(top));
 }
 
 DecodedRecord remark(std::string text) { return {std::move(text), std::nullopt}; }
@@ -110,7 +109,7 @@ DecodedRecord decode_coordinator_record(const records::RecordView& record, Decod
   DecodedRecord out;
   out.key = std::visit(
       [&](const auto& one) {
-        return Json(Json::Object{{"type", std::to_string(*type)}, {"data", protocol::to_json(one, 0)}}).print();
+        return Json::object({{"type", std::to_string(*type)}, {"data", protocol::to_json(one, 0)}}).dump();
       },
       *key);
   if (!record.value) {
@@ -123,7 +122,7 @@ DecodedRecord decode_coordinator_record(const records::RecordView& record, Decod
   const auto version = load_be<std::int16_t>(record.value->data());
   out.value = std::visit(
       [&](const auto& one) {
-        return Json(Json::Object{{"version", std::to_string(version)}, {"data", json_of(one, version)}}).print();
+        return Json::object({{"version", std::to_string(version)}, {"data", json_of(one, version)}}).dump();
       },
       *value);
   return out;
@@ -161,10 +160,10 @@ std::string metadata_text(const records::RecordView& record) {
   if (!framed) return skip(framed.error().message);
   return std::visit(
       [&]<typename Record>(const Record& one) {
-        return Json(Json::Object{{"type", record_type_name(Record::kName)},
-                                 {"version", std::int64_t{framed->version}},
-                                 {"data", protocol::to_json(one, framed->version)}})
-            .print();
+        return Json::object({{"type", record_type_name(Record::kName)},
+                             {"version", std::int64_t{framed->version}},
+                             {"data", protocol::to_json(one, framed->version)}})
+            .dump();
       },
       framed->record);
 }
@@ -177,7 +176,7 @@ std::string control_json(std::string_view title, Bytes value) {
   Reader reader(value);
   const auto message = Message::decode(reader, version);
   if (!message) return fmt::format(" {} {}", title, message.error().message);
-  return fmt::format(" {} {}", title, protocol::to_json(*message, version).print());
+  return fmt::format(" {} {}", title, protocol::to_json(*message, version).dump());
 }
 
 std::string marker_text(records::ControlType type, Bytes value) {

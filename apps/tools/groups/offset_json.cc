@@ -3,13 +3,11 @@
 #include <utility>
 
 #include <fmt/core.h>
-#include <protocol/json_value.h>
 
+#include "cli/json_file.h"
 #include "groups/offset_table.h"
 
 namespace dohle::app {
-
-using protocol::Json;
 
 std::string name_of(const TopicPartition& partition) {
   return fmt::format("{}-{}", partition.topic, partition.partition);
@@ -47,24 +45,24 @@ Checked<Before> from_table(std::string_view text) {
 
 Checked<Before> from_json(const Json& json) {
   if (const Json* version = json.find("version"); version != nullptr) {
-    if (version->as_int() == nullptr || *version->as_int() != 1) {
-      return complain("Not supported version field value " + version->print());
+    if (!version->is_integer() || version->as_integer() != 1) {
+      return complain("Not supported version field value " + version->dump());
     }
   }
   const Json* partitions = json.find("partitions");
-  if (partitions == nullptr || partitions->as_array() == nullptr) return complain("Missing partitions field");
+  if (partitions == nullptr || !partitions->is_array()) return complain("Missing partitions field");
   Before out;
   std::vector<std::string> duplicates;
-  for (const Json& one : *partitions->as_array()) {
+  for (const Json& one : partitions->items()) {
     const Json* topic = one.find("topic");
     const Json* partition = one.find("partition");
     const Json* offset = one.find("offset");
-    if (topic == nullptr || topic->as_string() == nullptr || partition == nullptr || partition->as_int() == nullptr ||
-        offset == nullptr || offset->as_int() == nullptr || !std::in_range<std::int32_t>(*partition->as_int())) {
-      return complain("Each partition needs a topic, a partition and an offset: " + one.print());
+    if (topic == nullptr || !topic->is_string() || partition == nullptr || !partition->is_integer() ||
+        offset == nullptr || !offset->is_integer() || !std::in_range<std::int32_t>(partition->as_integer())) {
+      return complain("Each partition needs a topic, a partition and an offset: " + one.dump());
     }
-    const TopicPartition key{*topic->as_string(), static_cast<std::int32_t>(*partition->as_int())};
-    if (!out.emplace(key, *offset->as_int()).second) duplicates.push_back(name_of(key));
+    const TopicPartition key{topic->as_string(), static_cast<std::int32_t>(partition->as_integer())};
+    if (!out.emplace(key, offset->as_integer()).second) duplicates.push_back(name_of(key));
   }
   if (duplicates.empty()) return out;
   return complain("Offset json file contains duplicate topic partitions: " + join(duplicates, ","));
@@ -76,9 +74,9 @@ Checked<Before> parse_offset_json(std::string_view text) {
   text = without_byte_order_mark(text);
   const auto begin = text.find_first_not_of(" \t\r\n");
   if (begin != std::string_view::npos && text[begin] != '{' && text[begin] != '[') return from_table(text);
-  const auto json = Json::parse(without_trailing_commas(text));
+  const auto json = parse_json_file(without_trailing_commas(text));
   if (!json) return complain("The input string is not a valid JSON\n" + json.error().message);
-  if (json->as_object() == nullptr) return complain("The input string is not a valid JSON\nit is not an object");
+  if (!json->is_object()) return complain("The input string is not a valid JSON\nit is not an object");
   return from_json(*json);
 }
 

@@ -10,20 +10,20 @@
 
 namespace dohle::app {
 
-void print_event(std::int64_t now_ms, std::string_view name, protocol::Json::Object fields) {
-  protocol::Json::Object out{{"timestamp", now_ms}, {"name", name}};
+void print_event(std::int64_t now_ms, std::string_view name, EventFields fields) {
+  EventFields out{{"timestamp", now_ms}, {"name", name}};
   out.insert(out.end(), std::make_move_iterator(fields.begin()), std::make_move_iterator(fields.end()));
-  fmt::print("{}\n", protocol::Json(std::move(out)).print());
+  fmt::print("{}\n", Json::object(std::move(out)).dump());
   std::fflush(stdout);
 }
 
-protocol::Json::Object place_of(std::string_view topic, std::int32_t partition) {
+EventFields place_of(std::string_view topic, std::int32_t partition) {
   return {{"topic", topic}, {"partition", std::int64_t{partition}}};
 }
 
-protocol::Json::Object record_fields(const client::ConsumerRecord& record) {
+EventFields record_fields(const client::ConsumerRecord& record) {
   const auto text_of = [](const std::optional<Bytes>& bytes) {
-    return bytes ? protocol::Json(java_text(*bytes)) : protocol::Json();
+    return bytes ? Json(java_text(*bytes)) : Json();
   };
   return {{"key", text_of(record.key)},
           {"value", text_of(record.value)},

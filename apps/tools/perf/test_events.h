@@ -3,18 +3,21 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
+#include <base/json.h>
 #include <client/consumer.h>
-#include <protocol/json_value.h>
 
 namespace dohle::app {
 
+using EventFields = std::vector<Json::Member>;
+
 // {"timestamp":...,"name":...} and the fields, to standard output at once.
-void print_event(std::int64_t now_ms, std::string_view name, protocol::Json::Object fields = {});
+void print_event(std::int64_t now_ms, std::string_view name, EventFields fields = {});
 
 // "topic" and "partition".
-[[nodiscard]] protocol::Json::Object place_of(std::string_view topic, std::int32_t partition);
+[[nodiscard]] EventFields place_of(std::string_view topic, std::int32_t partition);
 // The fields of the event record_data.
-[[nodiscard]] protocol::Json::Object record_fields(const client::ConsumerRecord& record);
+[[nodiscard]] EventFields record_fields(const client::ConsumerRecord& record);
 
 }  // namespace dohle::app

@@ -14,7 +14,6 @@ namespace dohle::app {
 using client::Consumer;
 using client::ConsumerRecords;
 using client::Properties;
-using protocol::Json;
 using runtime::Task;
 
 namespace {
@@ -122,20 +121,20 @@ class Run {
   }
 
  private:
-  void event(std::string_view name, Json::Object fields = {}) {
+  void event(std::string_view name, EventFields fields = {}) {
     print_event(cluster_.shard().clock().wall_ms(), name, std::move(fields));
   }
 
   void tell_rebalance(std::string_view name, const std::vector<TopicPartition>& partitions) {
-    Json::Array places;
-    for (const auto& each : partitions) places.emplace_back(place_of(each.topic, each.partition));
+    Json places = Json::array();
+    for (const auto& each : partitions) places.add(Json::object(place_of(each.topic, each.partition)));
     event(name, {{"partitions", std::move(places)}});
   }
 
   // Tells of the records, up to --max-messages, and says what is to be committed.
   client::Offsets take(const ConsumerRecords& records) {
     client::Offsets offsets;
-    Json::Array summaries;
+    Json summaries = Json::array();
     for (std::size_t begin = 0, end = 0; begin < records.size() && (most_ < 0 || count_ < most_); begin = end) {
       const auto& first = records[begin];
       while (end < records.size() && records[end].partition == first.partition && records[end].topic == first.topic)
@@ -144,11 +143,11 @@ class Run {
       if (most_ >= 0) taken = std::min(taken, static_cast<std::size_t>(most_ - count_));
       const std::int64_t last = records[begin + taken - 1].offset;
       offsets[{std::string(first.topic), first.partition}].offset = last + 1;
-      Json::Object summary = place_of(first.topic, first.partition);
+      EventFields summary = place_of(first.topic, first.partition);
       summary.emplace_back("count", static_cast<std::int64_t>(taken));
       summary.emplace_back("minOffset", first.offset);
       summary.emplace_back("maxOffset", last);
-      summaries.emplace_back(std::move(summary));
+      summaries.add(Json::object(std::move(summary)));
       for (std::size_t i = begin; verbose_ && i < begin + taken; ++i) event("record_data", record_fields(records[i]));
       count_ += static_cast<std::int64_t>(taken);
     }
@@ -158,14 +157,14 @@ class Run {
   }
 
   Task<void> commit(client::Offsets offsets) {
-    Json::Array places;
+    Json places = Json::array();
     for (const auto& [partition, offset] : offsets) {
-      Json::Object place = place_of(partition.topic, partition.partition);
+      EventFields place = place_of(partition.topic, partition.partition);
       place.emplace_back("offset", offset.offset);
-      places.emplace_back(std::move(place));
+      places.add(Json::object(std::move(place)));
     }
     const auto done = co_await consumer_.commit(std::move(offsets));
-    Json::Object fields{{"offsets", std::move(places)}};
+    EventFields fields{{"offsets", std::move(places)}};
     if (!done) fields.emplace_back("error", done.error().message);
     fields.emplace_back("success", done.has_value());
     event("offsets_committed", std::move(fields));

@@ -5,6 +5,7 @@
 
 #include <client/producer.h>
 #include <fmt/core.h>
+#include <protocol/json.h>
 
 #include "perf/test_events.h"
 #include "tool.h"
@@ -14,7 +15,6 @@ namespace dohle::app {
 
 using client::Producer;
 using client::Properties;
-using protocol::Json;
 using runtime::Task;
 
 namespace {
@@ -110,14 +110,14 @@ class Run {
     event("tool_data", {{"sent", sent_},
                         {"acked", acked_},
                         {"target_throughput", job_.throughput},
-                        {"avg_throughput", 1000 * static_cast<double>(acked_) / lasted_ms}});
+                        {"avg_throughput", protocol::json_of_double(1000 * static_cast<double>(acked_) / lasted_ms)}});
   }
 
  private:
   static constexpr std::int64_t kRecordsPerTurn = 64;
 
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.shard().clock().wall_ms(); }
-  void event(std::string_view name, Json::Object fields = {}) { print_event(now_ms(), name, std::move(fields)); }
+  void event(std::string_view name, EventFields fields = {}) { print_event(now_ms(), name, std::move(fields)); }
 
   Task<void> send(std::int64_t index) {
     const std::string value = job_.prefix ? fmt::format("{}.{}", *job_.prefix, index) : std::to_string(index);

@@ -17,7 +17,6 @@ namespace dohle::app::verifiable_share_tool {
 
 using client::AcknowledgeType;
 using client::Answer;
-using protocol::Json;
 using runtime::Task;
 
 namespace {
@@ -79,10 +78,10 @@ Checked<Plan> read_plan(const ParsedOptions& options) {
 }
 
 Json partition_summary(const TopicPartition& partition, const std::vector<std::int64_t>& offsets) {
-  Json::Object out = place_of(partition.topic, partition.partition);
+  EventFields out = place_of(partition.topic, partition.partition);
   out.emplace_back("count", std::int64_t{std::ssize(offsets)});
-  out.emplace_back("offsets", Json::Array(offsets.begin(), offsets.end()));
-  return Json(std::move(out));
+  out.emplace_back("offsets", Json::array(std::vector<Json>(offsets.begin(), offsets.end())));
+  return Json::object(std::move(out));
 }
 
 class Verifier {
@@ -120,7 +119,7 @@ class Verifier {
  private:
   using Place = std::pair<TopicPartition, std::int64_t>;
 
-  void event(std::string_view name, Json::Object fields = {}) {
+  void event(std::string_view name, EventFields fields = {}) {
     print_event(cluster_->shard().clock().wall_ms(), name, std::move(fields));
   }
 
@@ -169,8 +168,8 @@ class Verifier {
       }
       if (options_.has("verbose")) event("record_data", record_fields(record));
     }
-    Json::Array summaries;
-    for (const auto& [partition, some] : offsets) summaries.push_back(partition_summary(partition, some));
+    Json summaries = Json::array();
+    for (const auto& [partition, some] : offsets) summaries.add(partition_summary(partition, some));
     event("records_consumed", {{"count", std::int64_t{std::ssize(records)}}, {"partitions", std::move(summaries)}});
     return {};
   }
@@ -193,15 +192,15 @@ class Verifier {
       ++counts[kTypeNames.at(static_cast<std::size_t>(oldest->second) - 1)];
       unconfirmed_.erase(oldest);
     }
-    Json::Array partitions;
-    partitions.push_back(partition_summary(partition, offsets));
-    Json::Object fields{{"count", std::int64_t{std::ssize(offsets)}},
+    Json partitions = Json::array();
+    partitions.add(partition_summary(partition, offsets));
+    EventFields fields{{"count", std::int64_t{std::ssize(offsets)}},
                         {"partitions", std::move(partitions)},
                         {"success", outcome.has_value()}};
     if (!outcome) fields.emplace_back("error", outcome.error().message);
     if (outcome && !plan_.pattern.empty()) {
-      Json::Object by_type;
-      for (const auto& [name, count] : counts) by_type.emplace_back(name, count);
+      Json by_type = Json::object();
+      for (const auto& [name, count] : counts) by_type.add(std::string(name), count);
       fields.emplace_back("ackTypeCounts", std::move(by_type));
     }
     event("offsets_acknowledged", std::move(fields));

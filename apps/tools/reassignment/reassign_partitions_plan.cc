@@ -11,8 +11,6 @@
 
 namespace dohle::app {
 
-using protocol::Json;
-
 namespace {
 
 constexpr std::string_view kAnyDirectory = "any";
@@ -73,7 +71,7 @@ std::vector<T> duplicates(const std::vector<T>& items) {
 }  // namespace
 
 Checked<PlanFile> parse_plan(std::string_view text) {
-  const auto json = parse_json(text);
+  const auto json = parse_json_file(text);
   if (!json) return std::unexpected(json.error());
   const JsonPlace root(*json);
   if (auto checked = check_version(root); !checked) return std::unexpected(checked.error());
@@ -109,7 +107,7 @@ Checked<Assignment> carry_out(const PlanFile& plan) {
 }
 
 Checked<std::vector<std::string>> parse_topics(std::string_view text) {
-  const auto json = parse_json(text);
+  const auto json = parse_json_file(text);
   if (!json) return std::unexpected(json.error());
   const JsonPlace root(*json);
   if (auto checked = check_version(root); !checked) return std::unexpected(checked.error());
@@ -130,21 +128,21 @@ Checked<std::vector<std::string>> parse_topics(std::string_view text) {
 }
 
 std::string plan_json(const Assignment& assignment, const Directories& directories) {
-  Json::Array partitions;
+  Json partitions = Json::array();
   for (const auto& [partition, replicas] : assignment) {
-    Json::Array brokers;
-    Json::Array paths;
+    Json brokers = Json::array();
+    Json paths = Json::array();
     for (const std::int32_t broker : replicas) {
-      brokers.emplace_back(std::int64_t{broker});
+      brokers.add(broker);
       const auto found = directories.find({broker, partition});
-      paths.emplace_back(found == directories.end() ? kAnyDirectory : std::string_view(found->second));
+      paths.add(found == directories.end() ? kAnyDirectory : std::string_view(found->second));
     }
-    partitions.emplace_back(Json::Object{{"topic", partition.topic},
-                                         {"partition", std::int64_t{partition.partition}},
-                                         {"replicas", std::move(brokers)},
-                                         {"log_dirs", std::move(paths)}});
+    partitions.add(Json::object({{"topic", partition.topic},
+                                 {"partition", partition.partition},
+                                 {"replicas", std::move(brokers)},
+                                 {"log_dirs", std::move(paths)}}));
   }
-  return Json(Json::Object{{"version", std::int64_t{1}}, {"partitions", std::move(partitions)}}).print();
+  return Json::object({{"version", std::int64_t{1}}, {"partitions", std::move(partitions)}}).dump();
 }
 
 }  // namespace dohle::app

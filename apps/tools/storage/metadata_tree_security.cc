@@ -1,7 +1,7 @@
 #include <array>
 
 #include <fmt/core.h>
-#include <protocol/json_value.h>
+#include <protocol/json.h>
 #include <security/acl.h>
 
 #include "storage/metadata_tree.h"
@@ -61,7 +61,8 @@ std::map<std::string, MetadataNode> security_nodes(const metadata::SecurityImage
   }
   MetadataNode& quotas = out["clientQuotas"];
   for (const auto& [key, limit] : security.client_quotas) {
-    quotas.children[entity_text(key.entity)].children[key.key] = MetadataNode::file(protocol::Json(limit).print());
+    quotas.children[entity_text(key.entity)].children[key.key] =
+        MetadataNode::file(protocol::json_of_double(limit).dump());
   }
   MetadataNode& scram = out["scram"];
   scram.children["SCRAM-SHA-256"];

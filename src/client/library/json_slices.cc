@@ -1,10 +1,6 @@
 #include "json_slices.h"
 
-#include <algorithm>
-#include <cstdint>
-
-#include <base/text_encoding.h>
-#include <fmt/core.h>
+#include <base/json.h>
 
 namespace dohle::v1::detail {
 namespace {
@@ -27,36 +23,6 @@ std::size_t end_of_string(std::string_view json, std::size_t begin) {
     }
   }
   return json.size();
-}
-
-std::uint32_t hex_at(std::string_view json, std::size_t at) {
-  std::uint32_t out = 0;
-  for (std::size_t i = at; i < at + 4 && i < json.size(); ++i) {
-    const char c = json[i];
-    const int digit = c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10;
-    out = out << 4U | (static_cast<std::uint32_t>(digit) & 0xFU);
-  }
-  return out;
-}
-
-// The character that an escape stands for; moves `at` to the last one of the escape.
-void append_escaped(std::string& to, std::string_view json, std::size_t& at) {
-  constexpr std::string_view kLetters = "bfnrt";
-  constexpr std::string_view kMeant = "\b\f\n\r\t";
-  const char letter = json[at];
-  if (letter != 'u') {
-    const auto known = kLetters.find(letter);
-    to += known == std::string_view::npos ? letter : kMeant[known];
-    return;
-  }
-  std::uint32_t code = hex_at(json, at + 1);
-  at += 4;
-  // Two halves are one character beyond the first 65,536.
-  if (code >= 0xD800 && code < 0xDC00 && json.substr(std::min(at + 1, json.size())).starts_with("\\u")) {
-    code = 0x10000 + ((code - 0xD800) << 10U) + (hex_at(json, at + 3) - 0xDC00);
-    at += 6;
-  }
-  append_utf8(to, code);
 }
 
 }  // namespace
@@ -99,30 +65,12 @@ std::string_view slice_at(std::string_view object, std::string_view name) {
 
 std::string text_of(std::string_view json) {
   if (json.size() < 2 || json.front() != '"') return std::string(json);
-  std::string out;
-  for (std::size_t at = 1; at + 1 < json.size(); ++at) {
-    if (json[at] == '\\' && at + 2 < json.size()) {
-      append_escaped(out, json, ++at);
-    } else {
-      out += json[at];
-    }
-  }
-  return out;
+  const std::string_view content = json.substr(1, json.size() - 2);
+  if (!content.contains('\\')) return std::string(content);
+  const auto decoded = dohle::parse_json(json);
+  return decoded ? decoded->as_string() : std::string(content);
 }
 
-std::string quoted(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-    } else {
-      out += c;
-    }
-  }
-  return out + '"';
-}
+std::string quoted(std::string_view text) { return dohle::Json(text).dump(); }
 
 }  // namespace dohle::v1::detail

@@ -4,11 +4,10 @@
 #include <cstdint>
 #include <string>
 
+#include <base/java_number.h>
+
 namespace dohle::connect {
 
-// "1.0", "1.0E10", "NaN"
-[[nodiscard]] std::string java_double(double number);
-[[nodiscard]] std::string java_float(double number);
 // "Thu Jan 01 00:00:00 UTC 1970"
 [[nodiscard]] std::string java_date(std::int64_t ms);
 

@@ -5,9 +5,9 @@
 #include <optional>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <base/base64.h>
+#include <base/json_reader.h>
 
 #include "data/java_text.h"
 
@@ -16,62 +16,44 @@ namespace {
 
 constexpr std::size_t kDeepest = 1000;
 
-// Takes the events of a parser that does not call itself, however deep a text goes.
-class TreeBuilder {
+class TreeBuilder final : public JsonHandler {
  public:
-  using number_integer_t = std::int64_t;
-  using number_unsigned_t = std::uint64_t;
-  using number_float_t = double;
-  using string_t = std::string;
-  using binary_t = nlohmann::json::binary_t;
-
   explicit TreeBuilder(Fractions fractions) : fractions_(fractions) {}
 
-  bool null() { return add({}); }
-  bool boolean(bool truth) { return add(truth); }
-  bool number_integer(std::int64_t number) { return add(number); }
-  bool number_unsigned(std::uint64_t number) {
-    if (std::in_range<std::int64_t>(number)) return add(static_cast<std::int64_t>(number));
-    return number_float(static_cast<double>(number), std::to_string(number));
-  }
-  bool number_float(double number, const std::string& text) {
-    if (fractions_ == Fractions::kDouble) return add(number);
-    auto decimal = Decimal::parse(text);
-    if (!decimal) return refuse(decimal.error().message);
-    return add(std::move(*decimal));
-  }
-  bool string(std::string& text) { return add(std::move(text)); }
-  bool binary(binary_t& /*bytes*/) { return refuse("binary data is not valid JSON"); }
-  bool start_object(std::size_t /*size*/) { return open(Value::Map()); }
-  bool key(std::string& text) {
-    names_.push_back(std::move(text));
+  void on_null() override { add({}); }
+  void on_bool(bool truth) override { add(truth); }
+  void on_integer(std::int64_t number) override { add(number); }
+  bool on_number(double nearest, const std::string& text) override {
+    if (fractions_ == Fractions::kDouble) {
+      add(nearest);
+    } else if (auto decimal = Decimal::parse(text)) {
+      add(std::move(*decimal));
+    } else {
+      why_ = decimal.error().message;
+      return false;
+    }
     return true;
   }
-  bool end_object() {
+  void on_string(std::string& text) override { add(std::move(text)); }
+  void on_key(std::string& name) override { names_.push_back(std::move(name)); }
+  void on_object_start() override { open_.emplace_back(Value::Map()); }
+  void on_object_end() override {
     drop_doubles(*open_.back().as<Value::Map>());
-    return close();
+    close();
   }
-  bool start_array(std::size_t /*size*/) { return open(Value::List()); }
-  bool end_array() { return close(); }
-  bool parse_error(std::size_t at, const std::string& /*token*/, const nlohmann::json::exception& /*why*/) {
-    return refuse(fmt::format("invalid JSON at byte {}", at));
-  }
+  void on_array_start() override { open_.emplace_back(Value::List()); }
+  void on_array_end() override { close(); }
 
   [[nodiscard]] Value take() { return std::move(root_); }
   [[nodiscard]] const std::string& why() const { return why_; }
 
  private:
-  bool open(Value container) {
-    if (open_.size() == kDeepest) return refuse("the JSON is nested more than 1000 levels deep");
-    open_.push_back(std::move(container));
-    return true;
-  }
-  bool close() {
+  void close() {
     Value done = std::move(open_.back());
     open_.pop_back();
-    return add(std::move(done));
+    add(std::move(done));
   }
-  bool add(Value value) {
+  void add(Value value) {
     if (open_.empty()) {
       root_ = std::move(value);
     } else if (auto* map = open_.back().as<Value::Map>()) {
@@ -80,11 +62,6 @@ class TreeBuilder {
     } else {
       open_.back().as<Value::List>()->push_back(std::move(value));
     }
-    return true;
-  }
-  bool refuse(std::string why) {
-    why_ = std::move(why);
-    return false;
   }
   // The first place of a name with its last value, as Java's maps keep it.
   void drop_doubles(Value::Map& map) {
@@ -155,8 +132,13 @@ std::optional<std::string> surrogates(std::string_view text) {
 
 Result<Value> parse_json(std::string_view text, Fractions fractions) {
   TreeBuilder builder(fractions);
-  if (!nlohmann::json::sax_parse(text, &builder)) return fail(Errc::kMalformed, builder.why());
-  return builder.take();
+  const auto done = read_json(text, builder, {.max_depth = kDeepest});
+  if (done) return builder.take();
+  if (done.error().cause == JsonError::Cause::kHandler) return fail(Errc::kMalformed, builder.why());
+  if (done.error().cause == JsonError::Cause::kTooDeep) {
+    return fail(Errc::kMalformed, "the JSON is nested more than 1000 levels deep");
+  }
+  return fail(Errc::kMalformed, fmt::format("invalid JSON at byte {}", done.error().bytes_read));
 }
 
 void append_json_string(std::string& to, std::string_view text) {

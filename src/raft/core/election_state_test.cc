@@ -33,6 +33,10 @@ TEST(QuorumState, RemembersTheVotesDirectory) {
   EXPECT_EQ(*back, state);
 }
 
+TEST(QuorumState, IgnoresTextAfterTheObject) {
+  EXPECT_EQ(decode_quorum_state(std::string(kVersion1) + "\nmore").value(), decode_quorum_state(kVersion1).value());
+}
+
 TEST(QuorumState, RefusesWhatItDoesNotKnow) {
   EXPECT_EQ(decode_quorum_state("").error().code, Errc::kMalformed);
   EXPECT_EQ(decode_quorum_state("{}").error().code, Errc::kMalformed);

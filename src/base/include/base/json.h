@@ -4,11 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <base/json_reader.h>
 #include <base/result.h>
 
 namespace dohle {
@@ -33,6 +35,7 @@ class Json {
   [[nodiscard]] static Json number(std::string text);  // with a fraction, an exponent, or too large for 64 bits
   [[nodiscard]] static Json array(std::vector<Json> items = {});
   [[nodiscard]] static Json object();
+  [[nodiscard]] static Json object(std::vector<Member> members);
 
   [[nodiscard]] Kind kind() const { return kind_; }
   [[nodiscard]] bool is_null() const { return kind_ == Kind::kNull; }
@@ -82,10 +85,14 @@ struct Json::Member {
 // With the members of all objects in the order of their names.
 [[nodiscard]] Json sorted(const Json& json);
 
-inline constexpr std::size_t kMaxJsonDepth = 300;
-
 // kMalformed says where it is no JSON; deeper than kMaxJsonDepth is refused too.
 [[nodiscard]] Result<Json> parse_json(std::string_view text);
+
+enum class RepeatedKeys : std::uint8_t { kKeepLast, kKeepAll };  // with kKeepAll, find() returns the first
+
+// parse_json() for a caller with its own limits or error messages.
+[[nodiscard]] std::expected<Json, JsonError> read_json_tree(std::string_view text, JsonReadOptions options,
+                                                            RepeatedKeys repeated = RepeatedKeys::kKeepLast);
 
 void append_quoted(std::string& out, std::string_view text);
 

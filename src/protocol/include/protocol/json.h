@@ -6,11 +6,14 @@
 #pragma once
 
 #include <base/buffer.h>
-#include <protocol/json_value.h>
+#include <base/json.h>
 #include <protocol/message_schema.h>
 #include <protocol/writer.h>
 
 namespace dohle::protocol {
+
+// As Java writes a double. NaN and the infinities are strings.
+[[nodiscard]] Json json_of_double(double value);
 
 // Of bytes that `encode` made: a tagged field that holds its default would be shown.
 [[nodiscard]] Result<Json> json_of_bytes(const MessageSchema& schema, Bytes bytes, std::int16_t version);
