@@ -195,8 +195,8 @@ class Verifier {
     Json partitions = Json::array();
     partitions.add(partition_summary(partition, offsets));
     EventFields fields{{"count", std::int64_t{std::ssize(offsets)}},
-                        {"partitions", std::move(partitions)},
-                        {"success", outcome.has_value()}};
+                       {"partitions", std::move(partitions)},
+                       {"success", outcome.has_value()}};
     if (!outcome) fields.emplace_back("error", outcome.error().message);
     if (outcome && !plan_.pattern.empty()) {
       Json by_type = Json::object();
