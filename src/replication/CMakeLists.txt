@@ -1,1 +1,1 @@
-dohle_module(NAME replication DEPS base runtime protocol records transport storage)
+dohle_module(NAME replication DEPS base runtime protocol records transport storage metadata)

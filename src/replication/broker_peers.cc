@@ -1,32 +1,23 @@
-#include "transactions/broker_peers.h"
+#include <replication/broker_peers.h>
 
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
+namespace dohle::replication {
 
-namespace dohle::broker {
-
-BrokerPeers::BrokerPeers(BrokerShard& here, std::string purpose)
-    : here_(here),
-      purpose_(std::move(purpose)),
-      listener_(here.broker().config().from_file().inter_broker_listener()) {}
+BrokerPeers::BrokerPeers(ShardReplicas& here, std::string purpose) : here_(here), purpose_(std::move(purpose)) {}
 
 std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
-  const auto image = here_.image();
-  const auto* known = image->cluster().broker(broker);
-  const auto* endpoint = known == nullptr ? nullptr : known->endpoint(listener_);
-  if (endpoint == nullptr || closed_) return nullptr;
+  const auto address = here_.endpoint_of(*here_.image(), BrokerId(broker));
+  if (!address || closed_) return nullptr;
   auto& peer = peers_[broker];
-  const runtime::Endpoint address{endpoint->host, endpoint->port};
-  if (peer != nullptr && peer->endpoint() == address) return peer;
+  if (peer != nullptr && peer->endpoint() == *address) return peer;
   if (peer != nullptr) runtime::spawn(leave(std::move(peer), gate_.enter()));
   transport::ClientOptions options;
   options.client_id = fmt::format("broker-{}-{}-{}", here_.broker().id().value(), purpose_, here_.shard().id());
   options.security = here_.broker().peer_security();
-  peer = std::make_shared<transport::Peer>(here_.shard(), address, std::move(options));
+  peer = std::make_shared<transport::Peer>(here_.shard(), *address, std::move(options));
   return peer;
 }
 
@@ -42,4 +33,4 @@ runtime::Task<void> BrokerPeers::close() {
   co_await gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

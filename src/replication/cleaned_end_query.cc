@@ -1,4 +1,4 @@
-#include "shard/cleaned_end_query.h"
+#include <replication/cleaned_end_query.h>
 
 #include <algorithm>
 #include <chrono>
@@ -8,14 +8,11 @@
 #include <protocol/error_code.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
+#include <replication/broker_peers.h>
+#include <replication/replica_repair.h>
 #include <transport/peer.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-#include "shard/replica_repair.h"
-#include "transactions/broker_peers.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 constexpr std::chrono::seconds kCleanedEndTimeout{2};
@@ -41,7 +38,7 @@ runtime::Task<Offset> cleaned_end_at(std::shared_ptr<transport::Peer> peer, Topi
 
 }  // namespace
 
-runtime::Task<Offset> query_cleaned_end(BrokerShard* here, TopicIdPartition id,
+runtime::Task<Offset> query_cleaned_end(ShardReplicas* here, TopicIdPartition id,
                                         [[maybe_unused]] runtime::Gate::Pass pass) {
   const metadata::ImageRef image = here->image();
   const auto* registration = image->topics().find(id);
@@ -63,4 +60,4 @@ runtime::Task<Offset> query_cleaned_end(BrokerShard* here, TopicIdPartition id,
   co_return end;
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -1,4 +1,4 @@
-#include "shard/directory_assigner.h"
+#include <replication/directory_assigner.h>
 
 #include <chrono>
 #include <utility>
@@ -8,14 +8,12 @@
 #include <protocol/messages/assign_replicas_to_dirs_request.h>
 #include <protocol/messages/assign_replicas_to_dirs_response.h>
 
-#include "shard/broker.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 constexpr auto kRetry = std::chrono::seconds(1);
 
-protocol::AssignReplicasToDirsRequest make_request(const Broker& broker,
+protocol::AssignReplicasToDirsRequest make_request(const LocalBroker& broker,
                                                    const std::map<TopicIdPartition, Uuid>& batch) {
   std::map<Uuid, std::map<TopicId, std::vector<std::int32_t>>> by_directory;
   for (const auto& [id, directory] : batch) by_directory[directory][id.topic].push_back(id.partition);
@@ -68,4 +66,4 @@ runtime::Task<void> DirectoryAssigner::close() {
   return gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

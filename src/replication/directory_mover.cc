@@ -1,4 +1,4 @@
-#include "shard/directory_mover.h"
+#include <replication/directory_mover.h>
 
 #include <algorithm>
 #include <chrono>
@@ -7,10 +7,7 @@
 #include <base/log.h>
 #include <runtime/shard.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 using protocol::ErrorCode;
@@ -69,7 +66,7 @@ Task<ErrorCode> DirectoryMover::move(TopicIdPartition id, Uuid directory) {
   auto begun = std::make_shared<Move>();
   begun->partition = partition;
   begun->directory = directory;
-  begun->copy = std::make_shared<replication::Partition>(id, partition->topic(), here_.replicator(), **log);
+  begun->copy = std::make_shared<Partition>(id, partition->topic(), host_, **log);
   moves_.insert_or_assign(id, begun);
   log::info("broker", "Moving {}-{} to another log directory.", name.topic, name.partition);
   runtime::spawn(run(std::move(begun)));
@@ -124,7 +121,7 @@ Task<Result<>> DirectoryMover::finish(Move& move) {
   const auto order = co_await in_order_.lock();
   if (move.stop.stopped()) co_return fail(Errc::kClosed, "the move was cancelled");
   const TopicPartition name = name_of(move);
-  replication::Partition& partition = *move.partition;
+  Partition& partition = *move.partition;
   {
     const auto writes = co_await partition.log().hold_writes();
     for (bool has_all = false; !has_all;) {
@@ -136,7 +133,7 @@ Task<Result<>> DirectoryMover::finish(Move& move) {
     partition.replace_log(*log);
   }
   co_await logs_.drop_replaced(name);
-  here_.directory_assigner().assigned(partition.id(), move.directory);
+  assigner_.assigned(partition.id(), move.directory);
   co_return Result<>{};
 }
 
@@ -166,4 +163,4 @@ Task<void> DirectoryMover::close() {
   co_await gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -1,4 +1,4 @@
-#include "shard/isr_updater.h"
+#include <replication/isr_updater.h>
 
 #include <chrono>
 #include <utility>
@@ -7,9 +7,7 @@
 #include <protocol/messages/alter_partition_request.h>
 #include <protocol/messages/alter_partition_response.h>
 
-#include "shard/broker.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 using protocol::AlterPartitionRequest;
@@ -18,8 +16,7 @@ using protocol::ErrorCode;
 constexpr auto kRetry = std::chrono::milliseconds(50);
 constexpr auto kGather = std::chrono::milliseconds(5);
 
-AlterPartitionRequest make_request(const Broker& broker,
-                                   const std::map<TopicIdPartition, replication::IsrProposal>& batch) {
+AlterPartitionRequest make_request(const LocalBroker& broker, const std::map<TopicIdPartition, IsrProposal>& batch) {
   AlterPartitionRequest request;
   request.broker_id = broker.id().value();
   request.broker_epoch = broker.epoch();
@@ -42,7 +39,7 @@ AlterPartitionRequest make_request(const Broker& broker,
 
 }  // namespace
 
-void IsrUpdater::propose(const TopicIdPartition& partition, replication::IsrProposal proposal) {
+void IsrUpdater::propose(const TopicIdPartition& partition, IsrProposal proposal) {
   waiting_[partition] = std::move(proposal);
   if (!std::exchange(sending_, true)) runtime::spawn(send_all());
 }
@@ -72,7 +69,7 @@ runtime::Task<bool> IsrUpdater::send(const Proposals& batch) {
 }
 
 void IsrUpdater::settle(const Proposals& batch, const protocol::AlterPartitionResponse& answer) {
-  std::map<TopicIdPartition, replication::IsrAnswer> told;
+  std::map<TopicIdPartition, IsrAnswer> told;
   for (const auto& topic : answer.topics) {
     for (const auto& row : topic.partitions) {
       auto& one = told[{{topic.topic_id}, row.partition_index}];
@@ -85,8 +82,7 @@ void IsrUpdater::settle(const Proposals& batch, const protocol::AlterPartitionRe
   for (const auto& [id, proposal] : batch) {
     const auto at = told.find(id);
     // One that the answer leaves out is sent again.
-    settle_(id, proposal,
-            at != told.end() ? at->second : replication::IsrAnswer{.error = ErrorCode::kUnknownServerError});
+    settle_(id, proposal, at != told.end() ? at->second : IsrAnswer{.error = ErrorCode::kUnknownServerError});
   }
 }
 
@@ -95,4 +91,4 @@ runtime::Task<void> IsrUpdater::close() {
   return gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

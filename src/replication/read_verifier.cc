@@ -1,4 +1,4 @@
-#include "fetch/read_verifier.h"
+#include <replication/read_verifier.h>
 
 #include <algorithm>
 #include <chrono>
@@ -9,9 +9,9 @@
 #include <runtime/contiguous.h>
 #include <storage/damage.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
-Result<> keep_valid_batches(storage::Log& log, replication::PartitionRead& read) {
+Result<> keep_valid_batches(storage::Log& log, PartitionRead& read) {
   const auto all = runtime::contiguous(read.records);
   const auto valid_bytes = all ? storage::find_damaged_batch(all->bytes(), log.log_end(), log.latest_epoch()) : 0U;
   if (!valid_bytes) return {};
@@ -25,8 +25,8 @@ Result<> keep_valid_batches(storage::Log& log, replication::PartitionRead& read)
   return {};
 }
 
-bool ReadVerifier::is_due(replication::Partition& partition, const replication::ReadRequest& request,
-                          const replication::PartitionRead& read, runtime::MonotonicTime now) {
+bool ReadVerifier::is_due(Partition& partition, const ReadRequest& request, const PartitionRead& read,
+                          runtime::MonotonicTime now) {
   if (partition.log().has_damage()) return true;
   if (request.follower) {
     // A follower checks every batch itself, and asks for the same offset again after it has rejected one.
@@ -44,4 +44,4 @@ bool ReadVerifier::is_due(replication::Partition& partition, const replication::
   return true;
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -1,4 +1,4 @@
-#include "shard/replica_health.h"
+#include <replication/replica_health.h>
 
 #include <algorithm>
 #include <chrono>
@@ -8,17 +8,11 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <metadata/features.h>
+#include <replication/replica_repair.h>
 #include <storage/log_manager.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-#include "shard/replica_repair.h"
+namespace dohle::replication {
 
-namespace dohle::broker {
-
-using replication::Partition;
-using replication::ReplicaStatus;
-using replication::WithdrawalStep;
 using runtime::Task;
 
 namespace {
@@ -58,9 +52,8 @@ void ReplicaHealth::on_no_space(const TopicIdPartition& id) {
   if (watched != nullptr) watched->append_failed = watched->has_run_out = true;
   if (stop_.stopped() || now() < alert_at_) return;
   alert_at_ = now() + kWithdrawalRequestInterval;
-  for (std::size_t i = 0; i < here_.broker().shard_count(); ++i) {
-    BrokerShard& other = here_.broker().at(i);
-    other.shard().executor().post([&other] { other.replica_health().watch_full_directories(); });
+  for (ReplicaHealth* other : all_.instances()) {
+    other->here_.shard().executor().post([other] { other->watch_full_directories(); });
   }
 }
 
@@ -113,9 +106,9 @@ ReplicaStatus ReplicaHealth::status_of(const TopicIdPartition& id, Partition* pa
   out.cannot_append = watched.append_failed;
   bool is_drained = true;
   for (const std::int32_t member : registration.isr) {
-    const auto live = here_.replicator().live(BrokerId(member));
+    const auto live = here_.live(BrokerId(member));
     if (member == self || !live || !live->may_join) continue;
-    if (here_.replicator().directory_of(id, BrokerId(member)) != replication::ReplicaDirectory::kOnline) continue;
+    if (here_.directory_of(id, BrokerId(member)) != ReplicaDirectory::kOnline) continue;
     ++out.successors;
     if (partition != nullptr) is_drained &= partition->in_sync().end_of(BrokerId(member)) == partition->log().log_end();
   }
@@ -156,7 +149,7 @@ bool ReplicaHealth::review(const TopicIdPartition& id, Watched& watched) {
 
   const ReplicaStatus status = status_of(id, partition, *registration, watched);
   const bool can_withdraw = metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment();
-  const WithdrawalStep step = can_withdraw ? replication::next_withdrawal_step(status) : WithdrawalStep::kNone;
+  const WithdrawalStep step = can_withdraw ? next_withdrawal_step(status) : WithdrawalStep::kNone;
   const bool hands_over = status.is_leader && (step == WithdrawalStep::kDrain || step == WithdrawalStep::kWithdraw);
   if (hands_over && !watched.drain_by) watched.drain_by = now() + kMaxDrainTime;
   if (!status.is_leader || status.is_healthy) watched.drain_by.reset();
@@ -185,7 +178,7 @@ void ReplicaHealth::withdraw(const TopicIdPartition& id, Watched& watched, bool 
   watched.was_withdrawn = true;
   watched.request_at = now() + kWithdrawalRequestInterval;
   if (is_full) watched.fetch_at = now() + kFetchPauseAfterWithdrawal;
-  here_.directory_assigner().assigned(id, metadata::kDirectoryLost);
+  assigner_.assigned(id, metadata::kDirectoryLost);
 }
 
 void ReplicaHealth::return_replica(const Partition& partition, Watched& watched) {
@@ -196,7 +189,7 @@ void ReplicaHealth::return_replica(const Partition& partition, Watched& watched)
   }
   watched.request_at = now() + kWithdrawalRequestInterval;
   watched.fetch_at = {};
-  here_.directory_assigner().assigned(partition.id(), directory->id());
+  assigner_.assigned(partition.id(), directory->id());
 }
 
 Task<void> ReplicaHealth::repair(PartitionRef partition) {
@@ -238,4 +231,4 @@ Task<void> ReplicaHealth::close() {
   return gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -1,18 +1,15 @@
-#include "shard/broker_shard.h"
+#include <replication/replica_manager.h>
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include <base/log.h>
+#include <replication/cleaned_end_query.h>
 #include <runtime/start_all.h>
 #include <storage/log_manager.h>
 
-#include "dispatch/handler_table.h"
-#include "shard/broker.h"
-#include "shard/cleaned_end_query.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 constexpr std::chrono::seconds kMakeLogsAgain{2};
@@ -32,63 +29,32 @@ bool concerns_brokers(const metadata::MetadataUpdate& update) {
 
 }  // namespace
 
-BrokerShard::BrokerShard(Parts parts)
-    : parts_(std::move(parts)),
-      authorizer_(parts_.broker.settings().authorizer, {.acls = [this] { return &image()->security().acls; },
-                                                        .now_ms = [this] { return shard().clock().now().ms(); }}),
-      fetch_sessions_(parts_.fetch_session_slots, parts_.shard.id(), parts_.broker.shard_count(),
-                      parts_.shard.random()),
-      resting_partitions_(*this),
-      topic_creator_(parts_.broker.controller(), parts_.topic_shape, parts_.broker.settings().request_timeout_ms),
-      producer_ids_(parts_.broker),
-      directory_assigner_(parts_.broker),
-      metrics_(handler_table().size()),
-      throttled_(parts_.broker.id()),
-      client_quotas_(*this),
-      replicator_(*this),
-      directory_mover_(*this, parts_.logs, in_order_),
-      replica_health_(*this, parts_.logs) {
-  fetch_sessions_.set_watcher(&resting_partitions_);
-  parts_.logs.set_replication_check([this](const TopicIdPartition& id) { return is_fully_replicated(id); });
-  parts_.logs.set_cleaned_end_query(
-      [this](const TopicIdPartition& id) { return query_cleaned_end(this, id, gate_.enter()); });
+ReplicaManager::ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHealth>& healths, Callbacks callbacks)
+    : here_(here),
+      broker_(here.broker()),
+      logs_(here.logs_),
+      callbacks_(std::move(callbacks)),
+      directory_assigner_(broker_),
+      replica_health_(here, logs_, directory_assigner_, healths),
+      replicator_(here, replica_health_, callbacks_.wake_followers),
+      directory_mover_(here, logs_, replicator_, directory_assigner_, here.in_order_) {
+  healths.set(here.index(), replica_health_);
+  logs_.set_replication_check([this](const TopicIdPartition& id) { return is_fully_replicated(id); });
+  logs_.set_cleaned_end_query(
+      [this](const TopicIdPartition& id) { return query_cleaned_end(&here_, id, here_.gate_.enter()); });
 }
 
-std::expected<replication::Partition*, protocol::ErrorCode> BrokerShard::leader_of(const TopicIdPartition& id) const {
-  const auto partition = replica_of(id);
-  if (partition && !(*partition)->is_leader()) return std::unexpected(protocol::ErrorCode::kNotLeaderOrFollower);
-  return partition;
-}
+void ReplicaManager::start() { here_.metadata_.add_listener(this); }
 
-std::expected<replication::Partition*, protocol::ErrorCode> BrokerShard::replica_of(const TopicIdPartition& id) const {
-  using protocol::ErrorCode;
-  const PartitionRef* partition = partitions_.find(id);
-  if (partition == nullptr) {
-    if (without_log_.contains(id)) return std::unexpected(ErrorCode::kKafkaStorageError);
-    return std::unexpected(image()->topics().find(id) == nullptr ? ErrorCode::kUnknownTopicOrPartition
-                                                                 : ErrorCode::kNotLeaderOrFollower);
-  }
-  return partition->get();
-}
+void ReplicaManager::on_metadata_update(const metadata::MetadataUpdate& update) { runtime::spawn(carry_out(update)); }
 
-void BrokerShard::start() { parts_.metadata.add_listener(this); }
-
-runtime::SettledClock& BrokerShard::settled_clock() { return parts_.logs.settled_clock(); }
-
-runtime::Task<void> BrokerShard::settled() {
-  const auto pass = gate_.enter();
-  const auto hold = co_await in_order_.lock();
-}
-
-void BrokerShard::on_metadata_update(const metadata::MetadataUpdate& update) { runtime::spawn(carry_out(update)); }
-
-runtime::Task<void> BrokerShard::carry_out(metadata::MetadataUpdate update) {
-  const auto pass = gate_.enter();
-  const auto hold = co_await in_order_.lock();
+runtime::Task<void> ReplicaManager::carry_out(metadata::MetadataUpdate update) {
+  const auto pass = here_.gate_.enter();
+  const auto hold = co_await here_.in_order_.lock();
   // First, as what is done next copies at once.
-  throttled_.on_metadata_update(update);
-  client_quotas_.on_metadata_update(update);
-  if (concerns_brokers(update)) set_replication_rates(*update.image, parts_.broker.id(), parts_.broker.quotas());
+  here_.throttled_.on_metadata_update(update);
+  callbacks_.before_update(update);
+  if (concerns_brokers(update)) set_replication_rates(*update.image, broker_.id(), broker_.quotas());
   if (!carried_out_) co_await remove_orphaned_logs(update.image);
   // What goes makes way for what comes: a new topic waits for the old one of its name, on whichever shard it lives.
   for (const bool goes : {true, false}) {
@@ -97,7 +63,7 @@ runtime::Task<void> BrokerShard::carry_out(metadata::MetadataUpdate update) {
       if ((update.image->topics().find(topic) == nullptr) != goes) continue;
       for (const std::int32_t partition : partitions) {
         const TopicIdPartition id{topic, partition};
-        if (parts_.broker.shard_of(id) == parts_.shard.id()) due.push_back(id);
+        if (broker_.shard_of(id) == here_.index()) due.push_back(id);
       }
     }
     co_await apply_partitions(*update.image, due);
@@ -109,8 +75,8 @@ runtime::Task<void> BrokerShard::carry_out(metadata::MetadataUpdate update) {
 }
 
 // Many at once, so that they share the disk's syncs and nobody waits for the files of one before those of the next.
-runtime::Task<void> BrokerShard::apply_partitions(const metadata::MetadataImage& image,
-                                                  std::span<const TopicIdPartition> due) {
+runtime::Task<void> ReplicaManager::apply_partitions(const metadata::MetadataImage& image,
+                                                     std::span<const TopicIdPartition> due) {
   constexpr std::size_t kTogether = 256;
   while (!due.empty()) {
     std::vector<runtime::Task<runtime::Unit>> together;
@@ -120,24 +86,25 @@ runtime::Task<void> BrokerShard::apply_partitions(const metadata::MetadataImage&
   }
 }
 
-runtime::Task<runtime::Unit> BrokerShard::apply_partition(const metadata::MetadataImage& image, TopicIdPartition id) {
+runtime::Task<runtime::Unit> ReplicaManager::apply_partition(const metadata::MetadataImage& image,
+                                                             TopicIdPartition id) {
   const auto* registration = image.topics().find(id);
-  const std::int32_t self = parts_.broker.id().value();
+  const std::int32_t self = broker_.id().value();
   if (registration == nullptr || !registration->is_replica(self)) {
-    without_log_.erase(id);
+    here_.without_log_.erase(id);
     co_await remove(id);
     co_return runtime::Unit{};
   }
   const auto* topic = image.topics().find(id.topic);
   auto partition = co_await replica(image, id, topic->name, registration->directory(self));
   if (!partition) {
-    const bool is_news = without_log_.insert(id).second && partition.error().code != Errc::kClosed;
+    const bool is_news = here_.without_log_.insert(id).second && partition.error().code != Errc::kClosed;
     if (is_news) log::error("broker", "No log for {}-{} yet: {}", topic->name, id.partition, partition.error().message);
     if (partition.error().code == Errc::kNoSpace) replica_health_.on_no_space(id);
     if (!std::exchange(making_logs_, true)) runtime::spawn(make_missing_logs());
     co_return runtime::Unit{};
   }
-  without_log_.erase(id);
+  here_.without_log_.erase(id);
   // Null: the topic is gone, and an update will say so.
   if (*partition == nullptr) co_return runtime::Unit{};
   co_await apply_leadership(*partition, *registration);
@@ -145,27 +112,28 @@ runtime::Task<runtime::Unit> BrokerShard::apply_partition(const metadata::Metada
   co_return runtime::Unit{};
 }
 
-runtime::Task<void> BrokerShard::make_missing_logs() {
-  const auto pass = gate_.enter();
-  while (!without_log_.empty() && co_await runtime::sleep_for(kMakeLogsAgain, &stop_)) {
-    const auto hold = co_await in_order_.lock();
+runtime::Task<void> ReplicaManager::make_missing_logs() {
+  const auto pass = here_.gate_.enter();
+  while (!here_.without_log_.empty() && co_await runtime::sleep_for(kMakeLogsAgain, &stop_)) {
+    const auto hold = co_await here_.in_order_.lock();
     // Not the newest image: a log may wait for another shard's to go, and all shards go through the updates in order.
     const auto known = carried_out_;
-    for (const auto& id : std::set(without_log_)) co_await apply_partition(*known, id);
+    for (const auto& id : std::set(here_.without_log_)) co_await apply_partition(*known, id);
   }
   making_logs_ = false;
 }
 
-runtime::Task<Result<PartitionRef>> BrokerShard::replica(const metadata::MetadataImage& image,
-                                                         const TopicIdPartition& id, const std::string& topic,
-                                                         const Uuid& directory) {
-  if (const auto* known = partitions_.find(id)) co_return *known;
-  // A directory that is neither there nor has failed was given up (see node/known_directories.h): the log begins anew.
-  storage::LogManager& manager = parts_.broker.logs();
+runtime::Task<Result<PartitionRef>> ReplicaManager::replica(const metadata::MetadataImage& image,
+                                                            const TopicIdPartition& id, const std::string& topic,
+                                                            const Uuid& directory) {
+  if (const auto* known = here_.partitions_.find(id)) co_return *known;
+  // A directory that is neither there nor has failed was given up (see broker/node/known_directories.h): the log begins
+  // anew.
+  storage::LogManager& manager = broker_.logs();
   const bool is_lost = manager.directory(directory) == nullptr && manager.failed_directories().empty();
   auto wanted = metadata::is_reserved_directory(directory) || is_lost ? std::nullopt : std::optional(directory);
   // While all log directories are offline, the controller assigns new replicas to a separate metadata directory.
-  const auto& log_dirs = parts_.broker.config().from_file().log_dirs();
+  const auto& log_dirs = broker_.replication_config().log_dirs;
   const storage::LogDirectory* const assigned = manager.directory(directory);
   if (assigned != nullptr && std::ranges::find(log_dirs, assigned->path()) == log_dirs.end()) wanted.reset();
   // The log of a withdrawn replica may be in a directory that has failed: it is opened where it is, and not re-created.
@@ -175,30 +143,30 @@ runtime::Task<Result<PartitionRef>> BrokerShard::replica(const metadata::Metadat
   if (const auto wish = directory_mover_.take_wish(id); wish && !is_offline) wanted = wish;
   const storage::LogConfig config = log_config(image, topic);
   // Unfinished moves are known by name, and concern only the logs that were found at startup.
-  const bool was_loaded = parts_.logs.find({topic, id.partition}) != nullptr;
-  DOHLE_CO_ASSIGN(storage::Log* const log, co_await parts_.logs.get_or_create({topic, id.partition}, id.topic, config,
-                                                                              wanted, image.last_offset()));
+  const bool was_loaded = logs_.find({topic, id.partition}) != nullptr;
+  DOHLE_CO_ASSIGN(storage::Log* const log,
+                  co_await logs_.get_or_create({topic, id.partition}, id.topic, config, wanted, image.last_offset()));
   if (log == nullptr) co_return PartitionRef();
   log->update_config(config);
-  auto partition = std::make_shared<replication::Partition>(id, topic, replicator_, *log);
-  partitions_.add(id, partition);
-  const auto* placed = parts_.logs.directory_of({topic, id.partition});
+  auto partition = std::make_shared<Partition>(id, topic, replicator_, *log);
+  here_.partitions_.add(id, partition);
+  const auto* placed = logs_.directory_of({topic, id.partition});
   if (placed != nullptr && placed->id() != directory) directory_assigner_.assigned(id, placed->id());
   if (const auto to = manager.unfinished_move({topic, id.partition}); to && was_loaded)
     directory_mover_.resume(id, *to);
   co_return partition;
 }
 
-const storage::LogConfig& BrokerShard::log_config(const metadata::MetadataImage& image, const std::string& topic) {
+const storage::LogConfig& ReplicaManager::log_config(const metadata::MetadataImage& image, const std::string& topic) {
   if (!last_config_ || last_config_->topic != topic || last_config_->known_at != image.last_offset()) {
-    last_config_ = {.topic = topic, .known_at = image.last_offset(), .config = parts_.log_config(image, topic)};
+    last_config_ = {.topic = topic, .known_at = image.last_offset(), .config = callbacks_.log_config(image, topic)};
   }
   return last_config_->config;
 }
 
-runtime::Task<void> BrokerShard::apply_leadership(PartitionRef partition,
-                                                  const metadata::PartitionRegistration& registration) {
-  const bool leads = registration.leader == parts_.broker.id().value();
+runtime::Task<void> ReplicaManager::apply_leadership(PartitionRef partition,
+                                                     const metadata::PartitionRegistration& registration) {
+  const bool leads = registration.leader == broker_.id().value();
   const bool goes_on = partition->leader_epoch() == LeaderEpoch(registration.leader_epoch) &&
                        (leads ? partition->is_leader() : partition->is_follower());
   if (goes_on && !leads) co_return;
@@ -212,7 +180,8 @@ runtime::Task<void> BrokerShard::apply_leadership(PartitionRef partition,
   leads ? apply_leading(partition, registration) : apply_following(partition, registration);
 }
 
-void BrokerShard::apply_following(const PartitionRef& partition, const metadata::PartitionRegistration& registration) {
+void ReplicaManager::apply_following(const PartitionRef& partition,
+                                     const metadata::PartitionRegistration& registration) {
   partition->follow(LeaderEpoch(registration.leader_epoch));
   if (registration.has_leader() && !partition->has_failed()) {
     replicator_.follow(partition, BrokerId(registration.leader));
@@ -221,7 +190,7 @@ void BrokerShard::apply_following(const PartitionRef& partition, const metadata:
   }
 }
 
-void BrokerShard::apply_leading(const PartitionRef& partition, const metadata::PartitionRegistration& registration) {
+void ReplicaManager::apply_leading(const PartitionRef& partition, const metadata::PartitionRegistration& registration) {
   const bool led = partition->is_leader();
   const LeaderEpoch old_epoch = partition->leader_epoch();
   replicator_.unfollow(partition->id());
@@ -240,65 +209,65 @@ void BrokerShard::apply_leading(const PartitionRef& partition, const metadata::P
   for (auto* each : leadership_) each->on_leading(partition);
 }
 
-runtime::Task<void> BrokerShard::remove(const TopicIdPartition& id) {
+runtime::Task<void> ReplicaManager::remove(const TopicIdPartition& id) {
   directory_mover_.forget(id);
-  const PartitionRef partition = partitions_.remove(id);
+  const PartitionRef partition = here_.partitions_.remove(id);
   if (partition == nullptr) co_return;
   if (partition->is_leader()) {
     for (auto* each : leadership_) each->on_stopped_leading(partition->topic(), id.partition);
   }
   replicator_.unfollow(id);
   co_await partition->close({Errc::kUnknownTopicOrPartition, "the topic was deleted"});
-  const auto removed = co_await parts_.logs.remove({partition->topic(), id.partition});
+  const auto removed = co_await logs_.remove({partition->topic(), id.partition});
   if (!removed) log::error("broker", "Removing {}-{}: {}", partition->topic(), id.partition, removed.error().message);
 }
 
-runtime::Task<void> BrokerShard::remove_orphaned_logs(metadata::ImageRef image) {
+runtime::Task<void> ReplicaManager::remove_orphaned_logs(metadata::ImageRef image) {
   std::vector<TopicPartition> orphans;
-  for (const storage::Log* log : parts_.logs.all()) {
+  for (const storage::Log* log : logs_.all()) {
     const auto topic = log->topic_id();
     if (!topic) continue;
     const auto* registration = image->topics().find(TopicIdPartition{*topic, log->partition().partition});
-    if (registration == nullptr || !registration->is_replica(parts_.broker.id().value())) {
+    if (registration == nullptr || !registration->is_replica(broker_.id().value())) {
       orphans.push_back(log->partition());
     }
   }
   for (const TopicPartition& name : orphans) {
-    const auto removed = co_await parts_.logs.remove(name);
+    const auto removed = co_await logs_.remove(name);
     if (!removed) log::error("broker", "Removing {}-{}: {}", name.topic, name.partition, removed.error().message);
   }
 }
 
-bool BrokerShard::is_fully_replicated(const TopicIdPartition& id) {
-  const PartitionRef* partition = partitions_.find(id);
-  const auto* registration = image()->topics().find(id);
+bool ReplicaManager::is_fully_replicated(const TopicIdPartition& id) {
+  const PartitionRef* partition = here_.partitions_.find(id);
+  const auto* registration = here_.image()->topics().find(id);
   if (partition == nullptr || registration == nullptr) return false;
   // The metadata of a broker that has lost the controller may be out of date.
-  if (parts_.broker.session().may_be_over(parts_.shard.clock().now())) return false;
+  if (broker_.session().may_be_over(here_.shard().clock().now())) return false;
   // A leader learns of a smaller ISR from the controller's response, before its metadata has it.
   const std::size_t replicas = registration->replicas.size();
   if ((*partition)->is_leader() && (*partition)->in_sync().isr_size() < replicas) return false;
   return registration->isr.size() >= replicas;
 }
 
-void BrokerShard::apply_configs(const metadata::MetadataUpdate& update) {
+void ReplicaManager::apply_configs(const metadata::MetadataUpdate& update) {
   const auto& changed = update.changes->configs;
   if (changed.empty()) return;
   const bool everywhere = concerns_brokers(update);
-  for (const auto& [id, partition] : partitions_.all()) {
+  for (const auto& [id, partition] : here_.partitions_.all()) {
     if (!everywhere && !changed.contains({metadata::ConfigResourceType::kTopic, partition->topic()})) continue;
     partition->log().update_config(log_config(*update.image, partition->topic()));
     partition->on_config_changed();
   }
 }
 
-void BrokerShard::tell_deleted_topics(const metadata::MetadataUpdate& update) {
+void ReplicaManager::tell_deleted_topics(const metadata::MetadataUpdate& update) {
   std::vector<TopicId> ids;
   std::vector<std::string> names;
   for (const auto& [id, partitions] : update.changes->topics) {
     const auto* before = update.previous->topics().find(id);
     if (before == nullptr || update.image->topics().find(id) != nullptr) continue;
-    metrics_.forget(id);
+    callbacks_.on_topic_deleted(id);
     ids.push_back(id);
     names.push_back(before->name);
   }
@@ -306,30 +275,34 @@ void BrokerShard::tell_deleted_topics(const metadata::MetadataUpdate& update) {
   for (auto* each : leadership_) each->on_topics_deleted(ids, names);
 }
 
-void BrokerShard::on_directory_failed(const std::string& path, const Error& error) {
-  for (const auto& [id, partition] : partitions_.all()) {
+void ReplicaManager::on_directory_failed(const std::string& path, const Error& error) {
+  for (const auto& [id, partition] : here_.partitions_.all()) {
     if (!partition->log().path().starts_with(path + "/")) continue;
     partition->fail_storage(error);
     replicator_.unfollow(id);
   }
 }
 
-runtime::Task<void> BrokerShard::close() {
-  parts_.metadata.remove_listener(this);
-  parts_.logs.set_replication_check([](const TopicIdPartition&) { return false; });
-  parts_.logs.set_cleaned_end_query({});
+runtime::Task<void> ReplicaManager::stop() {
+  here_.metadata_.remove_listener(this);
+  logs_.set_replication_check([](const TopicIdPartition&) { return false; });
+  logs_.set_cleaned_end_query({});
   stop_.stop();
   co_await replica_health_.close();
-  co_await topic_creator_.close();
-  co_await directory_assigner_.close();
-  co_await gate_.wait_empty();
-  co_await directory_mover_.close();
-  co_await replicator_.close();
-  resting_partitions_.close();
-  for (auto& [id, partition] : partitions_.all()) {
-    co_await partition->close({Errc::kNotLeader, "the broker is stopping"});
-  }
-  partitions_.clear();
 }
 
-}  // namespace dohle::broker
+runtime::Task<void> ReplicaManager::drain() {
+  co_await directory_assigner_.close();
+  co_await here_.gate_.wait_empty();
+  co_await directory_mover_.close();
+  co_await replicator_.close();
+}
+
+runtime::Task<void> ReplicaManager::close() {
+  for (auto& [id, partition] : here_.partitions_.all()) {
+    co_await partition->close({Errc::kNotLeader, "the broker is stopping"});
+  }
+  here_.partitions_.clear();
+}
+
+}  // namespace dohle::replication

@@ -1,4 +1,4 @@
-#include "shard/replica_repair.h"
+#include <replication/replica_repair.h>
 
 #include <algorithm>
 #include <chrono>
@@ -13,12 +13,8 @@
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
+namespace dohle::replication {
 
-namespace dohle::broker {
-
-using replication::PeerCopy;
 using runtime::Task;
 
 namespace {
@@ -27,7 +23,7 @@ constexpr std::int16_t kRepairFetchVersion = 13;  // has topic ids, and still th
 constexpr std::int32_t kRepairFetchBytes = 1 << 20;
 constexpr std::chrono::seconds kRepairFetchTimeout{5};
 
-protocol::FetchRequest repair_request(const TopicIdPartition& id, const replication::RepairFetch& fetch) {
+protocol::FetchRequest repair_request(const TopicIdPartition& id, const RepairFetch& fetch) {
   protocol::FetchRequest request;
   request.replica_id = kRepairReplicaId;
   request.max_wait_ms = 0;
@@ -85,7 +81,7 @@ Task<Result<storage::Replacement>> ReplicaRepair::fetch_replacement(storage::Dam
   const metadata::ImageRef image = here_.image();
   const auto* registration = image->topics().find(partition_->id());
   if (registration == nullptr) co_return fail(Errc::kClosed, "the topic was deleted");
-  const replication::RepairFetch fetch{
+  const RepairFetch fetch{
       .range = range, .from = std::max(range.first, log_->log_start()), .is_compacted = log_->config().cleanup_compact};
   const LeaderEpoch epoch = partition_->leader_epoch();
   std::vector<std::int32_t> replicas = registration->replicas;
@@ -103,7 +99,7 @@ Task<Result<storage::Replacement>> ReplicaRepair::fetch_replacement(storage::Dam
     copies.push_back(copy);
   }
   const bool still_leads = partition_->is_leader() && partition_->leader_epoch() == epoch;
-  auto decided = replication::replacement_without_records(copies, still_leads, fetch.is_compacted);
+  auto decided = replacement_without_records(copies, still_leads, fetch.is_compacted);
   if (decided) co_return std::move(*decided);
   if (unknown.empty())
     co_return fail(Errc::kCorrupt, fmt::format("the leader lacks offset {} too", fetch.from.value()));
@@ -111,7 +107,7 @@ Task<Result<storage::Replacement>> ReplicaRepair::fetch_replacement(storage::Dam
                                              fmt::join(unknown, " and "), fetch.from.value()));
 }
 
-Task<PeerCopy> ReplicaRepair::ask(BrokerId broker, replication::RepairFetch fetch, std::vector<std::uint8_t>& batches) {
+Task<PeerCopy> ReplicaRepair::ask(BrokerId broker, RepairFetch fetch, std::vector<std::uint8_t>& batches) {
   if (partition_->is_leader()) {
     fetch.known_log_end = partition_->in_sync().end_of(broker);
     // A follower that has not fetched under this epoch has none of its records.
@@ -119,8 +115,8 @@ Task<PeerCopy> ReplicaRepair::ask(BrokerId broker, replication::RepairFetch fetc
       co_return PeerCopy{.kind = PeerCopy::Kind::kMissing, .end = fetch.range.end};
     }
   }
-  const auto endpoint = here_.replicator().endpoint_of(*here_.image(), broker);
-  if (!endpoint || !here_.replicator().live(broker)) co_return PeerCopy{};
+  const auto endpoint = here_.endpoint_of(*here_.image(), broker);
+  if (!endpoint || !here_.live(broker)) co_return PeerCopy{};
   auto& peer = peers_[broker];
   if (peer == nullptr) {
     transport::ClientOptions options;
@@ -137,7 +133,7 @@ Task<PeerCopy> ReplicaRepair::ask(BrokerId broker, replication::RepairFetch fetc
   fetch.error = protocol::error_code_from(row.error_code);
   fetch.high_watermark = Offset(row.high_watermark);
   if (row.records && !row.records->empty()) fetch.records = row.records->bytes();
-  const PeerCopy copy = replication::classify_copy(fetch);
+  const PeerCopy copy = classify_copy(fetch);
   const Bytes usable = fetch.records.first(copy.bytes);
   batches.assign(usable.begin(), usable.end());
   co_return copy;
@@ -155,11 +151,12 @@ void ReplicaRepair::report(const storage::RepairReport& done) {
                  name, lost.first.value(), lost.end.prev().value());
     }
     const std::int64_t repaired_offsets = (damaged.end - damaged.first) - lost_offsets;
-    here_.metrics().repaired(static_cast<std::uint64_t>(repaired_offsets), static_cast<std::uint64_t>(lost_offsets));
+    here_.traffic().repaired_offsets += static_cast<std::uint64_t>(repaired_offsets);
+    here_.traffic().lost_offsets += static_cast<std::uint64_t>(lost_offsets);
     if (repaired_offsets == 0) continue;
     log::info("replication", "{}: repaired {} offsets between {} and {} from other replicas", name, repaired_offsets,
               damaged.first.value(), damaged.end.prev().value());
   }
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

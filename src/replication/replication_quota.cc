@@ -1,8 +1,8 @@
-#include "shard/replication_quota.h"
+#include <replication/replication_quota.h>
 
 #include <algorithm>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
 using runtime::Duration;
 using runtime::MonotonicTime;
@@ -31,4 +31,4 @@ Duration ReplicationQuota::pause(MonotonicTime now) const {
   return std::max(paid_until_.load(std::memory_order_relaxed) - now, Duration(0));
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

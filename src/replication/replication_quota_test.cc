@@ -1,8 +1,8 @@
-#include "shard/replication_quota.h"
+#include <replication/replication_quota.h>
 
 #include <gtest/gtest.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 using runtime::Duration;
@@ -52,4 +52,4 @@ TEST(ReplicationQuota, ANewRateCountsAtOnce) {
 }
 
 }  // namespace
-}  // namespace dohle::broker
+}  // namespace dohle::replication

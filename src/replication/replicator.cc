@@ -1,4 +1,4 @@
-#include "shard/replicator.h"
+#include <replication/replicator.h>
 
 #include <algorithm>
 #include <chrono>
@@ -6,15 +6,10 @@
 #include <vector>
 
 #include <base/check.h>
-#include <broker/config/module_settings.h>
 #include <runtime/shard.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
+namespace dohle::replication {
 
-namespace dohle::broker {
-
-using replication::ReplicaFetcher;
 using runtime::Task;
 
 namespace {
@@ -25,12 +20,11 @@ constexpr std::chrono::milliseconds kLongestThrottle{500};  // then the rate may
 
 }  // namespace
 
-Replicator::Replicator(BrokerShard& here)
+Replicator::Replicator(ShardReplicas& here, ReplicaHealth& health, std::function<void()> wake_followers)
     : here_(here),
-      config_(config::fetcher_config(here.broker().config().from_file())),
-      lag_time_max_(
-          std::chrono::milliseconds(here.broker().config().from_file().values().get_long("replica.lag.time.max.ms"))),
-      listener_(here.broker().config().from_file().inter_broker_listener()),
+      health_(health),
+      wake_followers_(std::move(wake_followers)),
+      lag_time_max_(here.broker().replication_config().lag_time_max),
       isr_updater_(here.broker(),
                    [this](const auto& id, const auto& proposal, const auto& answer) { settle(id, proposal, answer); }) {
 }
@@ -39,35 +33,8 @@ BrokerId Replicator::self() const { return here_.broker().id(); }
 std::int64_t Replicator::broker_epoch() const { return here_.broker().epoch(); }
 runtime::MonotonicTime Replicator::now() const { return here_.shard().clock().now(); }
 
-std::optional<replication::LiveBroker> Replicator::live(BrokerId broker) const {
-  const auto* known = here_.image()->cluster().broker(broker.value());
-  if (known == nullptr || known->fenced) return std::nullopt;
-  return replication::LiveBroker{.epoch = known->epoch, .may_join = !known->in_controlled_shutdown};
-}
-
-replication::ReplicaDirectory Replicator::directory_of(const TopicIdPartition& partition, BrokerId broker) const {
-  using replication::ReplicaDirectory;
-  const auto* registration = here_.image()->topics().find(partition);
-  const auto* known = here_.image()->cluster().broker(broker.value());
-  if (registration == nullptr || known == nullptr) return ReplicaDirectory::kOffline;
-  const Uuid directory = registration->directory(broker.value());
-  if (directory == metadata::kDirectoryLost) return ReplicaDirectory::kWithdrawn;
-  return known->has_online_directory(directory) ? ReplicaDirectory::kOnline : ReplicaDirectory::kOffline;
-}
-
-void Replicator::on_no_space(const replication::Partition& partition) {
-  here_.replica_health().on_no_space(partition.id());
-}
-void Replicator::on_damage(const replication::Partition& partition) {
-  here_.replica_health().on_damage(partition.id());
-}
-
-std::optional<runtime::Endpoint> Replicator::endpoint_of(const metadata::MetadataImage& image, BrokerId broker) const {
-  const auto* known = image.cluster().broker(broker.value());
-  const auto* endpoint = known == nullptr ? nullptr : known->endpoint(listener_);
-  if (endpoint == nullptr) return std::nullopt;
-  return runtime::Endpoint{endpoint->host, endpoint->port};
-}
+void Replicator::on_no_space(const Partition& partition) { health_.on_no_space(partition.id()); }
+void Replicator::on_damage(const Partition& partition) { health_.on_damage(partition.id()); }
 
 void Replicator::follow(const PartitionRef& partition, BrokerId leader) {
   const auto known = followed_.find(partition->id());
@@ -76,10 +43,10 @@ void Replicator::follow(const PartitionRef& partition, BrokerId leader) {
   followed_[partition->id()] = leader;
   FetcherRef& fetcher = fetchers_[leader];
   if (fetcher == nullptr) {
-    replication::FetcherConfig config = config_;
+    FetcherConfig config = here_.broker().replication_config().fetcher;
     config.security = here_.broker().peer_security();
     fetcher = std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, std::move(config));
-    fetcher->reach(endpoint_of(*here_.image(), leader));
+    fetcher->reach(here_.endpoint_of(*here_.image(), leader));
   }
   fetcher->follow(partition);
 }
@@ -126,10 +93,7 @@ Task<void> Replicator::call_followers() {
       return !partition->is_leader() || partition->in_sync().has_heard_all();
     });
     if (unheard_.empty()) break;
-    for (std::size_t i = 0; i < here_.broker().shard_count(); ++i) {
-      BrokerShard& other = here_.broker().at(i);
-      other.shard().executor().post([&other] { other.fetch_sessions().call_followers(); });
-    }
+    wake_followers_();
   }
   unheard_.clear();
 }
@@ -137,7 +101,7 @@ Task<void> Replicator::call_followers() {
 void Replicator::on_brokers_changed(const metadata::MetadataUpdate& update) {
   for (const std::int32_t id : update.changes->brokers) {
     const auto fetcher = fetchers_.find(BrokerId(id));
-    if (fetcher != fetchers_.end()) fetcher->second->reach(endpoint_of(*update.image, BrokerId(id)));
+    if (fetcher != fetchers_.end()) fetcher->second->reach(here_.endpoint_of(*update.image, BrokerId(id)));
   }
   if (!reviews_ || update.changes->brokers.empty()) return;
   for (const auto& [id, partition] : here_.replicas()) partition->review_isr(false);
@@ -164,8 +128,8 @@ Task<void> Replicator::review_in_turn() {
   }
 }
 
-runtime::Duration Replicator::fetch_pause(const replication::Partition& partition) const {
-  if (const auto pause = here_.replica_health().fetch_pause(partition.id()); pause > runtime::Duration(0)) {
+runtime::Duration Replicator::fetch_pause(const Partition& partition) const {
+  if (const auto pause = health_.fetch_pause(partition.id()); pause > runtime::Duration(0)) {
     return std::min<runtime::Duration>(pause, kLongestThrottle);
   }
   // One that has all there was is not held up, or it would leave the in-sync set for it.
@@ -173,17 +137,18 @@ runtime::Duration Replicator::fetch_pause(const replication::Partition& partitio
   return std::min<runtime::Duration>(here_.broker().quotas().follower.pause(now()), kLongestThrottle);
 }
 
-void Replicator::count_fetched(const replication::Partition& partition, std::uint64_t bytes) {
+void Replicator::count_fetched(const Partition& partition, std::uint64_t bytes) {
   if (here_.throttled().follows(partition.id())) here_.broker().quotas().follower.record(bytes, now());
 }
 
-void Replicator::propose_isr(const replication::Partition& partition, replication::IsrProposal proposal) {
+void Replicator::propose_isr(const Partition& partition, IsrProposal proposal) {
   isr_updater_.propose(partition.id(), std::move(proposal));
 }
 
-void Replicator::settle(const TopicIdPartition& id, const replication::IsrProposal& proposal,
-                        const replication::IsrAnswer& answer) {
-  here_.metrics().isr_changed(proposal.shrinks, answer.error == protocol::ErrorCode::kNone);
+void Replicator::settle(const TopicIdPartition& id, const IsrProposal& proposal, const IsrAnswer& answer) {
+  ReplicaTraffic& traffic = here_.traffic();
+  const bool failed = answer.error != protocol::ErrorCode::kNone;
+  ++(failed ? traffic.isr_failures : proposal.shrinks ? traffic.isr_shrinks : traffic.isr_expands);
   const auto partition = here_.replicas().find(id);
   if (partition != here_.replicas().end()) partition->second->settle_isr(proposal.number, answer);
 }
@@ -196,4 +161,4 @@ Task<void> Replicator::close() {
   co_await gate_.wait_empty();
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

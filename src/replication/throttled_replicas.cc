@@ -1,11 +1,11 @@
-#include "shard/throttled_replicas.h"
+#include <replication/throttled_replicas.h>
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
 
-namespace dohle::broker {
+namespace dohle::replication {
 namespace {
 
 using metadata::ConfigMap;
@@ -82,4 +82,4 @@ void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, 
   quotas.directories.set_rate(rate("replica.alter.log.dirs.io.max.bytes.per.second"));
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

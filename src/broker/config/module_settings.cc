@@ -109,14 +109,17 @@ raft::RaftConfig raft_config(const ServerConfig& server, std::string_view canoni
   return out;
 }
 
-replication::FetcherConfig fetcher_config(const ServerConfig& server) {
+replication::ReplicationConfig replication_config(const ServerConfig& server) {
   const Values& v = server.values();
-  return {.wait_max_ms = v.get_int("replica.fetch.wait.max.ms"),
-          .min_bytes = v.get_int("replica.fetch.min.bytes"),
-          .partition_bytes = v.get_int("replica.fetch.max.bytes"),
-          .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
-          .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
-          .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))};
+  return {.fetcher = {.wait_max_ms = v.get_int("replica.fetch.wait.max.ms"),
+                      .min_bytes = v.get_int("replica.fetch.min.bytes"),
+                      .partition_bytes = v.get_int("replica.fetch.max.bytes"),
+                      .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
+                      .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
+                      .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
+          .lag_time_max = std::chrono::milliseconds(v.get_long("replica.lag.time.max.ms")),
+          .inter_broker_listener = server.inter_broker_listener(),
+          .log_dirs = server.log_dirs()};
 }
 
 bool prefers_near_replicas(const ServerConfig& server) {

@@ -14,8 +14,8 @@
 #include <protocol/messages/describe_configs_request.h>
 #include <protocol/messages/describe_configs_response.h>
 
-#include "dispatch/api_versions.h"
 #include "fetch/transit.h"
+#include "handlers/api_versions.h"
 #include "handlers/config_resources.h"
 
 namespace dohle::broker {

@@ -7,9 +7,9 @@
 #include <protocol/header.h>
 #include <protocol/messages/api_versions_response.h>
 
-#include "dispatch/api_versions.h"
 #include "dispatch/handler_table.h"
-#include "dispatch/request_context.h"
+#include "handlers/api_versions.h"
+#include "handlers/request_context.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -40,7 +40,7 @@ runtime::Task<void> Dispatcher::handle(std::unique_ptr<transport::Request> reque
   const bool served =
       row != nullptr && header.api_version >= row->min_version && header.api_version <= row->max_version;
   if (!served) return refuse(std::move(request), row);
-  return row->serve(here_, std::move(request), static_cast<std::size_t>(row - handler_table().data()));
+  return row->serve(here_, services_, std::move(request), static_cast<std::size_t>(row - handler_table().data()));
 }
 
 runtime::Task<void> Dispatcher::handle_once_open(std::unique_ptr<transport::Request> request) {
@@ -50,8 +50,11 @@ runtime::Task<void> Dispatcher::handle_once_open(std::unique_ptr<transport::Requ
 
 namespace detail {
 
-RequestContext begin_serving(BrokerShard& here, transport::Request& request, std::size_t handler) {
-  return {here, here.broker(), request, handler};
+RequestContext begin_serving(BrokerShard& here, ServiceTable& services, transport::Request& request,
+                             std::size_t handler) {
+  return {
+      here,    here.broker(), services.get<security::Authorizer>(here.index()), services.get<ShardQuotas>(here.index()),
+      request, handler};
 }
 
 Reader open_body(const transport::Request& request) {
@@ -75,10 +78,6 @@ protocol::Writer begin_answer(const RequestContext& ctx) {
 
 void send_answer(RequestContext& ctx, protocol::Writer writer) {
   ctx.request.respond(writer.finish_frame(), ctx.throttle);
-}
-
-void count_error(RequestContext& ctx, std::int16_t code) {
-  ctx.here.metrics().failed(ctx.handler, protocol::error_code_from(code));
 }
 
 void close_malformed(RequestContext& ctx, const Error& error) { ctx.request.close_connection(error.message); }

@@ -10,10 +10,11 @@
 namespace dohle::broker {
 
 class BrokerShard;
+class ServiceTable;
 
 class Dispatcher final : public transport::RequestSink {
  public:
-  explicit Dispatcher(BrokerShard& here) : here_(here) {}
+  Dispatcher(BrokerShard& here, ServiceTable& services) : here_(here), services_(services) {}
   [[nodiscard]] runtime::Task<void> handle(std::unique_ptr<transport::Request> request) override;
   // Until then requests wait: a port may be open while the logs are still being recovered.
   void open() {
@@ -26,6 +27,7 @@ class Dispatcher final : public transport::RequestSink {
  private:
   [[nodiscard]] runtime::Task<void> handle_once_open(std::unique_ptr<transport::Request> request);
   BrokerShard& here_;
+  ServiceTable& services_;
   bool is_open_ = false;
   runtime::Event settled_;
 };

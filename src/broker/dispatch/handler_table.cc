@@ -271,6 +271,12 @@ constexpr auto kPlaces = [] {
 
 std::span<const HandlerRow> handler_table() { return kTable; }
 
+std::vector<AnnouncedApi> announced_apis() {
+  std::vector<AnnouncedApi> apis;
+  for (const HandlerRow& each : kTable) apis.push_back({each.api_key, each.announced_min_version, each.max_version});
+  return apis;
+}
+
 const HandlerRow* find_handler(std::int16_t api_key) {
   if (api_key < 0 || static_cast<std::size_t>(api_key) >= kPlaces.size()) return nullptr;
   const std::size_t at = kPlaces[static_cast<std::size_t>(api_key)];

@@ -8,6 +8,7 @@
 #include <span>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include <base/reader.h>
 #include <base/result.h>
@@ -15,8 +16,9 @@
 #include <runtime/task.h>
 
 #include "dispatch/authorization.h"
-#include "dispatch/request_context.h"
-#include "dispatch/throttling.h"
+#include "dispatch/service_table.h"
+#include "handlers/request_context.h"
+#include "handlers/throttling.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {
@@ -27,7 +29,8 @@ struct HandlerRow {
   std::int16_t max_version = 0;
   std::int16_t announced_min_version = 0;
   // From a request whose key and version fit to its answer. `handler`: the row's place in the table.
-  runtime::Task<void> (*serve)(BrokerShard&, std::unique_ptr<transport::Request>, std::size_t handler) = nullptr;
+  runtime::Task<void> (*serve)(BrokerShard&, ServiceTable&, std::unique_ptr<transport::Request>,
+                               std::size_t handler) = nullptr;
 
   [[nodiscard]] constexpr HandlerRow announced_from(std::int16_t version) const {
     HandlerRow out = *this;
@@ -38,20 +41,21 @@ struct HandlerRow {
 
 // Sorted by API key.
 [[nodiscard]] std::span<const HandlerRow> handler_table();
+// What ApiVersions announces for these rows.
+[[nodiscard]] std::vector<AnnouncedApi> announced_apis();
 // Null when the key is not served here.
 [[nodiscard]] const HandlerRow* find_handler(std::int16_t api_key);
 
 // Starts the answer to the context's request with its header; send it with send_answer.
 [[nodiscard]] protocol::Writer begin_answer(const RequestContext& ctx);
 void send_answer(RequestContext& ctx, protocol::Writer writer);
-// For the metrics: an answer carries this error code.
-void count_error(RequestContext& ctx, std::int16_t code);
 // Logs why and closes the connection: what Kafka does with bytes that do not parse.
 void close_malformed(RequestContext& ctx, const Error& error);
 
 namespace detail {
 
-[[nodiscard]] RequestContext begin_serving(BrokerShard& here, transport::Request& request, std::size_t handler);
+[[nodiscard]] RequestContext begin_serving(BrokerShard& here, ServiceTable& services, transport::Request& request,
+                                           std::size_t handler);
 // The body, as a reader that allots no more than a request may take.
 [[nodiscard]] Reader open_body(const transport::Request& request);
 // For the metrics: its time is over.
@@ -62,9 +66,22 @@ Answer<typename Request::Response> deny(const Request& request, std::int16_t ver
   co_return rule::denied_response(request, version, error);
 }
 
+// Calls the handler with the services that its signature names.
+template <auto kHandle, typename R, typename Request, typename... Services>
+R call(R (* /*handle*/)(RequestContext&, const Request&, Services&...), ServiceTable& services, RequestContext& ctx,
+       const Request& request) {
+  return kHandle(ctx, request, services.get<Services>(ctx.here.index())...);
+}
+template <auto kHandle, typename R, typename Request, typename... Services>
+R call(R (* /*handle*/)(RequestContext&, const Request&, const Access&, Services&...), ServiceTable& services,
+       RequestContext& ctx, const Request& request, const Access& access) {
+  return kHandle(ctx, request, access, services.get<Services>(ctx.here.index())...);
+}
+
 // Applies the row's rule, and calls the handler unless the rule denies the request.
 template <auto kHandle, typename Rule, typename Request>
-Answer<typename Request::Response> authorize(RequestContext& ctx, const Request& request, const Access& access) {
+Answer<typename Request::Response> authorize(RequestContext& ctx, const Request& request, const Access& access,
+                                             ServiceTable& services) {
   if constexpr (std::is_same_v<Rule, rule::ByController>) {
     static_assert(metadata::is_forwarded(Request::kApiKey));
   } else if constexpr (!std::is_base_of_v<rule::Unrestricted, Rule>) {
@@ -73,26 +90,27 @@ Answer<typename Request::Response> authorize(RequestContext& ctx, const Request&
     if (error != protocol::ErrorCode::kNone) return deny(request, ctx.version(), error);
   }
   if constexpr (requires { Rule::kPassesAccess; }) {
-    return kHandle(ctx, request, access);
+    return call<kHandle>(kHandle, services, ctx, request, access);
   } else {
-    return kHandle(ctx, request);
+    return call<kHandle>(kHandle, services, ctx, request);
   }
 }
 
 // Decodes, authorizes, calls, encodes. A handler that returns no response has seen to the connection itself.
 template <typename Request, auto kHandle, typename Rule>
-runtime::Task<void> serve(BrokerShard& here, std::unique_ptr<transport::Request> held, std::size_t handler) {
-  RequestContext ctx = begin_serving(here, *held, handler);
+runtime::Task<void> serve(BrokerShard& here, ServiceTable& services, std::unique_ptr<transport::Request> held,
+                          std::size_t handler) {
+  RequestContext ctx = begin_serving(here, services, *held, handler);
   const Access access = access_of(ctx, Request::kName);
   Reader reader = open_body(*held);
   if (const auto request = Request::decode(reader, ctx.version()); !request) {
     close_malformed(ctx, request.error());
-  } else if (auto response = co_await measured(ctx, authorize<kHandle, Rule>(ctx, *request, access))) {
+  } else if (auto response = co_await measured(ctx, authorize<kHandle, Rule>(ctx, *request, access, services))) {
     if constexpr (requires { response->error_code; }) {
       if (response->error_code != 0) count_error(ctx, response->error_code);
     }
     if constexpr (requires { response->throttle_time_ms; }) {
-      if (ctx.here.client_quotas().has_any() || response->throttle_time_ms != 0) {
+      if (ctx.client_quotas.has_any() || response->throttle_time_ms != 0) {
         response->throttle_time_ms = co_await settle_throttle(ctx, response->throttle_time_ms);
       }
     }

@@ -151,8 +151,9 @@ runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadIt
   co_return round;
 }
 
-runtime::Task<bool> wait_for_news(BrokerShard& here, const std::vector<ReadItem>& items, const FetchRound& seen,
-                                  const FetchPlan& plan, runtime::Duration timeout, runtime::StopSource& gone) {
+runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<FetchSessions>& sessions,
+                                  const std::vector<ReadItem>& items, const FetchRound& seen, const FetchPlan& plan,
+                                  runtime::Duration timeout, runtime::StopSource& gone) {
   runtime::Promise<bool> news;
   auto arrived = news.future();
   runtime::Executor& home = here.shard().executor();
@@ -160,7 +161,7 @@ runtime::Task<bool> wait_for_news(BrokerShard& here, const std::vector<ReadItem>
   const auto timer = home.start_timer(timeout, [news]() mutable { news.try_set(false); });
   const auto end = gone.on_stop([news]() mutable { news.try_set(false); });
   if (plan.resting > 0 || plan.from_follower) {
-    SessionHome(here, plan.session_id).ring_at_news(plan, [told = waiting]() mutable { told.tell(); });
+    SessionHome(here, sessions, plan.session_id).ring_at_news(plan, [told = waiting]() mutable { told.tell(); });
   }
   const auto shards = spread(here, items);
   const std::size_t own = here.shard().id();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <runtime/clock.h>
+#include <runtime/per_shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
@@ -28,8 +29,9 @@ struct FetchRound {
 // Completes when one of the partitions has more than the round saw, or its leadership ended, or when one wakes that
 // rests in the session of `plan`; or, with false, after `timeout` or once the client has `gone`: then what the round
 // saw still stands.
-[[nodiscard]] runtime::Task<bool> wait_for_news(BrokerShard& here, const std::vector<ReadItem>& items,
-                                                const FetchRound& seen, const FetchPlan& plan,
-                                                runtime::Duration timeout, runtime::StopSource& gone);
+[[nodiscard]] runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<FetchSessions>& sessions,
+                                                const std::vector<ReadItem>& items, const FetchRound& seen,
+                                                const FetchPlan& plan, runtime::Duration timeout,
+                                                runtime::StopSource& gone);
 
 }  // namespace dohle::broker

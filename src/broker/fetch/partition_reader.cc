@@ -5,9 +5,9 @@
 #include <utility>
 
 #include <protocol/error_map.h>
+#include <replication/read_verifier.h>
 
 #include "fetch/near_replica.h"
-#include "fetch/read_verifier.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -83,7 +83,8 @@ Result<replication::PartitionRead> verified(BrokerShard& shard, replication::Par
   if (registration == nullptr || registration->replicas.size() < 2 || partition.has_failed()) return read;
   if (read &&
       (item.is_repair || shard.read_verifier().is_due(partition, item.read, *read, shard.shard().clock().now()))) {
-    if (auto valid = keep_valid_batches(partition.log(), *read); !valid) read = fail(std::move(valid.error()));
+    if (auto valid = replication::keep_valid_batches(partition.log(), *read); !valid)
+      read = fail(std::move(valid.error()));
   }
   if (!read && read.error().code == Errc::kCorrupt && !item.is_repair && !item.read.follower) {
     read.error().code = Errc::kStorage;

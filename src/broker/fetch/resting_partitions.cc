@@ -64,19 +64,23 @@ class RestingPartitions::Watch final : public replication::Partition::Watch {
   bool has_news_ = false;
 };
 
-RestingPartitions::RestingPartitions(BrokerShard& here) : here_(here) {}
+RestingPartitions::RestingPartitions(BrokerShard& here, const runtime::PerShard<RestingPartitions>& all,
+                                     const runtime::PerShard<FetchSessions>& sessions)
+    : here_(here), all_shards_(all), sessions_(sessions) {}
 RestingPartitions::~RestingPartitions() = default;
 
 void RestingPartitions::watch(std::int32_t session_id, std::vector<RestingPartition> partitions) {
   on_their_shards(
       here_, std::move(partitions), [this](const auto& resting) { return here_.broker().shard_of(resting.id); },
-      [session_id](BrokerShard& owner, const auto& part) { owner.resting_partitions().place(session_id, part); });
+      [this, session_id](BrokerShard& owner, const auto& part) {
+        all_shards_.at(owner.index()).place(session_id, part);
+      });
 }
 
 void RestingPartitions::forget(std::int32_t session_id) {
   for (std::size_t shard = 0; shard < here_.broker().shard_count(); ++shard) {
-    BrokerShard& owner = here_.broker().at(shard);
-    owner.shard().executor().post([&owner, session_id] { owner.resting_partitions().by_session_.erase(session_id); });
+    RestingPartitions& owner = all_shards_.at(shard);
+    owner.here_.shard().executor().post([&owner, session_id] { owner.by_session_.erase(session_id); });
   }
 }
 
@@ -110,8 +114,8 @@ void RestingPartitions::tell_news() {
   on_their_shards(
       here_, std::move(news),
       [this](const News& one) { return FetchSessions::shard_of(one.session_id, here_.broker().shard_count()); },
-      [](BrokerShard& home, const auto& part) {
-        for (const auto& one : part) home.fetch_sessions().wake(one.session_id, one.place);
+      [this](BrokerShard& home, const auto& part) {
+        for (const auto& one : part) sessions_.at(home.index()).wake(one.session_id, one.place);
       });
 }
 

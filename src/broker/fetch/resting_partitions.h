@@ -7,16 +7,17 @@
 #include <vector>
 
 #include <base/ids.h>
+#include <runtime/per_shard.h>
 
 #include "fetch/fetch_session.h"
+#include "shard/broker_shard.h"
 
 namespace dohle::broker {
 
-class BrokerShard;
-
 class RestingPartitions final : public RestWatcher {
  public:
-  explicit RestingPartitions(BrokerShard& here);
+  RestingPartitions(BrokerShard& here, const runtime::PerShard<RestingPartitions>& all,
+                    const runtime::PerShard<FetchSessions>& sessions);
   RestingPartitions(const RestingPartitions&) = delete;
   RestingPartitions& operator=(const RestingPartitions&) = delete;
   ~RestingPartitions() override;
@@ -41,6 +42,8 @@ class RestingPartitions final : public RestWatcher {
   void tell_news();
 
   BrokerShard& here_;
+  const runtime::PerShard<RestingPartitions>& all_shards_;
+  const runtime::PerShard<FetchSessions>& sessions_;
   std::map<std::int32_t, std::map<TopicIdPartition, Watch>> by_session_;
   std::vector<News> news_;  // told together, soon
   bool closed_ = false;

@@ -6,18 +6,18 @@
 #include <optional>
 #include <vector>
 
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
 
 #include "fetch/fetch_session.h"
+#include "shard/broker_shard.h"
 
 namespace dohle::broker {
-
-class BrokerShard;
 
 class SessionHome {
  public:
   // `session_id` as the request names it: it says which shard opened the session. New ones are opened here.
-  SessionHome(BrokerShard& here, std::int32_t session_id);
+  SessionHome(BrokerShard& here, const runtime::PerShard<FetchSessions>& sessions, std::int32_t session_id);
 
   // See FetchSessions.
   [[nodiscard]] runtime::Task<FetchPlan> begin(FetchSessionRequest request);
@@ -30,6 +30,7 @@ class SessionHome {
 
  private:
   BrokerShard* home_;
+  FetchSessions* sessions_;
 };
 
 }  // namespace dohle::broker

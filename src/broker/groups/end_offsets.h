@@ -8,11 +8,12 @@
 
 #include <base/ids.h>
 #include <protocol/error_code.h>
+#include <replication/broker_peers.h>
 #include <runtime/clock.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "transactions/broker_peers.h"
+#include "shard/broker_shard.h"
 
 namespace dohle::broker {
 
@@ -35,7 +36,7 @@ class EndOffsets {
                                                 runtime::Duration timeout);
 
   BrokerShard& here_;
-  BrokerPeers peers_;
+  replication::BrokerPeers peers_;
   runtime::Gate gate_;
 };
 

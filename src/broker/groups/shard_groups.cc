@@ -5,22 +5,19 @@
 #include <utility>
 
 #include "shard/broker.h"
-#include "share/share_state_client.h"
 
 namespace dohle::broker {
 
-ShardGroups::ShardGroups(BrokerShard& here, metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config)
-    : share_state_(here.share_state()),
+ShardGroups::ShardGroups(BrokerShard& here, ShareStateClient& share_state, metadata::ShardMetadata& metadata,
+                         const coordinator::GroupConfig& config)
+    : share_state_(share_state),
       serves_consumer_protocol_(config.consumer.enabled),
       serves_streams_protocol_(config.streams.enabled),
       streams_topic_creator_(here.broker().controller(), here.shard().clock()),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
       metadata_(metadata, config),
-      coordinator_(here.shard(), partitions_, *this, here.settled_clock(), metadata_, config) {
-  here.add_leadership_listener(this);
-  here.set_groups(this);
-}
+      coordinator_(here.shard(), partitions_, *this, here.settled_clock(), metadata_, config) {}
 
 void ShardGroups::connect(runtime::Shards& shards, std::vector<coordinator::GroupCoordinator*> coordinators) {
   router_.emplace(shards, std::move(coordinators),

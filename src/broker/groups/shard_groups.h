@@ -9,6 +9,7 @@
 #include <base/topic_name.h>
 #include <coordinator/group/group_coordinator.h>
 #include <coordinator/group/group_router.h>
+#include <replication/leadership_listener.h>
 #include <runtime/shard.h>
 
 #include "groups/end_offsets.h"
@@ -16,13 +17,15 @@
 #include "groups/streams_topic_creator.h"
 #include "shard/broker_shard.h"
 #include "shard/led_partitions.h"
+#include "share/share_state_client.h"
 
 namespace dohle::broker {
 
-class ShardGroups final : public LeadershipListener, private coordinator::ShareStatePersister {
+class ShardGroups final : public replication::LeadershipListener, private coordinator::ShareStatePersister {
  public:
-  // On the shard of `here`, which must outlive this object, as must its metadata; before here.start().
-  ShardGroups(BrokerShard& here, metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config);
+  // On the shard of `here`, which must outlive this object, as must `share_state` and `metadata`.
+  ShardGroups(BrokerShard& here, ShareStateClient& share_state, metadata::ShardMetadata& metadata,
+              const coordinator::GroupConfig& config);
 
   // Once every shard has its own, and before the first request.
   void connect(runtime::Shards& shards, std::vector<coordinator::GroupCoordinator*> coordinators);

@@ -17,9 +17,9 @@
 #include <records/batch.h>
 #include <records/validator.h>
 
-#include "dispatch/handler_table.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
+#include "handlers/throttling.h"
 #include "produce/append_call.h"
 #include "produce/transactional_appends.h"
 #include "shard/partition_calls.h"
@@ -212,8 +212,9 @@ Appends collect_appends(RequestContext& ctx, const ProduceRequest& request, cons
 
 // The coordinator of the transaction is asked first; what it does not confirm is not appended.
 runtime::Task<void> confirm(RequestContext& ctx, const ProduceRequest& request, Appends& appends,
-                            ProduceResponse& response) {
-  auto refusals = co_await confirm_transaction(ctx.here, request.transactional_id->get(), ctx.version(), appends.items);
+                            ProduceResponse& response, AllShards<ShardTransactions> all_transactions) {
+  auto refusals = co_await confirm_transaction(ctx.here, all_transactions.at(ctx.here.index()),
+                                               request.transactional_id->get(), ctx.version(), appends.items);
   Appends confirmed;
   for (std::size_t i = 0; i < refusals.size(); ++i) {
     const Row& row = appends.rows[i];
@@ -229,7 +230,9 @@ runtime::Task<void> confirm(RequestContext& ctx, const ProduceRequest& request, 
 
 }  // namespace
 
-Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest& request, const Access& access) {
+Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest& request, const Access& access,
+                                       AllShards<ShardTransactions> all_transactions,
+                                       AllShards<SlowAppends> slow_appends) {
   Prepared prepared = prepare(request);
   ProduceResponse& out = prepared.response;
   const Refusal refusal = refuse_request(request, access);
@@ -240,9 +243,9 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
     appends.items.clear();
     appends.rows.clear();
   }
-  if (request.transactional_id) co_await confirm(ctx, request, appends, out);
+  if (request.transactional_id) co_await confirm(ctx, request, appends, out, all_transactions);
 
-  auto pending = start_calls(ctx.here, std::span(appends.items), &append_on_partition);
+  auto pending = start_calls(ctx.here, std::span(appends.items), &append_on_partition, slow_appends);
   ctx.request.enqueued();  // appends are in order at their shards: the next request may start
   auto outcomes = co_await pending;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
@@ -250,7 +253,7 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
     fill(out.responses[row.topic].partition_responses[row.partition], std::move(outcomes[i]));
   }
   count_errors(ctx, out);
-  if (ctx.here.client_quotas().has(metadata::QuotaKind::kProduce)) {
+  if (ctx.client_quotas.has(metadata::QuotaKind::kProduce)) {
     co_await charge_bytes(ctx, metadata::QuotaKind::kProduce, ctx.request.frame().size());
   }
   if (request.acks != 0) co_return std::move(out);

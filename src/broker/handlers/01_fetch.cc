@@ -9,15 +9,15 @@
 
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
+#include <replication/replica_repair.h>
 
-#include "dispatch/handler_table.h"
 #include "fetch/fetch_round.h"
 #include "fetch/fetch_session.h"
 #include "fetch/near_replica.h"
 #include "fetch/session_home.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
-#include "shard/replica_repair.h"
+#include "handlers/throttling.h"
 
 namespace dohle::broker {
 namespace {
@@ -108,7 +108,7 @@ Asker asker_of(const RequestContext& ctx, const FetchRequest& request, const Acc
     return out;
   }
   out.isolation = is_read_committed(request) ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-  out.is_repair = request.replica_id == kRepairReplicaId;
+  out.is_repair = request.replica_id == replication::kRepairReplicaId;
   out.is_broker = out.is_repair && access.allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
   out.leader_only = ctx.version() < kFirstVersionWithRacks;
   if (ctx.broker.settings().prefer_near_replicas && !request.rack_id.empty()) {
@@ -207,9 +207,9 @@ void keep_unheard(const Reading& before, FetchPlan& renewed) {
 
 // Passes over the partitions until there is enough, an error, or no more time.
 runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest& request, const Asker& asker,
-                                         SessionHome& session, FetchPlan plan) {
+                                         SessionHome& session, FetchPlan plan, AllShards<FetchSessions> sessions) {
   auto max_bytes = static_cast<std::uint32_t>(std::clamp(request.max_bytes, 0, ctx.broker.settings().fetch_max_bytes));
-  const bool has_quota = !asker.follower && ctx.here.client_quotas().has(metadata::QuotaKind::kFetch);
+  const bool has_quota = !asker.follower && ctx.client_quotas.has(metadata::QuotaKind::kFetch);
   if (has_quota) max_bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(max_bytes, most_to_fetch(ctx)));
   const auto min_bytes = std::min<std::uint64_t>(static_cast<std::uint64_t>(std::max(request.min_bytes, 0)), max_bytes);
   Reading out{.plan = std::move(plan)};
@@ -225,7 +225,7 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     const auto now = clock.now();
     if (!deadline) deadline = now + std::chrono::milliseconds(std::max(request.max_wait_ms, 0));
     if (now >= *deadline) break;
-    if (!co_await wait_for_news(ctx.here, out.resolved.items, out.round, out.plan, *deadline - now,
+    if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now,
                                 ctx.request.connection().closed())) {
       // The high watermark may have moved meanwhile, for which a follower is not woken.
       if (asker.follower) out.round = co_await read_round(ctx.here, out.resolved.items, {.bytes = max_bytes});
@@ -365,7 +365,8 @@ void count_throttled(RequestContext& ctx, const Resolved& resolved, const FetchR
 void count_bytes(RequestContext& ctx, const Resolved& resolved, const FetchRound& round, bool for_follower) {
   if (for_follower) {
     count_throttled(ctx, resolved, round);
-    return ctx.here.metrics().replicated(round.bytes);
+    ctx.here.traffic().bytes_out += round.bytes;
+    return;
   }
   for (std::size_t i = 0; i < resolved.items.size(); ++i) {
     const auto bytes = round.outcomes[i].bytes;
@@ -375,9 +376,10 @@ void count_bytes(RequestContext& ctx, const Resolved& resolved, const FetchRound
 
 }  // namespace
 
-Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& request, const Access& access) {
+Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& request, const Access& access,
+                                   AllShards<FetchSessions> sessions) {
   FetchResponse out;
-  SessionHome session(ctx.here, request.session_id);
+  SessionHome session(ctx.here, sessions, request.session_id);
   FetchPlan begun = co_await session.begin(session_request(ctx, request));
   if (begun.error != ErrorCode::kNone) {
     out.error_code = number(begun.error);
@@ -386,7 +388,7 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   out.session_id = begun.session_id;
 
   const Asker asker = asker_of(ctx, request, access);
-  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun));
+  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun), sessions);
   auto& [plan, resolved, round] = reading;
   auto& found = resolved.found;
   for (std::size_t i = 0; i < round.outcomes.size(); ++i) {
@@ -398,7 +400,7 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
 
   count_bytes(ctx, resolved, round, asker.follower.has_value());
   ctx.is_exempt = asker.follower && asker.is_broker;
-  if (!ctx.is_exempt && ctx.here.client_quotas().has(metadata::QuotaKind::kFetch)) {
+  if (!ctx.is_exempt && ctx.client_quotas.has(metadata::QuotaKind::kFetch)) {
     co_await charge_bytes(ctx, metadata::QuotaKind::kFetch, round.bytes);
   }
   for (int rank = 0; rank < kRanks; ++rank) {

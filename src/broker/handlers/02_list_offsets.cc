@@ -7,9 +7,9 @@
 #include <protocol/error_map.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
+#include <replication/cleaned_end_query.h>
 
 #include "handlers/handlers.h"
-#include "shard/cleaned_end_query.h"
 #include "shard/partition_calls.h"
 
 namespace dohle::broker {
@@ -53,7 +53,7 @@ bool is_known_timestamp(std::int64_t timestamp, std::int16_t version, std::int32
       return version >= 9;
     case storage::kEarliestPendingUploadTimestamp:
       return version >= 11;
-    case kCleanedEndTimestamp:
+    case replication::kCleanedEndTimestamp:
       return replica_id == kDebuggingReplicaId;
     default:
       return false;
@@ -78,9 +78,9 @@ runtime::Task<Outcome> look_up(BrokerShard& shard, Item item) {
   if (auto agrees = partition->check_epoch(item.current_leader_epoch); !agrees) {
     co_return Outcome{protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition), {}};
   }
-  if (item.timestamp == kCleanedEndTimestamp) {
+  if (item.timestamp == replication::kCleanedEndTimestamp) {
     const Offset end = std::max(partition->log().cleaned_end(), partition->log().log_start());
-    co_return Outcome{ErrorCode::kNone, {kCleanedEndTimestamp, end, kNoLeaderEpoch}};
+    co_return Outcome{ErrorCode::kNone, {replication::kCleanedEndTimestamp, end, kNoLeaderEpoch}};
   }
   const bool wants_start = item.timestamp == storage::kEarliestTimestamp;
   if (const auto end = partition->unflushed_acknowledged_end(); end && item.isolation && !wants_start) {

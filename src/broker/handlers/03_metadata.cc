@@ -13,6 +13,7 @@
 #include "handlers/controller_forwarding.h"
 #include "handlers/handlers.h"
 #include "handlers/topic_description.h"
+#include "shard/auto_topic_creator.h"
 
 namespace dohle::broker {
 namespace {
@@ -162,7 +163,8 @@ void add_authorized_operations(const MetadataRequest& request, const Access& acc
 
 }  // namespace
 
-Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequest& request, const Access& access) {
+Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequest& request, const Access& access,
+                                         AutoTopicCreator& topic_creator) {
   const auto image = ctx.here.image();
   const bool all = !request.topics || (ctx.version() == 0 && request.topics->empty());
   if (!all) {
@@ -203,7 +205,7 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     }
   }
   if (creates && !absent.empty()) {
-    for (auto& name : absent) ctx.here.topic_creator().create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
+    for (auto& name : absent) topic_creator.create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
     co_await wait_for_controller(ctx);
     describe_created(*ctx.here.image(), rules, out);
   }

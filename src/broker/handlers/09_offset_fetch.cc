@@ -89,14 +89,14 @@ void add_ids(const metadata::MetadataImage& image, FetchedGroup& group) {
 }
 
 runtime::Task<FetchedGroup> fetch_group(RequestContext& ctx, const Access& access, FetchGroup group,
-                                        bool require_stable) {
+                                        bool require_stable, ShardGroups& groups) {
   if (!access.allows_group(AclOperation::kDescribe, group.group_id)) co_return denied_group(group, ctx.version());
   const bool by_id = ctx.version() >= kFirstVersionWithTopicIds;
   const bool all_topics = !group.topics.has_value();
   const auto image = ctx.here.image();
   std::vector<OffsetFetchResponse::OffsetFetchResponseTopics> refused;
   if (!all_topics) refused = resolve_topics(*image, access, by_id, group);
-  auto fetched = co_await groups(ctx).fetch_offsets(group_context(ctx), group, require_stable);
+  auto fetched = co_await groups.router().fetch_offsets(group_context(ctx), group, require_stable);
   if (fetched.error_code != 0) co_return fetched;
   if (all_topics) {
     std::erase_if(fetched.topics, [&](const auto& topic) {
@@ -129,10 +129,10 @@ void unpack(FetchedGroup& group, OffsetFetchResponse& response) {
 }  // namespace
 
 Answer<OffsetFetchResponse> handle_offset_fetch(RequestContext& ctx, const OffsetFetchRequest& request,
-                                                const Access& access) {
+                                                const Access& access, ShardGroups& groups) {
   OffsetFetchResponse response;
   for (auto& group : groups_of(request, ctx.version())) {
-    response.groups.push_back(co_await fetch_group(ctx, access, std::move(group), request.require_stable));
+    response.groups.push_back(co_await fetch_group(ctx, access, std::move(group), request.require_stable, groups));
   }
   if (ctx.version() < kFirstVersionWithGroups) {
     unpack(response.groups.front(), response);

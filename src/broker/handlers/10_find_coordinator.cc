@@ -5,6 +5,7 @@
 
 #include "handlers/group_request.h"
 #include "handlers/transaction_request.h"
+#include "shard/auto_topic_creator.h"
 #include "share/shard_share_coordinator.h"
 
 namespace dohle::broker {
@@ -42,7 +43,9 @@ ErrorCode authorize_key(const Access& access, std::int8_t key_type, std::string_
   return ErrorCode::kNone;
 }
 
-Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t key_type, std::string_view key) {
+Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t key_type, std::string_view key,
+                       ShardGroups& groups, ShardTransactions& transactions, ShardShareCoordinator& share_coordinator,
+                       AutoTopicCreator& topic_creator) {
   Found found;
   found.error = authorize_key(access, key_type, key, ctx.version());
   if (found.error == ErrorCode::kClusterAuthorizationFailed) found.message = protocol::message(found.error);
@@ -52,11 +55,11 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
   switch (key_type) {
     case kGroupKey:
       name = kConsumerOffsetsTopic;
-      index = groups(ctx).partition_for(key);
+      index = groups.router().partition_for(key);
       break;
     case kTransactionKey:
       name = kTransactionStateTopic;
-      index = transactions(ctx).partition_for(key);
+      index = transactions.router().partition_for(key);
       break;
     case kShareKey: {
       const auto share_key = coordinator::SharePartitionKey::parse(key);
@@ -65,7 +68,7 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
         return found;
       }
       name = kShareGroupStateTopic;
-      index = ctx.here.share_coordinator().partition_for(*share_key);
+      index = share_coordinator.partition_for(*share_key);
       break;
     }
     default:
@@ -77,7 +80,7 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
   const auto image = ctx.here.image();
   const auto* topic = image->topics().find(name);
   if (topic == nullptr) {
-    ctx.here.topic_creator().create(std::string(name), {.from_this_node = true});
+    topic_creator.create(std::string(name), {.from_this_node = true});
     return found;
   }
   const auto* partition = topic->find(index);
@@ -93,10 +96,14 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
 }  // namespace
 
 Answer<FindCoordinatorResponse> handle_find_coordinator(RequestContext& ctx, const FindCoordinatorRequest& request,
-                                                        const Access& access) {
+                                                        const Access& access, ShardGroups& groups,
+                                                        ShardTransactions& transactions,
+                                                        ShardShareCoordinator& share_coordinator,
+                                                        AutoTopicCreator& topic_creator) {
   FindCoordinatorResponse response;
   if (ctx.version() < kFirstVersionWithKeys) {
-    Found found = find_coordinator(ctx, access, request.key_type, request.key);
+    Found found = find_coordinator(ctx, access, request.key_type, request.key, groups, transactions, share_coordinator,
+                                   topic_creator);
     response.error_code = number(found.error);
     // Kafka's text for success is the code's name.
     response.error_message =
@@ -107,7 +114,8 @@ Answer<FindCoordinatorResponse> handle_find_coordinator(RequestContext& ctx, con
     co_return response;
   }
   for (const auto& key : request.coordinator_keys) {
-    Found found = find_coordinator(ctx, access, request.key_type, key);
+    Found found =
+        find_coordinator(ctx, access, request.key_type, key, groups, transactions, share_coordinator, topic_creator);
     auto& row = response.coordinators.emplace_back();
     row.key = key;
     row.error_code = number(found.error);

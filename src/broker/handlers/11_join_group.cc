@@ -3,8 +3,9 @@
 
 namespace dohle::broker {
 
-Answer<protocol::JoinGroupResponse> handle_join_group(RequestContext& ctx, const protocol::JoinGroupRequest& request) {
-  return ask_coordinator(ctx, request, &coordinator::GroupRouter::join_group);
+Answer<protocol::JoinGroupResponse> handle_join_group(RequestContext& ctx, const protocol::JoinGroupRequest& request,
+                                                      ShardGroups& groups) {
+  return ask_coordinator(ctx, request, &coordinator::GroupRouter::join_group, groups);
 }
 
 }  // namespace dohle::broker

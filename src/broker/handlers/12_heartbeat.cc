@@ -3,8 +3,9 @@
 
 namespace dohle::broker {
 
-Answer<protocol::HeartbeatResponse> handle_heartbeat(RequestContext& ctx, const protocol::HeartbeatRequest& request) {
-  return ask_coordinator(ctx, request, &coordinator::GroupRouter::heartbeat);
+Answer<protocol::HeartbeatResponse> handle_heartbeat(RequestContext& ctx, const protocol::HeartbeatRequest& request,
+                                                     ShardGroups& groups) {
+  return ask_coordinator(ctx, request, &coordinator::GroupRouter::heartbeat, groups);
 }
 
 }  // namespace dohle::broker

@@ -3,9 +3,9 @@
 
 namespace dohle::broker {
 
-Answer<protocol::LeaveGroupResponse> handle_leave_group(RequestContext& ctx,
-                                                        const protocol::LeaveGroupRequest& request) {
-  return ask_coordinator(ctx, request, &coordinator::GroupRouter::leave_group);
+Answer<protocol::LeaveGroupResponse> handle_leave_group(RequestContext& ctx, const protocol::LeaveGroupRequest& request,
+                                                        ShardGroups& groups) {
+  return ask_coordinator(ctx, request, &coordinator::GroupRouter::leave_group, groups);
 }
 
 }  // namespace dohle::broker

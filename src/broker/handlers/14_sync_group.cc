@@ -3,8 +3,9 @@
 
 namespace dohle::broker {
 
-Answer<protocol::SyncGroupResponse> handle_sync_group(RequestContext& ctx, const protocol::SyncGroupRequest& request) {
-  return ask_coordinator(ctx, request, &coordinator::GroupRouter::sync_group);
+Answer<protocol::SyncGroupResponse> handle_sync_group(RequestContext& ctx, const protocol::SyncGroupRequest& request,
+                                                      ShardGroups& groups) {
+  return ask_coordinator(ctx, request, &coordinator::GroupRouter::sync_group, groups);
 }
 
 }  // namespace dohle::broker

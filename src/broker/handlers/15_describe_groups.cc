@@ -6,7 +6,7 @@
 namespace dohle::broker {
 Answer<protocol::DescribeGroupsResponse> handle_describe_groups(RequestContext& ctx,
                                                                 const protocol::DescribeGroupsRequest& request,
-                                                                const Access& access) {
+                                                                const Access& access, ShardGroups& groups) {
   std::vector<std::string> group_ids;
   protocol::DescribeGroupsResponse response;
   for (const auto& group : request.groups) {
@@ -16,7 +16,7 @@ Answer<protocol::DescribeGroupsResponse> handle_describe_groups(RequestContext& 
       add_group_error(response.groups, group, protocol::ErrorCode::kGroupAuthorizationFailed);
     }
   }
-  auto described = co_await groups(ctx).describe_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().describe_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (request.include_authorized_operations && group.error_code == 0) {
       group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);

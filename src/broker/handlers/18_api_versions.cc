@@ -4,22 +4,22 @@
 #include <protocol/messages/get_telemetry_subscriptions_request.h>
 #include <protocol/messages/push_telemetry_request.h>
 
-#include "dispatch/api_versions.h"
-#include "dispatch/handler_table.h"
+#include "handlers/api_versions.h"
 #include "handlers/handlers.h"
 
 namespace dohle::broker {
 
 Answer<protocol::ApiVersionsResponse> handle_api_versions(RequestContext& ctx,
-                                                          const protocol::ApiVersionsRequest& request) {
+                                                          const protocol::ApiVersionsRequest& request,
+                                                          const std::vector<AnnouncedApi>& served) {
   ctx.request.connection().client_software_name = request.client_software_name.str();
   ctx.request.connection().client_software_version = request.client_software_version.str();
   std::vector<AnnouncedApi> apis;
-  for (const auto& row : handler_table()) {
-    const bool is_telemetry = row.api_key == protocol::GetTelemetrySubscriptionsRequest::kApiKey ||
-                              row.api_key == protocol::PushTelemetryRequest::kApiKey;
+  for (const AnnouncedApi& api : served) {
+    const bool is_telemetry = api.key == protocol::GetTelemetrySubscriptionsRequest::kApiKey ||
+                              api.key == protocol::PushTelemetryRequest::kApiKey;
     if (is_telemetry && ctx.broker.telemetry() == nullptr) continue;
-    apis.push_back({row.api_key, row.announced_min_version, row.max_version});
+    apis.push_back(api);
   }
   const auto image = ctx.here.image();
   co_return describe_api_versions(

@@ -3,6 +3,7 @@
 #include <protocol/messages/init_producer_id_response.h>
 
 #include "handlers/transaction_request.h"
+#include "shard/producer_ids.h"
 
 namespace dohle::broker {
 
@@ -24,16 +25,17 @@ InitProducerIdResponse refuse(ErrorCode error) {
 
 }  // namespace
 
-Answer<InitProducerIdResponse> handle_init_producer_id(RequestContext& ctx, const InitProducerIdRequest& request) {
+Answer<InitProducerIdResponse> handle_init_producer_id(RequestContext& ctx, const InitProducerIdRequest& request,
+                                                       ShardTransactions& transactions, ProducerIds& producer_ids) {
   // KIP-360: a producer may name both the id and the epoch it had, or neither.
   if ((request.producer_id == -1) != (request.producer_epoch == -1)) co_return refuse(ErrorCode::kInvalidRequest);
   if (request.transactional_id) {
     if (request.transactional_id->empty()) co_return refuse(ErrorCode::kInvalidRequest);
-    auto out = co_await transactions(ctx).init_producer(request);
+    auto out = co_await transactions.router().init_producer(request);
     out.error_code = fenced_error(out.error_code, ctx.version(), kFirstVersionWithFenced);
     co_return out;
   }
-  const auto id = co_await ctx.here.producer_ids().next();
+  const auto id = co_await producer_ids.next();
   if (!id) co_return refuse(id.error());
   InitProducerIdResponse out;
   out.producer_id = id->value();

@@ -22,12 +22,12 @@ constexpr std::int16_t kFirstVersionOfBrokers = 4;
 
 Answer<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(RequestContext& ctx,
                                                                 const AddPartitionsToTxnRequest& request,
-                                                                const Access& access) {
+                                                                const Access& access, ShardTransactions& transactions) {
   AddPartitionsToTxnResponse response;
   if (ctx.version() >= kFirstVersionOfBrokers) {
     std::vector<runtime::Task<coordinator::AddedTransaction>> asked;
     for (const auto& each : request.transactions) {
-      asked.push_back(add_to_transaction(ctx.here, nullptr, each));
+      asked.push_back(add_to_transaction(ctx.here, transactions, nullptr, each));
     }
     auto answered = runtime::start_all(std::move(asked));
     ctx.request.enqueued();  // other brokers ask for many producers, who need not wait for each other
@@ -39,7 +39,7 @@ Answer<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(RequestContext& 
   only.producer_id = request.v3_and_below_producer_id;
   only.producer_epoch = request.v3_and_below_producer_epoch;
   only.topics = request.v3_and_below_topics;
-  auto added = co_await add_to_transaction(ctx.here, &access, only);
+  auto added = co_await add_to_transaction(ctx.here, transactions, &access, only);
   response.results_by_topic_v3_and_below = std::move(added.topic_results);
   for (auto& topic : response.results_by_topic_v3_and_below) {
     for (auto& partition : topic.results_by_partition) {

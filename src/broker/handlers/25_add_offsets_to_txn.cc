@@ -16,15 +16,17 @@ constexpr std::int16_t kFirstVersionWithFenced = 2;
 }  // namespace
 
 Answer<protocol::AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestContext& ctx,
-                                                                    const protocol::AddOffsetsToTxnRequest& request) {
+                                                                    const protocol::AddOffsetsToTxnRequest& request,
+                                                                    ShardGroups& groups,
+                                                                    ShardTransactions& transactions) {
   coordinator::TransactionToAdd offsets;
   offsets.transactional_id = request.transactional_id;
   offsets.producer_id = request.producer_id;
   offsets.producer_epoch = request.producer_epoch;
   auto& topic = offsets.topics.emplace_back();
   topic.name = Text(kConsumerOffsetsTopic);
-  topic.partitions = {ctx.here.groups().router().partition_for(request.group_id)};
-  const auto added = co_await transactions(ctx).add_partitions(0, offsets);
+  topic.partitions = {groups.router().partition_for(request.group_id)};
+  const auto added = co_await transactions.router().add_partitions(0, offsets);
   protocol::AddOffsetsToTxnResponse response;
   response.error_code = fenced_error(added.topic_results.at(0).results_by_partition.at(0).partition_error_code,
                                      ctx.version(), kFirstVersionWithFenced);

@@ -7,10 +7,11 @@
 
 namespace dohle::broker {
 
-Answer<protocol::WriteTxnMarkersResponse> handle_write_txn_markers(RequestContext& ctx,
-                                                                   const protocol::WriteTxnMarkersRequest& request) {
+Answer<protocol::WriteTxnMarkersResponse> handle_write_txn_markers(
+    RequestContext& ctx, const protocol::WriteTxnMarkersRequest& request,
+    AllShards<coordinator::GroupCoordinator> group_coordinators) {
   ctx.is_exempt = true;
-  co_return co_await write_markers(ctx.here, request);
+  co_return co_await write_markers(ctx.here, group_coordinators, request);
 }
 
 }  // namespace dohle::broker

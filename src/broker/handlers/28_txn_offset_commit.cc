@@ -41,9 +41,10 @@ runtime::ValueTask<Confirmed> begin_verification(BrokerShard& shard, Asked asked
   return Confirmed{.guard = *guard};
 }
 
-runtime::Task<Confirmed> confirm(RequestContext& ctx, const TxnOffsetCommitRequest& request) {
+runtime::Task<Confirmed> confirm(RequestContext& ctx, const TxnOffsetCommitRequest& request, ShardGroups& groups,
+                                 ShardTransactions& transactions) {
   const Enlistment how = enlistment_of_offset_commit(ctx.version());
-  const std::int32_t partition = groups(ctx).partition_for(request.group_id);
+  const std::int32_t partition = groups.router().partition_for(request.group_id);
   const auto image = ctx.here.image();
   const auto* topic = image->topics().find(kConsumerOffsetsTopic);
   if (topic == nullptr) co_return Confirmed{.error = ErrorCode::kNotLeaderOrFollower};
@@ -60,7 +61,7 @@ runtime::Task<Confirmed> confirm(RequestContext& ctx, const TxnOffsetCommitReque
   auto& row = offsets.topics.emplace_back();
   row.name = Text(kConsumerOffsetsTopic);
   row.partitions = {partition};
-  const auto errors = co_await enlist(ctx.here, offsets, how);
+  const auto errors = co_await enlist(ctx.here, transactions, offsets, how);
   co_return errors.empty() ? begun[0] : Confirmed{.error = errors.begin()->second};
 }
 
@@ -103,7 +104,8 @@ void spare_old_producers(TxnOffsetCommitResponse& response) {
 }  // namespace
 
 Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, const TxnOffsetCommitRequest& request,
-                                                         const Access& access) {
+                                                         const Access& access, ShardGroups& groups,
+                                                         ShardTransactions& transactions) {
   const bool by_id = ctx.version() >= kFirstVersionWithTopicIds;
   TxnOffsetCommitResponse response;
   TxnOffsetCommitRequest known = request;
@@ -114,12 +116,12 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
     refuse_all(known, by_id, ErrorCode::kInvalidGroupId, response);
     co_return response;
   }
-  const Confirmed confirmed = co_await confirm(ctx, known);
+  const Confirmed confirmed = co_await confirm(ctx, known, groups, transactions);
   if (confirmed.error != ErrorCode::kNone) {
     refuse_all(known, by_id, coordinator_error(confirmed.error), response);
   } else {
     join_topics(response, by_id,
-                co_await groups(ctx).commit_in_transaction(group_context(ctx), known, confirmed.guard));
+                co_await groups.router().commit_in_transaction(group_context(ctx), known, confirmed.guard));
   }
   if (ctx.version() < kFirstVersionWithLoading) spare_old_producers(response);
   co_return response;

@@ -10,7 +10,7 @@ namespace dohle::broker {
 
 Answer<protocol::DescribeAclsResponse> handle_describe_acls(RequestContext& ctx,
                                                             const protocol::DescribeAclsRequest& request) {
-  if (!ctx.here.authorizer().is_enabled()) co_return metadata::error_response(request, metadata::no_authorizer_error());
+  if (!ctx.authorizer.is_enabled()) co_return metadata::error_response(request, metadata::no_authorizer_error());
   co_return metadata::describe_acls(ctx.here.image()->security().acls, request);
 }
 

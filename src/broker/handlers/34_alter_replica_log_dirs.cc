@@ -5,6 +5,7 @@
 
 #include <protocol/messages/alter_replica_log_dirs_request.h>
 #include <protocol/messages/alter_replica_log_dirs_response.h>
+#include <replication/directory_mover.h>
 #include <storage/log_manager.h>
 
 #include "handlers/first_places.h"
@@ -23,8 +24,8 @@ struct Item {
   Uuid directory;
 };
 
-runtime::Task<ErrorCode> move_there(BrokerShard& shard, Item item) {
-  return shard.directory_mover().move(item.id, item.directory);
+runtime::Task<ErrorCode> move_there(BrokerShard& /*shard*/, Item item, replication::DirectoryMover& mover) {
+  return mover.move(item.id, item.directory);
 }
 
 std::expected<Uuid, ErrorCode> find_directory(storage::LogManager& logs, std::string_view path) {
@@ -41,7 +42,8 @@ std::expected<Uuid, ErrorCode> find_directory(storage::LogManager& logs, std::st
 }  // namespace
 
 Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext& ctx,
-                                                                  const AlterReplicaLogDirsRequest& request) {
+                                                                  const AlterReplicaLogDirsRequest& request,
+                                                                  AllShards<replication::DirectoryMover> movers) {
   const auto image = ctx.here.image();
   AlterReplicaLogDirsResponse out;
   FirstPlaces<std::string_view> topics;
@@ -68,7 +70,7 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
       }
     }
   }
-  const auto errors = co_await call_partitions(ctx.here, std::move(items), &move_there);
+  const auto errors = co_await call_partitions(ctx.here, std::move(items), &move_there, movers);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     out.results[rows[i].first].partitions[rows[i].second].error_code = number(errors[i]);
   }

@@ -9,7 +9,7 @@ namespace dohle::broker {
 
 Answer<protocol::DeleteGroupsResponse> handle_delete_groups(RequestContext& ctx,
                                                             const protocol::DeleteGroupsRequest& request,
-                                                            const Access& access) {
+                                                            const Access& access, ShardGroups& groups) {
   std::vector<std::string> group_ids;
   std::set<std::string_view> seen;
   protocol::DeleteGroupsResponse response;
@@ -21,7 +21,7 @@ Answer<protocol::DeleteGroupsResponse> handle_delete_groups(RequestContext& ctx,
       add_group_error(response.results, group, protocol::ErrorCode::kGroupAuthorizationFailed);
     }
   }
-  const auto deleted = co_await groups(ctx).delete_groups(group_context(ctx), std::move(group_ids));
+  const auto deleted = co_await groups.router().delete_groups(group_context(ctx), std::move(group_ids));
   response.results.insert(response.results.begin(), deleted.begin(), deleted.end());
   co_return response;
 }

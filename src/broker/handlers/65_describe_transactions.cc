@@ -7,7 +7,8 @@
 namespace dohle::broker {
 
 Answer<protocol::DescribeTransactionsResponse> handle_describe_transactions(
-    RequestContext& ctx, const protocol::DescribeTransactionsRequest& request, const Access& access) {
+    RequestContext& /*ctx*/, const protocol::DescribeTransactionsRequest& request, const Access& access,
+    ShardTransactions& transactions) {
   protocol::DescribeTransactionsResponse response;
   for (const auto& id : request.transactional_ids) {
     if (!access.allows(AclOperation::kDescribe, AclResource::kTransactionalId, id)) {
@@ -16,7 +17,7 @@ Answer<protocol::DescribeTransactionsResponse> handle_describe_transactions(
       denied.error_code = number(protocol::ErrorCode::kTransactionalIdAuthorizationFailed);
       continue;
     }
-    auto state = co_await transactions(ctx).describe(id.str());
+    auto state = co_await transactions.router().describe(id.str());
     std::erase_if(state.topics, [&](const auto& topic) {
       return !access.allows_topic(AclOperation::kDescribe, topic.topic, Audit::kSilent);
     });

@@ -10,9 +10,10 @@
 
 namespace dohle::broker {
 
-Answer<protocol::ListTransactionsResponse> handle_list_transactions(RequestContext& ctx,
+Answer<protocol::ListTransactionsResponse> handle_list_transactions(RequestContext& /*ctx*/,
                                                                     const protocol::ListTransactionsRequest& request,
-                                                                    const Access& access) {
+                                                                    const Access& access,
+                                                                    ShardTransactions& transactions) {
   const auto& pattern = request.transactional_id_pattern;
   const auto visible = [&access](protocol::ListTransactionsResponse response) {
     std::erase_if(response.transaction_states, [&](const auto& state) {
@@ -22,7 +23,7 @@ Answer<protocol::ListTransactionsResponse> handle_list_transactions(RequestConte
     return response;
   };
   if (!pattern || pattern->empty()) {
-    co_return visible(co_await transactions(ctx).list(request, [](std::string_view /*id*/) { return true; }));
+    co_return visible(co_await transactions.router().list(request, [](std::string_view /*id*/) { return true; }));
   }
   const auto expression = std::make_shared<const re2::RE2>(pattern->str(), re2::RE2::Quiet);
   if (!expression->ok()) {
@@ -30,7 +31,7 @@ Answer<protocol::ListTransactionsResponse> handle_list_transactions(RequestConte
     refused.error_code = number(protocol::ErrorCode::kInvalidRegularExpression);
     co_return refused;
   }
-  co_return visible(co_await transactions(ctx).list(
+  co_return visible(co_await transactions.router().list(
       request, [expression](std::string_view id) { return re2::RE2::FullMatch({id.data(), id.size()}, *expression); }));
 }
 

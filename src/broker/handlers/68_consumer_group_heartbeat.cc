@@ -5,13 +5,13 @@
 namespace dohle::broker {
 
 Answer<protocol::ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
-    RequestContext& ctx, const protocol::ConsumerGroupHeartbeatRequest& request) {
-  if (!serves_consumer_protocol(ctx)) {
+    RequestContext& ctx, const protocol::ConsumerGroupHeartbeatRequest& request, ShardGroups& groups) {
+  if (!serves_consumer_protocol(ctx, groups)) {
     protocol::ConsumerGroupHeartbeatResponse response;
     response.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
     co_return response;
   }
-  co_return co_await groups(ctx).consumer_heartbeat(group_context(ctx), request);
+  co_return co_await groups.router().consumer_heartbeat(group_context(ctx), request);
 }
 
 }  // namespace dohle::broker

@@ -22,10 +22,11 @@ bool may_describe_assigned_topics(const Access& access,
 }  // namespace
 
 Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
-    RequestContext& ctx, const protocol::ConsumerGroupDescribeRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::ConsumerGroupDescribeRequest& request, const Access& access,
+    ShardGroups& groups) {
   protocol::ConsumerGroupDescribeResponse response;
   std::vector<std::string> group_ids;
-  const bool served = serves_consumer_protocol(ctx);
+  const bool served = serves_consumer_protocol(ctx, groups);
   for (const auto& group : request.group_ids) {
     if (!served) {
       add_group_error(response.groups, group, protocol::ErrorCode::kUnsupportedVersion);
@@ -37,7 +38,7 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
       group_ids.push_back(group.str());
     }
   }
-  auto described = co_await groups(ctx).describe_consumer_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().describe_consumer_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (!may_describe_assigned_topics(access, group)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);

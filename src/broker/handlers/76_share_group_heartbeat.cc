@@ -28,11 +28,12 @@ protocol::ErrorCode check_share_heartbeat(const RequestContext& ctx,
 }  // namespace
 
 Answer<protocol::ShareGroupHeartbeatResponse> handle_share_group_heartbeat(
-    RequestContext& ctx, const protocol::ShareGroupHeartbeatRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::ShareGroupHeartbeatRequest& request, const Access& access,
+    ShardGroups& groups) {
   protocol::ShareGroupHeartbeatResponse rejected;
   rejected.error_code = number(check_share_heartbeat(ctx, request, access));
   if (rejected.error_code != 0) co_return rejected;
-  co_return co_await groups(ctx).share_heartbeat(group_context(ctx), request);
+  co_return co_await groups.router().share_heartbeat(group_context(ctx), request);
 }
 
 }  // namespace dohle::broker

@@ -23,7 +23,8 @@ bool may_describe_shared_topics(const Access& access,
 }  // namespace
 
 Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
-    RequestContext& ctx, const protocol::ShareGroupDescribeRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::ShareGroupDescribeRequest& request, const Access& access,
+    ShardGroups& groups) {
   protocol::ShareGroupDescribeResponse response;
   std::vector<std::string> group_ids;
   // A description can be far larger than its group id, so it is sent once. An error is repeated, as in Kafka.
@@ -39,7 +40,7 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
       group_ids.push_back(group.str());
     }
   }
-  auto described = co_await groups(ctx).describe_share_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().describe_share_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (!may_describe_shared_topics(access, group)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);

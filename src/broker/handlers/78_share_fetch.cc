@@ -7,9 +7,9 @@
 #include <protocol/messages/share_fetch_request.h>
 #include <protocol/messages/share_fetch_response.h>
 
-#include "dispatch/handler_table.h"
 #include "handlers/handlers.h"
 #include "handlers/share_acknowledgements.h"
+#include "handlers/throttling.h"
 #include "share/request_limits.h"
 #include "share/shard_shares.h"
 #include "share/share_poll.h"
@@ -73,7 +73,7 @@ void reject_unreadable(RequestContext& ctx, const Access& access, std::vector<Se
 
 SharePollLimits share_poll_limits(const RequestContext& ctx, const ShareFetchRequest& request) {
   auto max_bytes = static_cast<std::uint32_t>(std::min(request.max_bytes, ctx.broker.settings().fetch_max_bytes));
-  if (ctx.here.client_quotas().has(metadata::QuotaKind::kFetch)) {
+  if (ctx.client_quotas.has(metadata::QuotaKind::kFetch)) {
     max_bytes = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(most_to_fetch(ctx), 1, max_bytes));
   }
   return {.acquire = {.max_records = request.max_records,
@@ -86,8 +86,8 @@ SharePollLimits share_poll_limits(const RequestContext& ctx, const ShareFetchReq
 
 // The connection has closed while the records were being acquired, perhaps after its session was released.
 runtime::Task<void> release_undelivered(RequestContext& ctx, const Access& access, const ShareMember& member,
-                                        std::span<const SessionPartition> partitions,
-                                        std::span<const ShareRead> reads) {
+                                        std::span<const SessionPartition> partitions, std::span<const ShareRead> reads,
+                                        AllShards<ShardShares> all_shares) {
   ShareAcknowledgements releases;
   for (std::size_t i = 0; i < reads.size(); ++i) {
     ShareAcknowledgements::Row row{partitions[i].id};
@@ -96,22 +96,23 @@ runtime::Task<void> release_undelivered(RequestContext& ctx, const Access& acces
     }
     releases.add(std::move(row));
   }
-  releases.start(ctx, access, member);
+  releases.start(ctx, access, member, all_shares);
   co_await releases.finish();
-  co_await ctx.here.shares().retire_if_unused(member);
+  co_await all_shares.at(ctx.here.index()).retire_if_unused(member);
 }
 
 runtime::Task<void> fetch_shared_records(RequestContext& ctx, const ShareFetchRequest& request, const Access& access,
                                          const ShareMember& member, std::span<const SessionPartition> partitions,
-                                         ShareFetchRows& rows) {
+                                         ShareFetchRows& rows, AllShards<ShardShares> all_shares) {
   if (partitions.empty() || request.max_records <= 0 || request.max_bytes == 0) co_return;
   if (request.max_bytes < 0) {
     for (const auto& partition : partitions) rows.set_error(ctx, partition.id, ErrorCode::kUnknownServerError);
     co_return;
   }
   runtime::StopSource& closed = ctx.request.connection().closed();
-  auto reads = co_await poll_share_partitions(ctx.here, member, partitions, share_poll_limits(ctx, request), closed);
-  if (closed.stopped()) co_return co_await release_undelivered(ctx, access, member, partitions, reads);
+  auto reads =
+      co_await poll_share_partitions(ctx.here, all_shares, member, partitions, share_poll_limits(ctx, request), closed);
+  if (closed.stopped()) co_return co_await release_undelivered(ctx, access, member, partitions, reads, all_shares);
   std::uint64_t bytes = 0;
   for (std::size_t i = 0; i < reads.size(); ++i) {
     ShareRead& read = reads[i];
@@ -129,7 +130,7 @@ runtime::Task<void> fetch_shared_records(RequestContext& ctx, const ShareFetchRe
       bytes += read.bytes;
     }
   }
-  if (ctx.here.client_quotas().has(metadata::QuotaKind::kFetch)) {
+  if (ctx.client_quotas.has(metadata::QuotaKind::kFetch)) {
     co_await charge_bytes(ctx, metadata::QuotaKind::kFetch, bytes);
   }
 }
@@ -143,7 +144,7 @@ ShareFetchResponse share_fetch_error(ErrorCode error) {
 }  // namespace
 
 Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFetchRequest& request,
-                                              const Access& access) {
+                                              const Access& access, AllShards<ShardShares> all_shares) {
   const ErrorCode error = check_share_member(ctx, access, request.group_id, request.member_id);
   if (error != ErrorCode::kNone) co_return share_fetch_error(error);
   if (is_invalid_renewal(request) || names_too_many_partitions(request.topics) ||
@@ -151,7 +152,7 @@ Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFe
     co_return share_fetch_error(ErrorCode::kInvalidRequest);
   }
   const ShareMember member{request.group_id->str(), request.member_id->str()};
-  ShardShares& shares = ctx.here.shares();
+  ShardShares& shares = all_shares.at(ctx.here.index());
   transport::ConnectionContext& connection = ctx.request.connection();
   ShareSessionUpdate update = share_session_update(*ctx.here.image(), request);
   ShareAcknowledgements acknowledgements;
@@ -167,12 +168,12 @@ Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFe
 
   ShareFetchResponse out;
   ShareFetchRows rows(out);
-  acknowledgements.start(ctx, access, member);
+  acknowledgements.start(ctx, access, member, all_shares);
   if (request.is_renew_ack) partitions->clear();
   reject_unreadable(ctx, access, *partitions, rows);
   const bool is_unknown_mode = !partitions->empty() && request.share_acquire_mode != kBatchOptimizedMode &&
                                request.share_acquire_mode != kRecordLimitMode;
-  if (!is_unknown_mode) co_await fetch_shared_records(ctx, request, access, member, *partitions, rows);
+  if (!is_unknown_mode) co_await fetch_shared_records(ctx, request, access, member, *partitions, rows, all_shares);
   co_await acknowledgements.finish();
   if (is_unknown_mode) co_return share_fetch_error(ErrorCode::kUnknownServerError);
   if (request.share_session_epoch == kCloseShareSession) co_await shares.close_session(member);

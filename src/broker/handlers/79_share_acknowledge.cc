@@ -2,7 +2,6 @@
 #include <protocol/messages/share_acknowledge_request.h>
 #include <protocol/messages/share_acknowledge_response.h>
 
-#include "dispatch/handler_table.h"
 #include "handlers/handlers.h"
 #include "handlers/share_acknowledgements.h"
 #include "share/request_limits.h"
@@ -12,7 +11,8 @@ namespace dohle::broker {
 
 Answer<protocol::ShareAcknowledgeResponse> handle_share_acknowledge(RequestContext& ctx,
                                                                     const protocol::ShareAcknowledgeRequest& request,
-                                                                    const Access& access) {
+                                                                    const Access& access,
+                                                                    AllShards<ShardShares> all_shares) {
   protocol::ShareAcknowledgeResponse out;
   out.error_code = number(check_share_member(ctx, access, request.group_id, request.member_id));
   if (out.error_code == 0 && names_too_many_partitions(request.topics)) {
@@ -20,13 +20,13 @@ Answer<protocol::ShareAcknowledgeResponse> handle_share_acknowledge(RequestConte
   }
   if (out.error_code != 0) co_return out;
   const ShareMember member{request.group_id->str(), request.member_id->str()};
-  ShardShares& shares = ctx.here.shares();
+  ShardShares& shares = all_shares.at(ctx.here.index());
   out.error_code = number(co_await shares.acknowledge_in_session(member, request.share_session_epoch));
   if (out.error_code != 0) co_return out;
 
   ShareAcknowledgements acknowledgements;
   acknowledgements.read(request);
-  acknowledgements.start(ctx, access, member);
+  acknowledgements.start(ctx, access, member, all_shares);
   co_await acknowledgements.finish();
   if (request.share_session_epoch == kCloseShareSession) co_await shares.close_session(member);
 

@@ -6,8 +6,9 @@
 namespace dohle::broker {
 
 Answer<protocol::ReadShareGroupStateResponse> handle_read_share_group_state(
-    RequestContext& ctx, const protocol::ReadShareGroupStateRequest& request) {
-  co_return co_await ctx.here.share_coordinator().serve(request);
+    RequestContext& /*ctx*/, const protocol::ReadShareGroupStateRequest& request,
+    ShardShareCoordinator& share_coordinator) {
+  co_return co_await share_coordinator.serve(request);
 }
 
 }  // namespace dohle::broker

@@ -5,8 +5,9 @@
 namespace dohle::broker {
 
 Answer<protocol::DeleteShareGroupStateResponse> handle_delete_share_group_state(
-    RequestContext& ctx, const protocol::DeleteShareGroupStateRequest& request) {
-  co_return co_await ctx.here.share_coordinator().serve(request);
+    RequestContext& /*ctx*/, const protocol::DeleteShareGroupStateRequest& request,
+    ShardShareCoordinator& share_coordinator) {
+  co_return co_await share_coordinator.serve(request);
 }
 
 }  // namespace dohle::broker

@@ -5,8 +5,9 @@
 namespace dohle::broker {
 
 Answer<protocol::ReadShareGroupStateSummaryResponse> handle_read_share_group_state_summary(
-    RequestContext& ctx, const protocol::ReadShareGroupStateSummaryRequest& request) {
-  co_return co_await ctx.here.share_coordinator().serve(request);
+    RequestContext& /*ctx*/, const protocol::ReadShareGroupStateSummaryRequest& request,
+    ShardShareCoordinator& share_coordinator) {
+  co_return co_await share_coordinator.serve(request);
 }
 
 }  // namespace dohle::broker

@@ -32,7 +32,8 @@ std::string check_topology_topics(const std::vector<std::string_view>& topics) {
 }
 
 // Returns what is to be added to the status about missing topics.
-std::string try_to_create(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result) {
+std::string try_to_create(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
+                          ShardGroups& groups) {
   std::string denied;
   for (const auto& topic : result.missing_topics) {
     if (access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
@@ -42,14 +43,15 @@ std::string try_to_create(RequestContext& ctx, const Access& access, coordinator
   }
   if (!denied.empty()) return "Unauthorized to CREATE on topics " + denied;
   const std::chrono::milliseconds heartbeat_interval(result.response.heartbeat_interval_ms);
-  const std::string failures = ctx.here.groups().streams_topic_creator().create(
-      std::move(result.missing_topics), 2 * heartbeat_interval,
-      on_behalf_of_client(ctx, protocol::CreateTopicsRequest::kMaxVersion));
+  const std::string failures =
+      groups.streams_topic_creator().create(std::move(result.missing_topics), 2 * heartbeat_interval,
+                                            on_behalf_of_client(ctx, protocol::CreateTopicsRequest::kMaxVersion));
   return failures.empty() ? "" : "Creation failed: " + failures;
 }
 
-void create_internal_topics(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result) {
-  const std::string cause = try_to_create(ctx, access, result);
+void create_internal_topics(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
+                            ShardGroups& groups) {
+  const std::string cause = try_to_create(ctx, access, result, groups);
   if (cause.empty()) return;
   for (auto& status : *result.response.status) {
     if (status.status_code != std::to_underlying(coordinator::StreamsStatus::kMissingInternalTopics)) continue;
@@ -60,9 +62,10 @@ void create_internal_topics(RequestContext& ctx, const Access& access, coordinat
 }  // namespace
 
 Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
-    RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access,
+    ShardGroups& groups) {
   protocol::StreamsGroupHeartbeatResponse rejected;
-  if (!serves_streams_protocol(ctx)) {
+  if (!serves_streams_protocol(ctx, groups)) {
     rejected.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
     co_return rejected;
   }
@@ -82,8 +85,8 @@ Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
       co_return rejected;
     }
   }
-  auto result = co_await groups(ctx).streams_heartbeat(group_context(ctx), request);
-  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result);
+  auto result = co_await groups.router().streams_heartbeat(group_context(ctx), request);
+  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, groups);
   co_return std::move(result.response);
 }
 

@@ -10,11 +10,12 @@
 namespace dohle::broker {
 
 Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
-    RequestContext& ctx, const protocol::StreamsGroupDescribeRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::StreamsGroupDescribeRequest& request, const Access& access,
+    ShardGroups& groups) {
   constexpr std::int8_t kDescriptionNotStored = 1;
   protocol::StreamsGroupDescribeResponse response;
   std::vector<std::string> group_ids;
-  const bool served = serves_streams_protocol(ctx);
+  const bool served = serves_streams_protocol(ctx, groups);
   for (const auto& group : request.group_ids) {
     if (!served) {
       add_group_error(response.groups, group, protocol::ErrorCode::kUnsupportedVersion);
@@ -26,7 +27,7 @@ Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
       group_ids.push_back(group.str());
     }
   }
-  auto described = co_await groups(ctx).describe_streams_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().describe_streams_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (group.topology && group.topology->subtopologies &&
         !may_describe_all(access, topics_of(*group.topology->subtopologies))) {

@@ -72,9 +72,10 @@ PartitionShareOffset share_offset_of(const Uuid& topic, const StateSummary& summ
 }
 
 // Appends the topics of `partitions` to `group`. They must exist in the current image.
-runtime::Task<void> read_share_offsets(BrokerShard& here, TopicPartitionSets partitions, GroupShareOffsets& group) {
+runtime::Task<void> read_share_offsets(RequestContext& ctx, TopicPartitionSets partitions, GroupShareOffsets& group,
+                                       ShardGroups& groups, ShareStateClient& share_state) {
   if (partitions.empty()) co_return;
-  const metadata::ImageRef image = here.image();
+  const metadata::ImageRef image = ctx.here.image();
   const auto exists = [&](const Uuid& topic, std::int32_t partition) {
     return image->topics().find(TopicIdPartition{TopicId{topic}, partition}) != nullptr;
   };
@@ -87,7 +88,7 @@ runtime::Task<void> read_share_offsets(BrokerShard& here, TopicPartitionSets par
       if (exists(topic, partition)) row.partitions.emplace_back().partition = partition;
     }
   }
-  auto summaries = co_await here.share_state().read_summary(std::move(request));
+  auto summaries = co_await share_state.read_summary(std::move(request));
   std::vector<TopicIdPartition> with_lag;
   for (auto& topic : summaries.results) {
     for (const std::int32_t partition : partitions.at(topic.topic_id)) {
@@ -99,7 +100,7 @@ runtime::Task<void> read_share_offsets(BrokerShard& here, TopicPartitionSets par
       if (has_lag(summary)) with_lag.push_back({TopicId{topic.topic_id}, summary.partition});
     }
   }
-  const auto ends = co_await here.groups().end_offsets().look_up(std::move(with_lag), kEndOffsetTimeout);
+  const auto ends = co_await groups.end_offsets().look_up(std::move(with_lag), kEndOffsetTimeout);
   for (const auto& topic : summaries.results) {
     auto& out = group.topics.emplace_back();
     out.topic_id = topic.topic_id;
@@ -112,8 +113,9 @@ runtime::Task<void> read_share_offsets(BrokerShard& here, TopicPartitionSets par
 
 // The topics that the client may not describe are left out.
 runtime::Task<void> describe_all_share_offsets(RequestContext& ctx, const coordinator::ShareOffsetsGroup& request,
-                                               const Access& access, GroupShareOffsets& group) {
-  auto partitions = co_await groups(ctx).list_share_partitions(group_context(ctx), request);
+                                               const Access& access, GroupShareOffsets& group, ShardGroups& groups,
+                                               ShareStateClient& share_state) {
+  auto partitions = co_await groups.router().list_share_partitions(group_context(ctx), request);
   if (!partitions) {
     set_share_offsets_error(group, partitions.error());
     co_return;
@@ -122,12 +124,13 @@ runtime::Task<void> describe_all_share_offsets(RequestContext& ctx, const coordi
     const auto* topic = ctx.here.image()->topics().find(TopicId{entry.first});
     return topic == nullptr || !access.allows_topic(AclOperation::kDescribe, topic->name);
   });
-  co_await read_share_offsets(ctx.here, std::move(*partitions), group);
+  co_await read_share_offsets(ctx, std::move(*partitions), group, groups, share_state);
 }
 
 // Any broker serves this: the group coordinator is not involved.
 runtime::Task<void> describe_named_share_offsets(RequestContext& ctx, const coordinator::ShareOffsetsGroup& request,
-                                                 const Access& access, GroupShareOffsets& group) {
+                                                 const Access& access, GroupShareOffsets& group, ShardGroups& groups,
+                                                 ShareStateClient& share_state) {
   TopicPartitionSets partitions;
   std::vector<TopicShareOffsets> unknown;
   std::vector<TopicShareOffsets> denied;
@@ -144,7 +147,7 @@ runtime::Task<void> describe_named_share_offsets(RequestContext& ctx, const coor
       partitions[known->id.uuid].insert(topic.partitions.begin(), topic.partitions.end());
     }
   }
-  co_await read_share_offsets(ctx.here, std::move(partitions), group);
+  co_await read_share_offsets(ctx, std::move(partitions), group, groups, share_state);
   std::ranges::move(unknown, std::back_inserter(group.topics));
   std::ranges::move(denied, std::back_inserter(group.topics));
 }
@@ -152,7 +155,8 @@ runtime::Task<void> describe_named_share_offsets(RequestContext& ctx, const coor
 }  // namespace
 
 Answer<protocol::DescribeShareGroupOffsetsResponse> handle_describe_share_group_offsets(
-    RequestContext& ctx, const protocol::DescribeShareGroupOffsetsRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::DescribeShareGroupOffsetsRequest& request, const Access& access,
+    ShardGroups& groups, ShareStateClient& share_state) {
   ShareOffsetsResponse response;
   std::size_t named_partitions = 0;
   // The offsets of a whole group can be far larger than its id, so they are sent once.
@@ -170,9 +174,9 @@ Answer<protocol::DescribeShareGroupOffsetsResponse> handle_describe_share_group_
       group.error_code = number(ErrorCode::kInvalidRequest);
       group.error_message = Text(fmt::format("A request may name {} partitions.", kMaxPartitionsPerShareRequest));
     } else if (asked.topics) {
-      co_await describe_named_share_offsets(ctx, asked, access, group);
+      co_await describe_named_share_offsets(ctx, asked, access, group, groups, share_state);
     } else {
-      co_await describe_all_share_offsets(ctx, asked, access, group);
+      co_await describe_all_share_offsets(ctx, asked, access, group, groups, share_state);
       if (!group.topics.empty()) fully_described.insert(asked.group_id.get());
     }
   }

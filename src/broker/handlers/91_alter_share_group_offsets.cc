@@ -11,7 +11,8 @@
 namespace dohle::broker {
 
 Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offsets(
-    RequestContext& ctx, const protocol::AlterShareGroupOffsetsRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::AlterShareGroupOffsetsRequest& request, const Access& access,
+    ShardGroups& groups) {
   using protocol::ErrorCode;
   protocol::AlterShareGroupOffsetsResponse response;
   if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kRead, request.group_id)) {
@@ -45,7 +46,7 @@ Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offset
                                 .error_message = Text(protocol::message(error))});
     }
   }
-  auto altered = co_await groups(ctx).alter_share_offsets(group_context(ctx), allowed);
+  auto altered = co_await groups.router().alter_share_offsets(group_context(ctx), allowed);
   if (altered.error_code != 0) co_return altered;
   std::ranges::move(altered.responses, std::back_inserter(response.responses));
   co_return response;

@@ -8,7 +8,8 @@
 namespace dohle::broker {
 
 Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offsets(
-    RequestContext& ctx, const protocol::DeleteShareGroupOffsetsRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::DeleteShareGroupOffsetsRequest& request, const Access& access,
+    ShardGroups& groups) {
   using protocol::ErrorCode;
   protocol::DeleteShareGroupOffsetsResponse response;
   if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kDelete, request.group_id)) {
@@ -29,7 +30,7 @@ Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offs
     row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
     row.error_message = Text(protocol::message(ErrorCode::kTopicAuthorizationFailed));
   }
-  auto deleted = co_await groups(ctx).delete_share_offsets(group_context(ctx), allowed);
+  auto deleted = co_await groups.router().delete_share_offsets(group_context(ctx), allowed);
   if (deleted.error_code != 0) co_return deleted;
   std::ranges::move(deleted.responses, std::back_inserter(response.responses));
   co_return response;

@@ -8,10 +8,11 @@
 namespace dohle::broker {
 
 Answer<protocol::StreamsGroupTopologyDescriptionUpdateResponse> handle_streams_group_topology_description_update(
-    RequestContext& ctx, const protocol::StreamsGroupTopologyDescriptionUpdateRequest& request, const Access& access) {
+    RequestContext& ctx, const protocol::StreamsGroupTopologyDescriptionUpdateRequest& request, const Access& access,
+    ShardGroups& groups) {
   protocol::StreamsGroupTopologyDescriptionUpdateResponse response;
   response.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
-  if (!serves_streams_protocol(ctx)) co_return response;
+  if (!serves_streams_protocol(ctx, groups)) co_return response;
   if (!access.allows_group(AclOperation::kRead, request.group_id)) {
     response.error_code = number(protocol::ErrorCode::kGroupAuthorizationFailed);
   } else {

@@ -1,4 +1,4 @@
-#include "dispatch/api_versions.h"
+#include "handlers/api_versions.h"
 
 #include <algorithm>
 #include <string_view>

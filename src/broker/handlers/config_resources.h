@@ -11,7 +11,7 @@
 #include <protocol/error_code.h>
 #include <security/authorizer.h>
 
-#include "dispatch/request_context.h"
+#include "handlers/request_context.h"
 
 namespace dohle::protocol {
 struct DescribeConfigsRequest;

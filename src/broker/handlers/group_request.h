@@ -21,8 +21,6 @@ namespace dohle::broker {
           .may_describe_topic = access_of(ctx).detached(AclOperation::kDescribe, AclResource::kTopic)};
 }
 
-[[nodiscard]] inline coordinator::GroupRouter& groups(RequestContext& ctx) { return ctx.here.groups().router(); }
-
 // The result for one group of a request that names several.
 template <typename Row>
 void add_group_error(std::vector<Row>& rows, std::string_view group_id, protocol::ErrorCode error) {
@@ -32,17 +30,17 @@ void add_group_error(std::vector<Row>& rows, std::string_view group_id, protocol
 }
 
 // The consumer protocol (KIP-848) needs group.version 1, and may be switched off.
-[[nodiscard]] inline bool serves_consumer_protocol(RequestContext& ctx) {
-  return ctx.here.groups().serves_consumer_protocol() &&
-         ctx.here.image()->features().level(metadata::kGroupFeature) >= 1;
+[[nodiscard]] inline bool serves_consumer_protocol(RequestContext& ctx, ShardGroups& groups) {
+  return groups.serves_consumer_protocol() && ctx.here.image()->features().level(metadata::kGroupFeature) >= 1;
 }
 
 // Requests that the coordinator answers as it finds them. `Response` is what the handler returns.
 template <typename Response, typename Request>
 Answer<Response> ask_coordinator(
     RequestContext& ctx, const Request& request,
-    runtime::Task<Response> (coordinator::GroupRouter::*method)(coordinator::RequestContext, const Request&)) {
-  co_return co_await (groups(ctx).*method)(group_context(ctx), request);
+    runtime::Task<Response> (coordinator::GroupRouter::*method)(coordinator::RequestContext, const Request&),
+    ShardGroups& groups) {
+  co_return co_await (groups.router().*method)(group_context(ctx), request);
 }
 
 }  // namespace dohle::broker

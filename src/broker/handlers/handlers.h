@@ -2,20 +2,46 @@
 //
 // A handler runs on the shard of its connection. The request's texts and bytes view the request's frame, which lives as
 // long as the context. It returns the answer, or nothing when it has seen to the connection itself.
+//
+// Its last parameters name the services that it uses, and the dispatcher passes them: `Service&` is the instance of the
+// connection's shard, and AllShards<Service> has those of all shards.
 #pragma once
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include <protocol/error_code.h>
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
 #include <security/authorizer.h>
 
-#include "dispatch/request_context.h"
+#include "handlers/request_context.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
+namespace dohle::coordinator {
+class GroupCoordinator;
+}
+namespace dohle::replication {
+class DirectoryMover;
+}
+
 namespace dohle::broker {
+
+class AutoTopicCreator;
+class FetchSessions;
+class ProducerIds;
+class ShardGroups;
+class ShardShareCoordinator;
+class ShardShares;
+class ShardTransactions;
+class ShareStateClient;
+class SlowAppends;
+struct AnnouncedApi;
+
+template <typename Service>
+using AllShards = const runtime::PerShard<Service>&;
 
 template <typename Response>
 using Answer = runtime::Task<std::optional<Response>>;
@@ -28,7 +54,7 @@ using security::Audit;
 // What the sender of the request may do. `request_name` is for the log.
 [[nodiscard]] inline Access access_of(const RequestContext& ctx, std::string_view request_name = {}) {
   const auto& connection = ctx.request.connection();
-  return {ctx.here.authorizer(), connection.principal, connection.peer().host, request_name};
+  return {ctx.authorizer, connection.principal, connection.peer().host, request_name};
 }
 
 }  // namespace dohle::broker
@@ -43,39 +69,41 @@ using security::Audit;
                                             const protocol::name##Request& request __VA_OPT__(, ) __VA_ARGS__); \
   }
 // A handler that authorizes the resources of its request one by one; see dispatch/authorization.h.
-#define DOHLE_RESOURCE_HANDLER(function, name) DOHLE_HANDLER(function, name, const Access& access)
+#define DOHLE_RESOURCE_HANDLER(function, name, ...) \
+  DOHLE_HANDLER(function, name, const Access& access __VA_OPT__(, ) __VA_ARGS__)
 
-DOHLE_RESOURCE_HANDLER(handle_produce, Produce)
-DOHLE_RESOURCE_HANDLER(handle_fetch, Fetch)
+DOHLE_RESOURCE_HANDLER(handle_produce, Produce, AllShards<ShardTransactions>, AllShards<SlowAppends>)
+DOHLE_RESOURCE_HANDLER(handle_fetch, Fetch, AllShards<FetchSessions>)
 DOHLE_RESOURCE_HANDLER(handle_list_offsets, ListOffsets)
-DOHLE_RESOURCE_HANDLER(handle_metadata, Metadata)
-DOHLE_RESOURCE_HANDLER(handle_offset_commit, OffsetCommit)
-DOHLE_RESOURCE_HANDLER(handle_offset_fetch, OffsetFetch)
-DOHLE_RESOURCE_HANDLER(handle_find_coordinator, FindCoordinator)
-DOHLE_HANDLER(handle_join_group, JoinGroup)
-DOHLE_HANDLER(handle_heartbeat, Heartbeat)
-DOHLE_HANDLER(handle_leave_group, LeaveGroup)
-DOHLE_HANDLER(handle_sync_group, SyncGroup)
-DOHLE_RESOURCE_HANDLER(handle_describe_groups, DescribeGroups)
-DOHLE_RESOURCE_HANDLER(handle_list_groups, ListGroups)
+DOHLE_RESOURCE_HANDLER(handle_metadata, Metadata, AutoTopicCreator&)
+DOHLE_RESOURCE_HANDLER(handle_offset_commit, OffsetCommit, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_offset_fetch, OffsetFetch, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_find_coordinator, FindCoordinator, ShardGroups&, ShardTransactions&,
+                       ShardShareCoordinator&, AutoTopicCreator&)
+DOHLE_HANDLER(handle_join_group, JoinGroup, ShardGroups&)
+DOHLE_HANDLER(handle_heartbeat, Heartbeat, ShardGroups&)
+DOHLE_HANDLER(handle_leave_group, LeaveGroup, ShardGroups&)
+DOHLE_HANDLER(handle_sync_group, SyncGroup, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_describe_groups, DescribeGroups, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_list_groups, ListGroups, ShardGroups&)
 DOHLE_HANDLER(handle_sasl_handshake, SaslHandshake)
-DOHLE_HANDLER(handle_api_versions, ApiVersions)
+DOHLE_HANDLER(handle_api_versions, ApiVersions, const std::vector<AnnouncedApi>&)
 DOHLE_HANDLER(handle_create_topics, CreateTopics)
 DOHLE_HANDLER(handle_delete_topics, DeleteTopics)
 DOHLE_RESOURCE_HANDLER(handle_delete_records, DeleteRecords)
-DOHLE_HANDLER(handle_init_producer_id, InitProducerId)
+DOHLE_HANDLER(handle_init_producer_id, InitProducerId, ShardTransactions&, ProducerIds&)
 DOHLE_RESOURCE_HANDLER(handle_offset_for_leader_epoch, OffsetForLeaderEpoch)
-DOHLE_RESOURCE_HANDLER(handle_add_partitions_to_txn, AddPartitionsToTxn)
-DOHLE_HANDLER(handle_add_offsets_to_txn, AddOffsetsToTxn)
-DOHLE_HANDLER(handle_end_txn, EndTxn)
-DOHLE_HANDLER(handle_write_txn_markers, WriteTxnMarkers)
-DOHLE_RESOURCE_HANDLER(handle_txn_offset_commit, TxnOffsetCommit)
+DOHLE_RESOURCE_HANDLER(handle_add_partitions_to_txn, AddPartitionsToTxn, ShardTransactions&)
+DOHLE_HANDLER(handle_add_offsets_to_txn, AddOffsetsToTxn, ShardGroups&, ShardTransactions&)
+DOHLE_HANDLER(handle_end_txn, EndTxn, ShardTransactions&)
+DOHLE_HANDLER(handle_write_txn_markers, WriteTxnMarkers, AllShards<coordinator::GroupCoordinator>)
+DOHLE_RESOURCE_HANDLER(handle_txn_offset_commit, TxnOffsetCommit, ShardGroups&, ShardTransactions&)
 DOHLE_HANDLER(handle_describe_acls, DescribeAcls)
 DOHLE_HANDLER(handle_create_acls, CreateAcls)
 DOHLE_HANDLER(handle_delete_acls, DeleteAcls)
 DOHLE_RESOURCE_HANDLER(handle_describe_configs, DescribeConfigs)
 DOHLE_RESOURCE_HANDLER(handle_alter_configs, AlterConfigs)
-DOHLE_HANDLER(handle_alter_replica_log_dirs, AlterReplicaLogDirs)
+DOHLE_HANDLER(handle_alter_replica_log_dirs, AlterReplicaLogDirs, AllShards<replication::DirectoryMover>)
 DOHLE_HANDLER(handle_describe_log_dirs, DescribeLogDirs)
 DOHLE_HANDLER(handle_sasl_authenticate, SaslAuthenticate)
 DOHLE_HANDLER(handle_create_partitions, CreatePartitions)
@@ -83,12 +111,12 @@ DOHLE_RESOURCE_HANDLER(handle_create_delegation_token, CreateDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_renew_delegation_token, RenewDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_expire_delegation_token, ExpireDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_describe_delegation_token, DescribeDelegationToken)
-DOHLE_RESOURCE_HANDLER(handle_delete_groups, DeleteGroups)
+DOHLE_RESOURCE_HANDLER(handle_delete_groups, DeleteGroups, ShardGroups&)
 DOHLE_HANDLER(handle_elect_leaders, ElectLeaders)
 DOHLE_RESOURCE_HANDLER(handle_incremental_alter_configs, IncrementalAlterConfigs)
 DOHLE_HANDLER(handle_alter_partition_reassignments, AlterPartitionReassignments)
 DOHLE_HANDLER(handle_list_partition_reassignments, ListPartitionReassignments)
-DOHLE_RESOURCE_HANDLER(handle_offset_delete, OffsetDelete)
+DOHLE_RESOURCE_HANDLER(handle_offset_delete, OffsetDelete, ShardGroups&)
 DOHLE_HANDLER(handle_describe_client_quotas, DescribeClientQuotas)
 DOHLE_HANDLER(handle_alter_client_quotas, AlterClientQuotas)
 DOHLE_HANDLER(handle_describe_user_scram_credentials, DescribeUserScramCredentials)
@@ -98,31 +126,32 @@ DOHLE_HANDLER(handle_update_features, UpdateFeatures)
 DOHLE_RESOURCE_HANDLER(handle_describe_cluster, DescribeCluster)
 DOHLE_RESOURCE_HANDLER(handle_describe_producers, DescribeProducers)
 DOHLE_HANDLER(handle_unregister_broker, UnregisterBroker)
-DOHLE_RESOURCE_HANDLER(handle_describe_transactions, DescribeTransactions)
-DOHLE_RESOURCE_HANDLER(handle_list_transactions, ListTransactions)
-DOHLE_HANDLER(handle_consumer_group_heartbeat, ConsumerGroupHeartbeat)
-DOHLE_RESOURCE_HANDLER(handle_consumer_group_describe, ConsumerGroupDescribe)
+DOHLE_RESOURCE_HANDLER(handle_describe_transactions, DescribeTransactions, ShardTransactions&)
+DOHLE_RESOURCE_HANDLER(handle_list_transactions, ListTransactions, ShardTransactions&)
+DOHLE_HANDLER(handle_consumer_group_heartbeat, ConsumerGroupHeartbeat, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_consumer_group_describe, ConsumerGroupDescribe, ShardGroups&)
 DOHLE_HANDLER(handle_get_telemetry_subscriptions, GetTelemetrySubscriptions)
 DOHLE_HANDLER(handle_push_telemetry, PushTelemetry)
 DOHLE_HANDLER(handle_list_config_resources, ListConfigResources)
 DOHLE_RESOURCE_HANDLER(handle_describe_topic_partitions, DescribeTopicPartitions)
-DOHLE_RESOURCE_HANDLER(handle_share_group_heartbeat, ShareGroupHeartbeat)
-DOHLE_RESOURCE_HANDLER(handle_share_group_describe, ShareGroupDescribe)
-DOHLE_RESOURCE_HANDLER(handle_share_fetch, ShareFetch)
-DOHLE_RESOURCE_HANDLER(handle_share_acknowledge, ShareAcknowledge)
+DOHLE_RESOURCE_HANDLER(handle_share_group_heartbeat, ShareGroupHeartbeat, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_share_group_describe, ShareGroupDescribe, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_share_fetch, ShareFetch, AllShards<ShardShares>)
+DOHLE_RESOURCE_HANDLER(handle_share_acknowledge, ShareAcknowledge, AllShards<ShardShares>)
 DOHLE_HANDLER(handle_add_raft_voter, AddRaftVoter)
 DOHLE_HANDLER(handle_remove_raft_voter, RemoveRaftVoter)
-DOHLE_HANDLER(handle_initialize_share_group_state, InitializeShareGroupState)
-DOHLE_HANDLER(handle_read_share_group_state, ReadShareGroupState)
-DOHLE_HANDLER(handle_write_share_group_state, WriteShareGroupState)
-DOHLE_HANDLER(handle_delete_share_group_state, DeleteShareGroupState)
-DOHLE_HANDLER(handle_read_share_group_state_summary, ReadShareGroupStateSummary)
-DOHLE_RESOURCE_HANDLER(handle_streams_group_heartbeat, StreamsGroupHeartbeat)
-DOHLE_RESOURCE_HANDLER(handle_streams_group_describe, StreamsGroupDescribe)
-DOHLE_RESOURCE_HANDLER(handle_describe_share_group_offsets, DescribeShareGroupOffsets)
-DOHLE_RESOURCE_HANDLER(handle_alter_share_group_offsets, AlterShareGroupOffsets)
-DOHLE_RESOURCE_HANDLER(handle_delete_share_group_offsets, DeleteShareGroupOffsets)
-DOHLE_RESOURCE_HANDLER(handle_streams_group_topology_description_update, StreamsGroupTopologyDescriptionUpdate)
+DOHLE_HANDLER(handle_initialize_share_group_state, InitializeShareGroupState, ShardShareCoordinator&)
+DOHLE_HANDLER(handle_read_share_group_state, ReadShareGroupState, ShardShareCoordinator&)
+DOHLE_HANDLER(handle_write_share_group_state, WriteShareGroupState, ShardShareCoordinator&)
+DOHLE_HANDLER(handle_delete_share_group_state, DeleteShareGroupState, ShardShareCoordinator&)
+DOHLE_HANDLER(handle_read_share_group_state_summary, ReadShareGroupStateSummary, ShardShareCoordinator&)
+DOHLE_RESOURCE_HANDLER(handle_streams_group_heartbeat, StreamsGroupHeartbeat, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_streams_group_describe, StreamsGroupDescribe, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_describe_share_group_offsets, DescribeShareGroupOffsets, ShardGroups&, ShareStateClient&)
+DOHLE_RESOURCE_HANDLER(handle_alter_share_group_offsets, AlterShareGroupOffsets, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_delete_share_group_offsets, DeleteShareGroupOffsets, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_streams_group_topology_description_update, StreamsGroupTopologyDescriptionUpdate,
+                       ShardGroups&)
 DOHLE_HANDLER(handle_unregister_controller, UnregisterController)
 
 #undef DOHLE_RESOURCE_HANDLER

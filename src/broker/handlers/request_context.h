@@ -2,21 +2,26 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
+#include <protocol/error_code.h>
 #include <runtime/clock.h>
+#include <security/authorizer.h>
 #include <transport/request.h>
 
-namespace dohle::broker {
+#include "quotas/shard_quotas.h"
+#include "shard/broker_shard.h"
 
-class BrokerShard;
-class Broker;
+namespace dohle::broker {
 
 // Lives in the frame of the dispatching coroutine, on the shard of the connection.
 struct RequestContext {
   BrokerShard& here;
   Broker& broker;
+  security::Authorizer& authorizer;
+  ShardQuotas& client_quotas;
   transport::Request& request;
   std::size_t handler = 0;  // index of its row in handler_table()
   // See throttling.h.
@@ -34,5 +39,10 @@ struct RequestContext {
   // The address by which the client reached us.
   [[nodiscard]] const runtime::Endpoint& local() const { return request.connection().local(); }
 };
+
+// For the metrics: a response carries this error code.
+inline void count_error(RequestContext& ctx, std::int16_t code) {
+  ctx.here.metrics().failed(ctx.handler, protocol::error_code_from(code));
+}
 
 }  // namespace dohle::broker

@@ -21,8 +21,9 @@ struct AcknowledgeItem {
   std::span<const AcknowledgedRange> ranges;
 };
 
-runtime::ValueTask<AcknowledgeResult> acknowledge_on_partition(BrokerShard& shard, AcknowledgeItem item) {
-  SharePartition* const partition = shard.shares().find(item.member->group, item.id);
+runtime::ValueTask<AcknowledgeResult> acknowledge_on_partition(BrokerShard& /*shard*/, AcknowledgeItem item,
+                                                               ShardShares& shares) {
+  SharePartition* const partition = shares.find(item.member->group, item.id);
   if (partition != nullptr) return partition->acknowledge(item.member->member, item.ranges);
   return AcknowledgeResult{ErrorCode::kUnknownTopicOrPartition, protocol::message(ErrorCode::kUnknownTopicOrPartition)};
 }
@@ -63,7 +64,8 @@ void ShareAcknowledgements::add_batch(Row& row, std::int64_t first, std::int64_t
   }
 }
 
-void ShareAcknowledgements::start(RequestContext& ctx, const Access& access, const ShareMember& member) {
+void ShareAcknowledgements::start(RequestContext& ctx, const Access& access, const ShareMember& member,
+                                  AllShards<ShardShares> shares) {
   const metadata::MetadataImage& image = *ctx.here.image();
   std::vector<AcknowledgeItem> items;
   for (std::size_t i = 0; i < rows_.size(); ++i) {
@@ -80,7 +82,7 @@ void ShareAcknowledgements::start(RequestContext& ctx, const Access& access, con
       started_.push_back(i);
     }
   }
-  if (!items.empty()) pending_.emplace(start_calls(ctx.here, std::span(items), &acknowledge_on_partition));
+  if (!items.empty()) pending_.emplace(start_calls(ctx.here, std::span(items), &acknowledge_on_partition, shares));
 }
 
 runtime::Task<void> ShareAcknowledgements::finish() {

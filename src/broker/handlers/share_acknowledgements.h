@@ -50,7 +50,7 @@ class ShareAcknowledgements {
 
   // Authorizes them and queues them at their partitions, ahead of whatever this shard sends there next. `member`
   // outlives finish(), which must follow.
-  void start(RequestContext& ctx, const Access& access, const ShareMember& member);
+  void start(RequestContext& ctx, const Access& access, const ShareMember& member, AllShards<ShardShares> shares);
   [[nodiscard]] runtime::Task<void> finish();
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
 

@@ -11,9 +11,8 @@
 namespace dohle::broker {
 
 // The protocol needs streams.version 1, and may be disabled by group.coordinator.rebalance.protocols.
-[[nodiscard]] inline bool serves_streams_protocol(RequestContext& ctx) {
-  return ctx.here.groups().serves_streams_protocol() &&
-         ctx.here.image()->features().level(metadata::kStreamsFeature) >= 1;
+[[nodiscard]] inline bool serves_streams_protocol(RequestContext& ctx, ShardGroups& groups) {
+  return groups.serves_streams_protocol() && ctx.here.image()->features().level(metadata::kStreamsFeature) >= 1;
 }
 
 // Each topic of the subtopologies of a heartbeat or of a described group once, in the order of first mention.

@@ -1,9 +1,7 @@
-#include "dispatch/throttling.h"
+#include "handlers/throttling.h"
 
 #include <algorithm>
 #include <chrono>
-
-#include "shard/broker_shard.h"
 
 namespace dohle::broker {
 namespace {
@@ -19,25 +17,25 @@ ShardQuotas::Client client_of(const RequestContext& ctx) {
 }  // namespace
 
 runtime::Task<void> charge_bytes(RequestContext& ctx, QuotaKind kind, std::uint64_t bytes) {
-  const Duration pause = co_await ctx.here.client_quotas().charge(kind, client_of(ctx), static_cast<double>(bytes));
+  const Duration pause = co_await ctx.client_quotas.charge(kind, client_of(ctx), static_cast<double>(bytes));
   ctx.throttle = std::max(ctx.throttle, pause);
 }
 
 std::uint64_t most_to_fetch(const RequestContext& ctx) {
-  return ctx.here.client_quotas().most_at_once(QuotaKind::kFetch, client_of(ctx));
+  return ctx.client_quotas.most_at_once(QuotaKind::kFetch, client_of(ctx));
 }
 
 runtime::Task<std::int32_t> settle_throttle(RequestContext& ctx, std::int32_t by_controller_ms) {
   if (ctx.is_exempt) co_return 0;
   const double percent = 100 * std::chrono::duration<double>(ctx.worked).count();
-  const Duration by_time = co_await ctx.here.client_quotas().charge(QuotaKind::kRequest, client_of(ctx), percent);
+  const Duration by_time = co_await ctx.client_quotas.charge(QuotaKind::kRequest, client_of(ctx), percent);
   ctx.throttle = std::max({ctx.throttle, by_time, Duration(std::chrono::milliseconds(by_controller_ms))});
   co_return static_cast<std::int32_t>(std::chrono::round<std::chrono::milliseconds>(ctx.throttle).count());
 }
 
 namespace detail {
 
-bool counts_time(const RequestContext& ctx) { return ctx.here.client_quotas().has(QuotaKind::kRequest); }
+bool counts_time(const RequestContext& ctx) { return ctx.client_quotas.has(QuotaKind::kRequest); }
 
 runtime::MonotonicTime now_at(const RequestContext& ctx) { return ctx.here.shard().clock().now(); }
 

@@ -9,7 +9,7 @@
 #include <runtime/future.h>
 #include <runtime/task.h>
 
-#include "dispatch/request_context.h"
+#include "handlers/request_context.h"
 
 namespace dohle::broker {
 

@@ -10,10 +10,6 @@
 
 namespace dohle::broker {
 
-[[nodiscard]] inline coordinator::TransactionRouter& transactions(RequestContext& ctx) {
-  return ctx.here.transactions().router();
-}
-
 // Clients of versions before `first` do not know PRODUCER_FENCED.
 [[nodiscard]] inline std::int16_t fenced_error(std::int16_t error, std::int16_t version, std::int16_t first) {
   const bool is_unknown = version < first && error == number(protocol::ErrorCode::kProducerFenced);

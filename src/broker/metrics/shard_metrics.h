@@ -20,16 +20,6 @@ struct TopicTraffic {
   std::uint64_t bytes_out = 0;
 };
 
-// What the replicas of a shard had to do with others.
-struct ReplicaTraffic {
-  std::uint64_t bytes_out = 0;  // to followers
-  std::uint64_t isr_shrinks = 0;
-  std::uint64_t isr_expands = 0;
-  std::uint64_t isr_failures = 0;  // changes that the controller did not make
-  std::uint64_t repaired_offsets = 0;
-  std::uint64_t lost_offsets = 0;
-};
-
 struct ApiTraffic {
   std::uint64_t requests = 0;
   runtime::Duration time{0};
@@ -52,14 +42,6 @@ class ShardMetrics {
     of(topic).bytes_out += bytes;
     all_.bytes_out += bytes;
   }
-  void replicated(std::uint64_t bytes) { replicas_.bytes_out += bytes; }
-  void isr_changed(bool shrinks, bool done) {
-    ++(!done ? replicas_.isr_failures : shrinks ? replicas_.isr_shrinks : replicas_.isr_expands);
-  }
-  void repaired(std::uint64_t repaired_offsets, std::uint64_t lost_offsets) {
-    replicas_.repaired_offsets += repaired_offsets;
-    replicas_.lost_offsets += lost_offsets;
-  }
   // `handler` is the index of its row in handler_table().
   void served(std::size_t handler, runtime::Duration time) {
     ++apis_[handler].requests;
@@ -78,7 +60,6 @@ class ShardMetrics {
     return found == nullptr ? nullptr : found->get();
   }
   [[nodiscard]] const TopicTraffic& all() const { return all_; }
-  [[nodiscard]] const ReplicaTraffic& replicas() const { return replicas_; }
   [[nodiscard]] const std::vector<ApiTraffic>& apis() const { return apis_; }
 
  private:
@@ -96,7 +77,6 @@ class ShardMetrics {
   TopicId last_id_;
   TopicTraffic* last_ = nullptr;
   TopicTraffic all_;
-  ReplicaTraffic replicas_;
   std::vector<ApiTraffic> apis_;
 };
 

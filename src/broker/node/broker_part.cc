@@ -8,6 +8,7 @@
 #include <broker/config/module_settings.h>
 #include <runtime/start_all.h>
 
+#include "dispatch/handler_table.h"
 #include "node/request_settings.h"
 
 namespace dohle::broker {
@@ -28,11 +29,11 @@ RequestSettings settings_of(const BrokerPart::Parts& parts) {
 BrokerPart::BrokerPart(Parts parts)
     : parts_(std::move(parts)),
       node_config_(parts_.config),
-      broker_(BrokerId(parts_.config.node_id()), parts_.cluster_id, settings_of(parts_), parts_.shards.size()),
+      broker_(node_config_, parts_.cluster_id, settings_of(parts_), parts_.shards.size()),
+      services_(parts_.shards.size(), announced_apis()),
       locals_(parts_.shards.size()) {
   broker_.set_controller(parts_.quorum.channel());
   broker_.set_logs(parts_.logs);
-  broker_.set_config(std::make_shared<const config::NodeConfig>(node_config_));
   const auto& values = parts_.config.values();
   const std::chrono::seconds window(values.get_int("replication.quota.window.size.seconds"));
   broker_.quotas().leader.set_window(window);
@@ -63,61 +64,65 @@ runtime::Task<void> BrokerPart::on_all_shards(runtime::Task<runtime::Unit> (Brok
 
 runtime::Task<void> BrokerPart::build() {
   co_await on_all_shards(&BrokerPart::build_on);
-  std::vector<BrokerShard*> shards;
-  for (auto& local : locals_) shards.push_back(local.shard.get());
-  broker_.set_shards(std::move(shards));
   co_await on_all_shards(&BrokerPart::connect_on);
 }
 
 runtime::Task<runtime::Unit> BrokerPart::connect_on(std::size_t index) {
-  std::vector<coordinator::GroupCoordinator*> groups;
-  std::vector<coordinator::TransactionCoordinator*> transactions;
-  for (auto& local : locals_) {
-    groups.push_back(&local.groups->coordinator());
-    transactions.push_back(&local.transactions->coordinator());
-  }
-  locals_[index].groups->connect(parts_.shards, std::move(groups));
-  locals_[index].transactions->connect(parts_.shards, std::move(transactions));
+  locals_[index].groups->connect(parts_.shards, services_.all<coordinator::GroupCoordinator>().instances());
+  locals_[index].transactions->connect(parts_.shards, services_.all<coordinator::TransactionCoordinator>().instances());
   co_return runtime::Unit{};
 }
 
 runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
   Local& local = locals_[index];
-  runtime::Shard& shard = parts_.shards.at(index);
-  local.shard = std::make_unique<BrokerShard>(BrokerShard::Parts{
-      .shard = shard,
+  const PartitionServices::Parts parts{
+      .shards = parts_.shards,
       .broker = broker_,
+      .services = services_,
       .metadata = parts_.quorum.metadata(index),
-      .logs = parts_.logs.on(index),
       .fetch_session_slots =
           static_cast<std::size_t>(parts_.config.values().get_int("max.incremental.fetch.session.cache.slots")) /
           locals_.size(),
       .log_config = [this](const metadata::MetadataImage& image,
                            const std::string& topic) { return log_config_for(image, topic); },
-      .topic_shape = [this](std::string_view topic) { return topic_shape(parts_.config, topic); }});
-  local.share_state = std::make_unique<ShareStateClient>(*local.shard);
+      .topic_shape = [this](std::string_view topic) { return topic_shape(parts_.config, topic); }};
+  local.partitions = std::make_unique<PartitionServices>(index, parts);
+  BrokerShard& here = local.partitions->shard();
+  const auto& share_coordinators = services_.all<ShardShareCoordinator>();
+  local.share_state =
+      std::make_unique<ShareStateClient>(here, services_.get<AutoTopicCreator>(index), share_coordinators);
   local.groups =
-      std::make_unique<ShardGroups>(*local.shard, parts_.quorum.metadata(index), config::group_config(parts_.config));
-  local.share_coordinator = std::make_unique<ShardShareCoordinator>(*local.shard, local.groups->metadata_view(),
-                                                                    config::share_coordinator_config(parts_.config));
-  local.transactions = std::make_unique<ShardTransactions>(*local.shard, config::transaction_config(parts_.config));
-  local.shares = std::make_unique<ShardShares>(*local.shard);
-  local.dispatcher = std::make_unique<Dispatcher>(*local.shard);
+      std::make_unique<ShardGroups>(here, *local.share_state, parts.metadata, config::group_config(parts_.config));
+  local.share_coordinator = std::make_unique<ShardShareCoordinator>(
+      here, share_coordinators, local.groups->metadata_view(), config::share_coordinator_config(parts_.config));
+  local.transactions = std::make_unique<ShardTransactions>(here, services_.get<ProducerIds>(index),
+                                                           services_.all<coordinator::GroupCoordinator>(),
+                                                           config::transaction_config(parts_.config));
+  local.shares =
+      std::make_unique<ShardShares>(here, services_.all<ShardShares>(), *local.share_state,
+                                    services_.get<security::Authorizer>(index), services_.all<SlowAppends>());
+  services_.add(index, *local.share_state, *local.groups, local.groups->coordinator(), *local.share_coordinator,
+                *local.transactions, local.transactions->coordinator(), *local.shares);
+  replication::ReplicaManager& replicas = local.partitions->replicas();
+  replicas.add_leadership_listener(local.groups.get());
+  replicas.add_leadership_listener(local.share_coordinator.get());
+  replicas.add_leadership_listener(local.transactions.get());
+  replicas.add_leadership_listener(local.shares.get());
   co_return runtime::Unit{};
 }
 
 runtime::Task<void> BrokerPart::follow_metadata() { return on_all_shards(&BrokerPart::follow_on); }
 
 runtime::Task<runtime::Unit> BrokerPart::follow_on(std::size_t index) {
-  locals_[index].shard->start();
-  co_await locals_[index].shard->settled();
+  locals_[index].partitions->replicas().start();
+  co_await locals_[index].partitions->shard().settled();
   co_return runtime::Unit{};
 }
 
 runtime::Task<void> BrokerPart::settled() { return on_all_shards(&BrokerPart::settle_on); }
 
 runtime::Task<runtime::Unit> BrokerPart::settle_on(std::size_t index) {
-  co_await locals_[index].shard->settled();
+  co_await locals_[index].partitions->shard().settled();
   co_return runtime::Unit{};
 }
 
@@ -179,13 +184,14 @@ runtime::Task<void> BrokerPart::tell_groups(runtime::Gate::Pass /*pass*/) {
 }
 
 runtime::Task<runtime::Unit> BrokerPart::open_on(std::size_t index) {
-  locals_[index].dispatcher->open();
+  locals_[index].partitions->dispatcher().open();
   co_return runtime::Unit{};
 }
 
 void BrokerPart::directory_failed(const std::string& path, const Error& error) {
   for (std::size_t i = 0; i < locals_.size(); ++i) {
-    parts_.shards.at(i).executor().post([this, i, path, error] { locals_[i].shard->on_directory_failed(path, error); });
+    parts_.shards.at(i).executor().post(
+        [this, i, path, error] { locals_[i].partitions->replicas().on_directory_failed(path, error); });
   }
 }
 
@@ -196,14 +202,14 @@ runtime::Task<void> BrokerPart::stop() {
 }
 
 runtime::Task<runtime::Unit> BrokerPart::stop_on(std::size_t index) {
-  if (!locals_[index].shard) co_return runtime::Unit{};  // the start never came that far
-  locals_[index].dispatcher->close();
+  if (!locals_[index].partitions) co_return runtime::Unit{};  // the start never came that far
+  locals_[index].partitions->dispatcher().close();
   co_await locals_[index].share_coordinator->stop();
   co_await locals_[index].share_state->stop();
   co_await locals_[index].transactions->stop();
   co_await locals_[index].shares->stop();
   co_await locals_[index].groups->stop();
-  co_await locals_[index].shard->close();
+  co_await locals_[index].partitions->close();
   co_await locals_[index].transactions->close();
   co_await locals_[index].shares->close();
   co_return runtime::Unit{};

@@ -1,4 +1,4 @@
-// The broker side of a node: one BrokerShard with its coordinators and its dispatcher on every shard.
+// The broker side of a node: owns and wires the services of every shard.
 #pragma once
 
 #include <functional>
@@ -10,11 +10,11 @@
 #include <runtime/sync.h>
 #include <storage/log_manager.h>
 
-#include "dispatch/dispatcher.h"
+#include "dispatch/service_table.h"
 #include "groups/shard_groups.h"
+#include "node/partition_services.h"
 #include "node/quorum_part.h"
 #include "shard/broker.h"
-#include "shard/broker_shard.h"
 #include "share/shard_share_coordinator.h"
 #include "share/shard_shares.h"
 #include "share/share_state_client.h"
@@ -46,20 +46,20 @@ class BrokerPart {
 
   [[nodiscard]] storage::LogConfig log_config_for(const metadata::MetadataImage& image, const std::string& topic) const;
   [[nodiscard]] Broker& broker() { return broker_; }
-  [[nodiscard]] transport::RequestSink& sink(std::size_t shard) { return *locals_[shard].dispatcher; }
+  [[nodiscard]] ServiceTable& services() { return services_; }
+  [[nodiscard]] transport::RequestSink& sink(std::size_t shard) { return locals_[shard].partitions->dispatcher(); }
   // The failed directory's partitions answer with KAFKA_STORAGE_ERROR from now on. On shard 0.
   void directory_failed(const std::string& path, const Error& error);
 
  private:
   // What lives on one shard, in the order it is made.
   struct Local {
-    std::unique_ptr<BrokerShard> shard;
+    std::unique_ptr<PartitionServices> partitions;
     std::unique_ptr<ShareStateClient> share_state;
     std::unique_ptr<ShardGroups> groups;
     std::unique_ptr<ShardShareCoordinator> share_coordinator;
     std::unique_ptr<ShardTransactions> transactions;
     std::unique_ptr<ShardShares> shares;
-    std::unique_ptr<Dispatcher> dispatcher;
   };
   // Runs `work(shard index)` on every shard and waits for all.
   [[nodiscard]] runtime::Task<void> on_all_shards(runtime::Task<runtime::Unit> (BrokerPart::*work)(std::size_t));
@@ -82,6 +82,7 @@ class BrokerPart {
   Parts parts_;
   config::NodeConfig node_config_;
   Broker broker_;
+  ServiceTable services_;
   std::vector<Local> locals_;
   runtime::StopSource stopping_;
   runtime::Gate gate_;

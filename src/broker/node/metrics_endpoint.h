@@ -8,8 +8,8 @@
 #include <runtime/network.h>
 #include <runtime/sync.h>
 
-#include "metrics/scrape.h"
 #include "node/node_health.h"
+#include "scrape/scrape.h"
 
 namespace dohle::broker {
 

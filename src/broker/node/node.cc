@@ -266,9 +266,14 @@ Result<> NodeOfRoles::open_metrics(const Uuid& incarnation) {
   quorum_->metadata(0).add_listener(telemetry_.get());
   broker_->broker().set_telemetry(telemetry_.get());
   health_ = std::make_unique<NodeHealth>(NodeHealth::Parts{shards_, config_, *quorum_, *broker_, incarnation});
+  const auto is_active_controller = [this] {
+    return quorum_->controller() != nullptr && quorum_->controller()->is_active();
+  };
   metrics_ = std::make_unique<MetricsEndpoint>(ScrapeSources{.shards = shards_,
                                                              .broker = broker_->broker(),
-                                                             .quorum = *quorum_,
+                                                             .services = broker_->services(),
+                                                             .raft = quorum_->raft(),
+                                                             .is_active_controller = is_active_controller,
                                                              .elections = *elections_,
                                                              .logs = *logs_,
                                                              .server = *server_,
@@ -404,7 +409,8 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                                            .config = config_,
                                                            .cluster_id = cluster_id_,
                                                            .advertise_peer_address = options_.advertise_peer_address});
-  broker_->broker().set_node_security(*security_, security_->to_brokers());
+  broker_->broker().set_node_security(*security_);
+  broker_->broker().set_peer_security(security_->to_brokers());
   co_await broker_->build();
   std::vector<metadata::ShardMetadata*> images;
   for (std::size_t i = 0; i < shards_.size(); ++i) images.push_back(&quorum_->metadata(i));
@@ -460,7 +466,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.previous_broker_epoch = logs_->previous_broker_epoch();
   lifecycle.heartbeat_interval = std::chrono::milliseconds(values.get_int("broker.heartbeat.interval.ms"));
   lifecycle.registration_timeout = std::chrono::milliseconds(values.get_int("initial.broker.registration.timeout.ms"));
-  BrokerSession& session = broker_->broker().session();
+  replication::BrokerSession& session = broker_->broker().session();
   session.set_timeout(std::chrono::milliseconds(values.get_int("broker.session.timeout.ms")));
   lifecycle.on_counted = [&session, &clock = shards_.at(0).clock()](runtime::MonotonicTime sent) {
     session.heard(sent, clock.now());

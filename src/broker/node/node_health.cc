@@ -14,10 +14,10 @@
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
+#include <replication/broker_peers.h>
 
 #include "node/broker_part.h"
 #include "node/quorum_part.h"
-#include "transactions/broker_peers.h"
 
 namespace dohle::broker {
 namespace {
@@ -36,7 +36,7 @@ runtime::Task<bool> peer_responds(std::shared_ptr<transport::Peer> peer) {
   co_return (co_await peer->ready(metadata::kLivenessProbeTimeout)).has_value();
 }
 
-runtime::Task<metadata::LogEnds> read_peer_log_ends(BrokerPeers* peers, std::int32_t id,
+runtime::Task<metadata::LogEnds> read_peer_log_ends(replication::BrokerPeers* peers, std::int32_t id,
                                                     protocol::ListOffsetsRequest request) {
   const auto peer = peers->to(id);
   if (peer == nullptr) co_return metadata::LogEnds{};
@@ -144,7 +144,7 @@ runtime::Task<std::set<std::int32_t>> NodeHealth::live_nodes(const protocol::Des
   for (const auto& [id, registration] : image->cluster().brokers) {
     if (id != parts_.config.node_id() && !registration->fenced) others.push_back(id);
   }
-  BrokerPeers peers(parts_.broker.broker().at(0), "health");
+  replication::BrokerPeers peers(parts_.broker.broker().at(0), "health");
   auto live = co_await metadata::find_live_nodes(quorum, std::move(others),
                                                  [&peers](std::int32_t id) { return peer_responds(peers.to(id)); });
   co_await peers.close();
@@ -188,7 +188,7 @@ runtime::Task<metadata::StopVerdict> NodeHealth::check_stop(bool ignore_unavoida
       partitions.push_back({name, index, partition->replicas.size(), partition->isr, min_isr});
     }
   }
-  BrokerPeers peers(parts_.broker.broker().at(0), "health");
+  replication::BrokerPeers peers(parts_.broker.broker().at(0), "health");
   co_await metadata::mark_lagging_replicas(partitions, id, live, parts_.shards.at(0).clock(),
                                            std::bind_front(read_peer_log_ends, &peers));
   co_await peers.close();

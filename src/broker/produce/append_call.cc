@@ -65,11 +65,11 @@ constexpr std::size_t kInlineBytes = std::size_t{2} << 20U;
 using Appended = std::expected<storage::AppendInfo, storage::AppendFailure>;
 
 // After what the connection sent to the partition before.
-runtime::Task<Appended> append_in_turn(BrokerShard& shard, replication::Partition& partition, Slice records,
+runtime::Task<Appended> append_in_turn(SlowAppends& slow, replication::Partition& partition, Slice records,
                                        const AppendItem& item, bool must_wait) {
   const bool wait_for_all = item.acks == kAllReplicas;
   const auto transaction = item.transaction;
-  const auto turn = co_await shard.slow_appends().turn({item.connection, item.id});
+  const auto turn = co_await slow.turn({item.connection, item.id});
   if (!must_wait) {
     auto appended = partition.append(records, wait_for_all, {.inline_bytes = kInlineBytes, .transaction = transaction});
     if (appended || appended.error().error.code != Errc::kWouldBlock) co_return appended;
@@ -103,9 +103,9 @@ runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& i
 }
 
 // One that the partition gave back, or that comes behind one.
-runtime::Task<AppendOutcome> append_later(BrokerShard& shard, AppendItem item, PartitionRef partition, Slice records,
-                                          bool must_wait) {
-  auto appended = co_await append_in_turn(shard, *partition, std::move(records), item, must_wait);
+runtime::Task<AppendOutcome> append_later(BrokerShard& shard, SlowAppends& slow, AppendItem item,
+                                          PartitionRef partition, Slice records, bool must_wait) {
+  auto appended = co_await append_in_turn(slow, *partition, std::move(records), item, must_wait);
   auto answered = answer(shard, item, *partition, std::move(appended));
   if (answered.is_ready()) co_return answered.take_value();
   co_return co_await answered.take_task();
@@ -113,18 +113,18 @@ runtime::Task<AppendOutcome> append_later(BrokerShard& shard, AppendItem item, P
 
 }  // namespace
 
-runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item) {
+runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow) {
   Slice records = Slice::adopt(std::move(item.records));
   const auto found = shard.leader_of(item.id);
   if (!found) return refuse(found.error());
   replication::Partition& partition = **found;
-  if (shard.slow_appends().has({item.connection, item.id})) {
-    return append_later(shard, std::move(item), partition.shared_from_this(), std::move(records), false);
+  if (slow.has({item.connection, item.id})) {
+    return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), false);
   }
   auto appended = partition.append(records, item.acks == kAllReplicas,
                                    {.inline_bytes = kInlineBytes, .transaction = item.transaction});
   if (!appended && appended.error().error.code == Errc::kWouldBlock) {
-    return append_later(shard, std::move(item), partition.shared_from_this(), std::move(records), true);
+    return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), true);
   }
   return answer(shard, item, partition, std::move(appended));
 }

@@ -12,6 +12,8 @@
 #include <runtime/task.h>
 #include <storage/log.h>
 
+#include "produce/slow_appends.h"
+
 namespace dohle::broker {
 
 class BrokerShard;
@@ -37,6 +39,7 @@ struct AppendOutcome {
 // Appends before it returns, or takes its place in the row when the task is started: calls that are made and started in
 // order append in order. One that has to wait, for a slow disk or because it takes long to validate, holds up only what
 // its connection sends to the partition afterwards.
-[[nodiscard]] runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item);
+[[nodiscard]] runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item,
+                                                                    SlowAppends& slow);
 
 }  // namespace dohle::broker

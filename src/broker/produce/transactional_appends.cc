@@ -86,12 +86,12 @@ AppendOutcome refusal(ErrorCode error, Enlistment how) {
 }
 
 // The transaction before may be ending still; that is over soon, and the records are here already.
-Task<EnlistmentErrors> enlist_patiently(BrokerShard& here, const coordinator::TransactionToAdd& request,
-                                        Enlistment how) {
+Task<EnlistmentErrors> enlist_patiently(BrokerShard& here, ShardTransactions& transactions,
+                                        const coordinator::TransactionToAdd& request, Enlistment how) {
   const RequestSettings& settings = here.broker().settings();
   const auto until = here.shard().clock().now() + std::chrono::milliseconds(settings.enlist_patience_ms);
   for (;;) {
-    auto errors = co_await enlist(here, request, how);
+    auto errors = co_await enlist(here, transactions, request, how);
     bool is_ending = false;
     for (const auto& [partition, error] : errors) is_ending |= error == ErrorCode::kConcurrentTransactions;
     if (how != Enlistment::kAdd || !is_ending || here.shard().clock().now() >= until) co_return errors;
@@ -101,8 +101,9 @@ Task<EnlistmentErrors> enlist_patiently(BrokerShard& here, const coordinator::Tr
 
 }  // namespace
 
-Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, std::string_view transactional_id,
-                                                     std::int16_t version, std::span<AppendItem> items) {
+Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTransactions& transactions,
+                                                     std::string_view transactional_id, std::int16_t version,
+                                                     std::span<AppendItem> items) {
   const Enlistment how = enlistment_of_produce(version);
   std::vector<AppendOutcome> out(items.size());
   const std::vector<Asked> asked = transactional(items, how);
@@ -141,7 +142,7 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, std::str
     in_question.emplace_back(TopicPartition{topic->name, asked[i].id.partition}, item);
   }
   if (in_question.empty()) co_return out;
-  const EnlistmentErrors errors = co_await enlist_patiently(here, request, how);
+  const EnlistmentErrors errors = co_await enlist_patiently(here, transactions, request, how);
   for (const auto& [partition, item] : in_question) {
     if (const auto error = errors.find(partition); error != errors.end()) out[item] = refusal(error->second, how);
   }

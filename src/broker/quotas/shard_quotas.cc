@@ -6,9 +6,6 @@
 
 #include <runtime/shard.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-
 namespace dohle::broker {
 namespace {
 
@@ -41,10 +38,9 @@ runtime::Task<ShardQuotas::Entry> ShardQuotas::entry_of(QuotaKind kind, Client c
   if (auto quota = quotas_.find(kind, client.user, client.client_id)) {
     entry.limit = quota->limit;
     const MeterKey key{kind, std::move(quota->user), std::move(quota->client_id)};
-    const auto now = here_.shard().clock().now();
-    ClientMeters& meters = here_.broker().meters();
-    entry.meter = co_await runtime::submit_to(here_.broker().at(0).shard(),
-                                              [&meters, &key, now] { return meters.find_or_make(key, now); });
+    const auto now = shard_.clock().now();
+    entry.meter =
+        co_await runtime::submit_to(meters_shard_, [this, &key, now] { return meters_.find_or_make(key, now); });
   }
   if (version == version_) {
     if (entries_.size() >= kMostEntries) entries_.clear();
@@ -57,14 +53,13 @@ runtime::Task<Duration> ShardQuotas::charge(QuotaKind kind, Client client, doubl
   if (!has(kind)) co_return Duration(0);
   const Entry entry = co_await entry_of(kind, client);
   if (!entry.meter) co_return Duration(0);
-  const auto now = here_.shard().clock().now();
+  const auto now = shard_.clock().now();
   ClientMeter& meter = *entry.meter;
   meter.use.add(amount, entry.limit, now);
   meter.amount.fetch_add(amount, std::memory_order_relaxed);
-  const QuotaWindow& window = here_.broker().settings().quota_window;
-  Duration pause = meter.use.excess(now, window.burst());
+  Duration pause = meter.use.excess(now, window_.burst());
   // As in Kafka, who computes too much is not held back for longer than this.
-  if (kind == QuotaKind::kRequest) pause = std::min<Duration>(pause, window.size);
+  if (kind == QuotaKind::kRequest) pause = std::min<Duration>(pause, window_.size);
   const auto pause_ms = std::chrono::round<std::chrono::milliseconds>(pause);
   if (pause_ms.count() == 0) co_return Duration(0);
   meter.throttles.fetch_add(1, std::memory_order_relaxed);
@@ -82,7 +77,7 @@ std::uint64_t ShardQuotas::most_at_once(QuotaKind kind, Client client) const {
     if (quota) limit = quota->limit;
   }
   if (limit <= 0) return kNoLimit;
-  const double most = limit * std::chrono::duration<double>(here_.broker().settings().quota_window.burst()).count();
+  const double most = limit * std::chrono::duration<double>(window_.burst()).count();
   return most >= 0x1p62 ? kNoLimit : static_cast<std::uint64_t>(most);
 }
 

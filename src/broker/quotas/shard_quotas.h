@@ -13,13 +13,13 @@
 #include <metadata/client_quotas.h>
 #include <metadata/publisher.h>
 #include <runtime/clock.h>
+#include <runtime/shard.h>
 #include <runtime/task.h>
 
 #include "quotas/client_meters.h"
+#include "quotas/quota_window.h"
 
 namespace dohle::broker {
-
-class BrokerShard;
 
 class ShardQuotas {
  public:
@@ -28,7 +28,9 @@ class ShardQuotas {
     std::string_view user;
     std::string_view client_id;
   };
-  explicit ShardQuotas(BrokerShard& here) : here_(here) {}
+  // `meters` live on `meters_shard`. All arguments outlive the object.
+  ShardQuotas(runtime::Shard& shard, runtime::Shard& meters_shard, ClientMeters& meters, const QuotaWindow& window)
+      : shard_(shard), meters_shard_(meters_shard), meters_(meters), window_(window) {}
 
   void on_metadata_update(const metadata::MetadataUpdate& update);
   [[nodiscard]] bool has_any() const { return quotas_.has_any(); }
@@ -46,7 +48,10 @@ class ShardQuotas {
   };
   [[nodiscard]] runtime::Task<Entry> entry_of(metadata::QuotaKind kind, Client client);
 
-  BrokerShard& here_;
+  runtime::Shard& shard_;
+  runtime::Shard& meters_shard_;
+  ClientMeters& meters_;
+  const QuotaWindow& window_;
   metadata::ClientQuotas quotas_;
   std::uint64_t version_ = 0;            // of quotas_
   HashMap<std::string, Entry> entries_;  // by kind, user and client id

@@ -1,4 +1,4 @@
-#include "metrics/cleaner_samples.h"
+#include "scrape/cleaner_samples.h"
 
 #include <gtest/gtest.h>
 

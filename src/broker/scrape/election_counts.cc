@@ -1,4 +1,4 @@
-#include "metrics/election_counts.h"
+#include "scrape/election_counts.h"
 
 #include <algorithm>
 

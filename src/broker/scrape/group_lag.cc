@@ -1,4 +1,4 @@
-#include "metrics/group_lag.h"
+#include "scrape/group_lag.h"
 
 #include <algorithm>
 #include <chrono>
@@ -13,7 +13,6 @@
 #include <storage/batch_time.h>
 #include <storage/log.h>
 
-#include "groups/shard_groups.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -94,13 +93,14 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
 
 }  // namespace
 
-Task<Samples> group_lag_samples(Broker& broker, std::vector<LagMemory>& memories) {
+Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGroups>& groups,
+                                std::vector<LagMemory>& memories) {
   std::vector<std::vector<Reader>> by_shard(broker.shard_count());
   memories.resize(broker.shard_count());
   for (std::size_t i = 0; i < broker.shard_count(); ++i) {
     BrokerShard& shard = broker.at(i);
     auto positions =
-        co_await runtime::submit_to(shard.shard(), [&shard] { return shard.groups().committed_positions(); });
+        co_await runtime::submit_to(shard.shard(), [&groups, i] { return groups.at(i).committed_positions(); });
     const auto image = broker.at(0).image();
     for (auto& position : positions) {
       const auto* topic = image->topics().find(position.partition.topic);

@@ -3,17 +3,18 @@
 
 #include <vector>
 
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
 
-#include "metrics/lag_memory.h"
+#include "groups/shard_groups.h"
 #include "metrics/samples.h"
+#include "scrape/lag_memory.h"
 
 namespace dohle::broker {
 
-class Broker;
-
 // From shard 0. Commits are gathered from the coordinators, then their partitions' high watermarks where those live.
 // `memories`: what the last call left there, one a shard.
-[[nodiscard]] runtime::Task<Samples> group_lag_samples(Broker& broker, std::vector<LagMemory>& memories);
+[[nodiscard]] runtime::Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGroups>& groups,
+                                                       std::vector<LagMemory>& memories);
 
 }  // namespace dohle::broker

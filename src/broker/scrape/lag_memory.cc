@@ -1,4 +1,4 @@
-#include "metrics/lag_memory.h"
+#include "scrape/lag_memory.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "metrics/scrape.h"
+#include "scrape/scrape.h"
 
 #include <cstddef>
 #include <string>
@@ -8,10 +8,10 @@
 #include <runtime/sync.h>
 
 #include "authentication/node_security.h"
-#include "metrics/cleaner_samples.h"
-#include "metrics/group_lag.h"
-#include "metrics/shard_samples.h"
-#include "metrics/share_lag.h"
+#include "scrape/cleaner_samples.h"
+#include "scrape/group_lag.h"
+#include "scrape/shard_samples.h"
+#include "scrape/share_lag.h"
 #include "shard/broker_shard.h"
 #include "telemetry/client_telemetry.h"
 
@@ -102,7 +102,7 @@ void add_quorum(const raft::RaftNode& raft, std::int32_t self, Samples& out) {
 }
 
 Task<Samples> samples_on(const ScrapeSources* sources, std::size_t shard) {
-  Samples out = co_await shard_samples(sources->broker.at(shard));
+  Samples out = co_await shard_samples(sources->broker.at(shard), sources->services);
   const auto counts = sources->server.counts_on(shard);
   out.add(Metric::kConnections, number(counts.connections));
   for (const auto& [listener, of_listener] : counts.authentications) {
@@ -146,10 +146,9 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   out.add(Metric::kOfflineDirectories, 0);
   for (const auto& directory : sources.logs.directories()) add_directory(*directory, out);
   for (const auto& path : sources.logs.failed_directories()) add_offline_directory(path, true, out);
-  co_await add_cluster(sources.broker.at(0).image(),
-                       sources.quorum.controller() != nullptr && sources.quorum.controller()->is_active(), out);
+  co_await add_cluster(sources.broker.at(0).image(), sources.is_active_controller(), out);
   add_elections(sources.elections.counts(), out);
-  add_quorum(sources.quorum.raft(), sources.broker.id().value(), out);
+  add_quorum(sources.raft, sources.broker.id().value(), out);
   sources.broker.meters().add_samples(sources.shards.at(0).clock().now(), out);
   out.add(Metric::kTelemetryClients, number(std::uint64_t{sources.broker.telemetry()->clients()}));
   out.add(Metric::kTelemetrySeries, number(std::uint64_t{sources.broker.telemetry()->series()}));
@@ -158,8 +157,9 @@ Task<Samples> scrape(const ScrapeSources& sources) {
     out.merge(co_await runtime::submit_to(sources.shards.at(i), [from, i] { return samples_on(from, i); }));
   }
   out.merge(co_await cleaners(sources));
-  out.merge(co_await group_lag_samples(sources.broker, *sources.lags));
-  out.merge(co_await share_lag_samples(sources.broker));
+  out.merge(co_await group_lag_samples(sources.broker, sources.services.all<ShardGroups>(), *sources.lags));
+  out.merge(co_await share_lag_samples(sources.broker, sources.services.all<ShardShareCoordinator>(),
+                                       sources.services.get<ShardGroups>(0).end_offsets()));
   co_return out;
 }
 

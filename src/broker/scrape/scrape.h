@@ -6,16 +6,17 @@
 #include <memory>
 #include <vector>
 
+#include <raft/driver.h>
 #include <runtime/process_usage.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 #include <storage/log_manager.h>
 #include <transport/server.h>
 
-#include "metrics/election_counts.h"
-#include "metrics/lag_memory.h"
+#include "dispatch/service_table.h"
 #include "metrics/samples.h"
-#include "node/quorum_part.h"
+#include "scrape/election_counts.h"
+#include "scrape/lag_memory.h"
 #include "shard/broker.h"
 
 namespace dohle::broker {
@@ -24,7 +25,9 @@ namespace dohle::broker {
 struct ScrapeSources {
   runtime::Shards& shards;
   Broker& broker;
-  QuorumPart& quorum;
+  ServiceTable& services;
+  const raft::RaftNode& raft;
+  std::function<bool()> is_active_controller;
   const ElectionCounts& elections;
   storage::LogManager& logs;
   transport::Server& server;

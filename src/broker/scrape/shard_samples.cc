@@ -1,10 +1,11 @@
-#include "metrics/shard_samples.h"
+#include "scrape/shard_samples.h"
 
 #include <chrono>
 #include <optional>
 #include <string>
 
 #include <protocol/api_table.h>
+#include <replication/replicator.h>
 #include <runtime/sync.h>
 
 #include "dispatch/handler_table.h"
@@ -73,9 +74,9 @@ void add_partition(replication::Partition& partition, const metadata::MetadataIm
   out.add(Metric::kAtMinIsr, leads && in_sync == needed ? 1 : 0);
 }
 
-void add_replication(BrokerShard& shard, Samples& out) {
-  const ReplicaTraffic& traffic = shard.metrics().replicas();
-  out.add(Metric::kReplicationBytesIn, static_cast<double>(shard.replicator().bytes_received()));
+void add_replication(BrokerShard& shard, const replication::Replicator& replicator, Samples& out) {
+  const replication::ReplicaTraffic& traffic = shard.traffic();
+  out.add(Metric::kReplicationBytesIn, static_cast<double>(replicator.bytes_received()));
   out.add(Metric::kReplicationBytesOut, static_cast<double>(traffic.bytes_out));
   out.add(Metric::kIsrShrinks, static_cast<double>(traffic.isr_shrinks));
   out.add(Metric::kIsrExpands, static_cast<double>(traffic.isr_expands));
@@ -84,8 +85,8 @@ void add_replication(BrokerShard& shard, Samples& out) {
   out.add(Metric::kLostOffsets, static_cast<double>(traffic.lost_offsets));
 }
 
-void add_share_coordinator(BrokerShard& shard, Samples& out) {
-  const auto metrics = shard.share_coordinator().metrics();
+void add_share_coordinator(const ShardShareCoordinator& share_coordinator, Samples& out) {
+  const auto metrics = share_coordinator.metrics();
   out.add(Metric::kShareStatePartitions, static_cast<double>(metrics.share_partitions));
   out.add(Metric::kShareStateWrites, static_cast<double>(metrics.writes));
   out.add(Metric::kShareStateWriteSeconds, std::chrono::duration<double>(metrics.write_time).count());
@@ -94,9 +95,9 @@ void add_share_coordinator(BrokerShard& shard, Samples& out) {
   }
 }
 
-void add_transactions(BrokerShard& shard, Samples& out) {
+void add_transactions(BrokerShard& shard, ShardTransactions& transactions, Samples& out) {
   out.add(Metric::kOpenTransactions, 0);
-  for (const auto& open : shard.transactions().coordinator().open_transactions()) {
+  for (const auto& open : transactions.coordinator().open_transactions()) {
     out.add(Metric::kOpenTransactions, static_cast<double>(open.count));
     const std::int64_t lasts_ms = open.count == 0 ? 0 : shard.settled_clock().wall_ms() - open.oldest_started_ms;
     out.add(Metric::kOldestTransaction, label_text({{"partition", std::to_string(open.partition)}}),
@@ -104,8 +105,8 @@ void add_transactions(BrokerShard& shard, Samples& out) {
   }
 }
 
-void add_groups(BrokerShard& shard, Samples& out) {
-  const auto counts = shard.groups().coordinator().counts();
+void add_groups(ShardGroups& groups, Samples& out) {
+  const auto counts = groups.coordinator().counts();
   const auto add = [&out](Metric metric, std::string_view protocol, const auto& by_state) {
     double all = 0;
     for (const auto& [state, count] : by_state) {
@@ -134,18 +135,18 @@ runtime::Task<void> add_topics(const ShardMetrics& metrics, metadata::ImageRef i
 
 }  // namespace
 
-runtime::Task<Samples> shard_samples(BrokerShard& shard) {
+runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services) {
   Samples out;
   const ShardMetrics& metrics = shard.metrics();
   const metadata::ImageRef image = shard.image();
   add_requests(metrics, out);
   add_traffic(metrics.all(), {}, out);
   co_await add_topics(metrics, image, out);
-  add_replication(shard, out);
-  shard.shares().add_samples(out);
-  add_share_coordinator(shard, out);
-  add_transactions(shard, out);
-  add_groups(shard, out);
+  add_replication(shard, services.get<replication::Replicator>(shard.index()), out);
+  services.get<ShardShares>(shard.index()).add_samples(out);
+  add_share_coordinator(services.get<ShardShareCoordinator>(shard.index()), out);
+  add_transactions(shard, services.get<ShardTransactions>(shard.index()), out);
+  add_groups(services.get<ShardGroups>(shard.index()), out);
   for (const Metric metric : {Metric::kPartitions, Metric::kLeaders, Metric::kUnderReplicated, Metric::kUnderMinIsr,
                               Metric::kAtMinIsr, Metric::kReassigning}) {
     out.add(metric, 0);

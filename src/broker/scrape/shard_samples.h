@@ -8,8 +8,9 @@
 namespace dohle::broker {
 
 class BrokerShard;
+class ServiceTable;
 
 // On that shard. Others run in between where there are many partitions.
-[[nodiscard]] runtime::Task<Samples> shard_samples(BrokerShard& shard);
+[[nodiscard]] runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services);
 
 }  // namespace dohle::broker

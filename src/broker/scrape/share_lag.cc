@@ -1,4 +1,4 @@
-#include "metrics/share_lag.h"
+#include "scrape/share_lag.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,24 +7,22 @@
 #include <string>
 #include <vector>
 
-#include "groups/shard_groups.h"
-#include "share/shard_share_coordinator.h"
-
 namespace dohle::broker {
 
-runtime::Task<Samples> share_lag_samples(Broker& broker) {
+runtime::Task<Samples> share_lag_samples(Broker& broker, const runtime::PerShard<ShardShareCoordinator>& coordinators,
+                                         EndOffsets& end_offsets) {
   constexpr std::chrono::seconds kLeaderTimeout{1};
   std::vector<coordinator::ShareProgress> all;
   for (std::size_t i = 0; i < broker.shard_count(); ++i) {
     BrokerShard& shard = broker.at(i);
-    auto part = co_await runtime::submit_to(shard.shard(), [&shard] { return shard.share_coordinator().progress(); });
+    auto part =
+        co_await runtime::submit_to(shard.shard(), [&coordinators, i] { return coordinators.at(i).progress(); });
     std::ranges::move(part, std::back_inserter(all));
   }
   std::set<TopicIdPartition> partitions;
   for (const auto& progress : all) partitions.insert({TopicId{progress.key.topic_id}, progress.key.partition});
   BrokerShard& here = broker.at(0);
-  const auto ends =
-      co_await here.groups().end_offsets().look_up(std::vector(partitions.begin(), partitions.end()), kLeaderTimeout);
+  const auto ends = co_await end_offsets.look_up(std::vector(partitions.begin(), partitions.end()), kLeaderTimeout);
 
   Samples out;
   for (const auto& [key, start_offset, delivery_complete_count] : all) {

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include <replication/read_verifier.h>
 #include <runtime/contiguous.h>
 
-#include "fetch/read_verifier.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -103,7 +103,7 @@ runtime::Task<Result<coordinator::PartitionWriter::Chunk>> LedPartitions::read_o
   DOHLE_CO_ASSIGN(Slice batches, runtime::contiguous(read.records));
   if (read.segment != kNoOffset && leader->in_sync().has_followers() && !leader->has_failed()) {
     replication::PartitionRead checked{.records = {batches}, .bytes = batches.size(), .segment = read.segment};
-    DOHLE_CO_TRY(keep_valid_batches(leader->log(), checked));
+    DOHLE_CO_TRY(replication::keep_valid_batches(leader->log(), checked));
     batches = batches.sub(0, checked.bytes);
   }
   co_return Chunk{std::move(batches), end};

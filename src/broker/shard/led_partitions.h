@@ -9,11 +9,9 @@
 
 #include <coordinator/partition_writer.h>
 
-#include "shard/replica_table.h"
+#include "shard/broker_shard.h"
 
 namespace dohle::broker {
-
-class BrokerShard;
 
 class LedPartitions final : public coordinator::PartitionWriter {
  public:

@@ -11,6 +11,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include <runtime/executor.h>
+#include <runtime/per_shard.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 
@@ -60,13 +61,13 @@ runtime::Task<void> run_call(std::shared_ptr<To> to, std::size_t at, runtime::Ta
   to->finish(at, co_await std::move(call));
 }
 
-template <typename Item, typename Called>
+template <typename Item, typename Called, typename... Services>
 void send_group(BrokerShard& owner, std::shared_ptr<Group<Item, typename Called::value_type>> group,
-                Called (*work)(BrokerShard&, Item)) {
-  owner.shard().executor().post([&owner, group = std::move(group), work] {
+                Called (*work)(BrokerShard&, Item, Services&...), Services&... services) {
+  owner.shard().executor().post([&owner, group = std::move(group), work, &services...] {
     group->results.reserve(group->items.size());
     for (auto& [at, item] : group->items) {
-      runtime::ValueTask<typename Called::value_type> call = work(owner, std::move(item));
+      runtime::ValueTask<typename Called::value_type> call = work(owner, std::move(item), services...);
       if (call.is_ready()) {
         group->finish(at, call.take_value());
       } else {
@@ -103,9 +104,11 @@ class [[nodiscard]] PendingCalls {
 // When this returns, every item is queued at its shard (those of this shard have run up to their first wait), in the
 // order of `items` among those of one shard. `work` returns a Task or a ValueTask. Item has a member `id`
 // (TopicIdPartition); neither Item nor the result may hold a Slice, only ForeignSlice. The items are moved away.
-template <typename Item, typename Called>
+// `work` also gets the instance of each of `services` on the item's shard.
+template <typename Item, typename Called, typename... Services>
 PendingCalls<typename Called::value_type> start_calls(BrokerShard& here, std::span<Item> items,
-                                                      Called (*work)(BrokerShard&, Item)) {
+                                                      Called (*work)(BrokerShard&, Item, Services&...),
+                                                      const runtime::PerShard<Services>&... services) {
   using R = typename Called::value_type;
   Broker& broker = here.broker();
   const std::size_t own = here.shard().id();
@@ -114,7 +117,7 @@ PendingCalls<typename Called::value_type> start_calls(BrokerShard& here, std::sp
   for (std::size_t i = 0; i < items.size(); ++i) {
     const std::size_t shard = broker.shard_of(items[i].id);
     if (shard == own) {
-      runtime::ValueTask<R> call = work(here, std::move(items[i]));
+      runtime::ValueTask<R> call = work(here, std::move(items[i]), services.at(own)...);
       if (call.is_ready()) {
         pending.set(i, call.take_value());
       } else {
@@ -129,15 +132,16 @@ PendingCalls<typename Called::value_type> start_calls(BrokerShard& here, std::sp
     group->items.emplace_back(i, std::move(items[i]));
   }
   for (std::size_t shard = 0; shard < groups.size(); ++shard) {
-    if (groups[shard]) detail::send_group(broker.at(shard), std::move(groups[shard]), work);
+    if (groups[shard]) detail::send_group(broker.at(shard), std::move(groups[shard]), work, services.at(shard)...);
   }
   return pending;
 }
 
-template <typename Item, typename Called>
-runtime::Task<CallResults<typename Called::value_type>> call_partitions(BrokerShard& here, std::vector<Item> items,
-                                                                        Called (*work)(BrokerShard&, Item)) {
-  co_return co_await start_calls(here, std::span(items), work);
+template <typename Item, typename Called, typename... Services>
+runtime::Task<CallResults<typename Called::value_type>> call_partitions(
+    BrokerShard& here, std::vector<Item> items, Called (*work)(BrokerShard&, Item, Services&...),
+    const runtime::PerShard<Services>&... services) {
+  co_return co_await start_calls(here, std::span(items), work, services...);
 }
 
 }  // namespace dohle::broker

@@ -23,7 +23,6 @@
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 #include "shard/partition_calls.h"
-#include "share/shard_shares.h"
 #include "share/share_settings.h"
 
 namespace dohle::broker {
@@ -158,7 +157,7 @@ std::size_t DeadLetterWriter::discard(const DeadLetterRoute& route, std::span<co
   log::error("broker", "Share group {} archives {} records of {}-{} from offset {} without writing them to '{}': {}",
              route.group, letters.size(), route.source_topic, route.source.partition, letters.front().offset,
              route.topic, reason);
-  here_.shares().counts().discarded_dead_letters += letters.size();
+  counts_.discarded += letters.size();
   return letters.size();
 }
 
@@ -191,10 +190,10 @@ Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const
   }
   if (error == ErrorCode::kNone) {
     DOHLE_MARK("share.dead_letter_written");
-    here_.shares().counts().dead_letters += letters.size();
+    counts_.written += letters.size();
     co_return letters.size();
   }
-  ++here_.shares().counts().failed_dead_letter_writes;
+  ++counts_.failed_writes;
   if (error == ErrorCode::kTopicAuthorizationFailed) {
     log_denial(route);
     co_return 0;
@@ -231,10 +230,10 @@ Task<ErrorCode> DeadLetterWriter::produce(std::string topic, std::int32_t source
   if (registration == nullptr || !registration->has_leader()) co_return ErrorCode::kLeaderNotAvailable;
   const std::int32_t timeout_ms = here_.broker().settings().request_timeout_ms;
   // ACLs apply to the principal of a connection, and must not depend on which broker leads the partition.
-  if (registration->leader == here_.broker().id().value() && !here_.authorizer().is_enabled()) {
+  if (registration->leader == here_.broker().id().value() && !authorizer_.is_enabled()) {
     std::vector<AppendItem> items;
     items.push_back({.id = id, .records = batch.share(), .acks = -1, .timeout_ms = timeout_ms, .connection = this});
-    const auto outcomes = co_await call_partitions(here_, std::move(items), &append_on_partition);
+    const auto outcomes = co_await call_partitions(here_, std::move(items), &append_on_partition, slow_appends_);
     co_return outcomes.front().error;
   }
   const auto peer = peers_.to(registration->leader);

@@ -9,14 +9,16 @@
 
 #include <base/buffer.h>
 #include <base/ids.h>
+#include <replication/broker_peers.h>
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
+#include <security/authorizer.h>
 
+#include "produce/slow_appends.h"
+#include "shard/broker_shard.h"
 #include "share/in_flight_records.h"
-#include "transactions/broker_peers.h"
 
 namespace dohle::broker {
-
-class BrokerShard;
 
 struct DeadLetterRoute {
   std::string group;
@@ -26,14 +28,23 @@ struct DeadLetterRoute {
   bool copies_record = false;  // its key and value
 };
 
+struct DeadLetterCounts {
+  std::uint64_t written = 0;
+  std::uint64_t discarded = 0;
+  std::uint64_t failed_writes = 0;
+};
+
 class DeadLetterWriter {
  public:
-  explicit DeadLetterWriter(BrokerShard& here) : here_(here), peers_(here, "dead-letters") {}
+  DeadLetterWriter(BrokerShard& here, security::Authorizer& authorizer,
+                   const runtime::PerShard<SlowAppends>& slow_appends)
+      : here_(here), authorizer_(authorizer), slow_appends_(slow_appends), peers_(here, "dead-letters") {}
 
   // Writes one batch with acks=all, and returns how many of the first `letters` are done. 0 after a failure that may
   // pass: try again, which can write a record twice. Letters that the configuration can never accept are logged and
   // count as done, so that they do not block their share partition. `letters` are sorted and outlive the task.
   [[nodiscard]] runtime::Task<std::size_t> write(DeadLetterRoute route, std::span<const DeadLetter> letters);
+  [[nodiscard]] const DeadLetterCounts& counts() const { return counts_; }
   // Fails the requests to other brokers.
   [[nodiscard]] runtime::Task<void> close() { return peers_.close(); }
 
@@ -46,7 +57,10 @@ class DeadLetterWriter {
   void log_denial(const DeadLetterRoute& route);
 
   BrokerShard& here_;
-  BrokerPeers peers_;
+  security::Authorizer& authorizer_;
+  const runtime::PerShard<SlowAppends>& slow_appends_;
+  DeadLetterCounts counts_;
+  replication::BrokerPeers peers_;
   runtime::MonotonicTime next_denial_log_{};
 };
 

@@ -13,10 +13,9 @@
 
 #include <coordinator/share/share_partition_key.h>
 #include <coordinator/share/state_messages.h>
+#include <replication/broker_peers.h>
 #include <runtime/future.h>
 #include <runtime/sync.h>
-
-#include "transactions/broker_peers.h"
 
 namespace dohle::broker {
 
@@ -38,7 +37,7 @@ class RemoteStateCalls {
   using Output = coordinator::StateResult<Request>;
 
   // `peers` and `gate` must outlive this object; requests in flight hold the gate.
-  RemoteStateCalls(BrokerPeers& peers, runtime::Gate& gate, runtime::Duration timeout)
+  RemoteStateCalls(replication::BrokerPeers& peers, runtime::Gate& gate, runtime::Duration timeout)
       : peers_(peers), gate_(gate), timeout_(timeout) {}
 
   // One attempt. COORDINATOR_NOT_AVAILABLE if there is no response. `input` must outlive the future.
@@ -126,7 +125,7 @@ class RemoteStateCalls {
     }
   }
 
-  BrokerPeers& peers_;
+  replication::BrokerPeers& peers_;
   runtime::Gate& gate_;
   const runtime::Duration timeout_;
   Queues queues_;

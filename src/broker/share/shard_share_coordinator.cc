@@ -4,9 +4,11 @@
 
 namespace dohle::broker {
 
-ShardShareCoordinator::ShardShareCoordinator(BrokerShard& here, const coordinator::MetadataView& metadata,
+ShardShareCoordinator::ShardShareCoordinator(BrokerShard& here, const runtime::PerShard<ShardShareCoordinator>& all,
+                                             const coordinator::MetadataView& metadata,
                                              const coordinator::ShareCoordinatorConfig& config)
     : here_(here),
+      all_(all),
       partitions_(here, kShareGroupStateTopic, config.partitions),
       coordinator_({.shard = here.shard(),
                     .writer = partitions_,
@@ -14,10 +16,7 @@ ShardShareCoordinator::ShardShareCoordinator(BrokerShard& here, const coordinato
                     .metadata = metadata,
                     .delete_records = [this](std::int32_t partition,
                                              Offset offset) { return partitions_.delete_records(partition, offset); }},
-                   config) {
-  here.add_leadership_listener(this);
-  here.set_share_coordinator(this);
-}
+                   config) {}
 
 runtime::Task<void> ShardShareCoordinator::stop() {
   partitions_.stop();

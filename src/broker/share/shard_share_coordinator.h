@@ -11,6 +11,8 @@
 #include <vector>
 
 #include <coordinator/share/share_coordinator.h>
+#include <replication/leadership_listener.h>
+#include <runtime/per_shard.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -21,11 +23,11 @@
 
 namespace dohle::broker {
 
-class ShardShareCoordinator final : public LeadershipListener {
+class ShardShareCoordinator final : public replication::LeadershipListener {
  public:
-  // On the shard of `here`, before here.start(). `here` and `metadata` must outlive this object.
-  ShardShareCoordinator(BrokerShard& here, const coordinator::MetadataView& metadata,
-                        const coordinator::ShareCoordinatorConfig& config);
+  // On the shard of `here`. `here`, `all` and `metadata` must outlive this object.
+  ShardShareCoordinator(BrokerShard& here, const runtime::PerShard<ShardShareCoordinator>& all,
+                        const coordinator::MetadataView& metadata, const coordinator::ShareCoordinatorConfig& config);
 
   // The partition of __share_group_state for a key, whether or not the topic exists.
   [[nodiscard]] std::int32_t partition_for(const coordinator::SharePartitionKey& key) const {
@@ -52,6 +54,7 @@ class ShardShareCoordinator final : public LeadershipListener {
 
  private:
   BrokerShard& here_;
+  const runtime::PerShard<ShardShareCoordinator>& all_;
   LedPartitions partitions_;
   coordinator::ShareCoordinator coordinator_;
 };
@@ -59,9 +62,9 @@ class ShardShareCoordinator final : public LeadershipListener {
 template <typename Request>
 runtime::Task<coordinator::StateResult<Request>> ShardShareCoordinator::execute(
     std::int32_t partition, const coordinator::SharePartitionKey& key, const coordinator::StateInput<Request>& input) {
-  BrokerShard& owner = here_.broker().at(partitions_.shard_of(partition));
-  return runtime::submit_to(owner.shard(), [&owner, partition, &key, &input] {
-    return owner.share_coordinator().coordinator_.execute<Request>(partition, key, input);
+  ShardShareCoordinator& owner = all_.at(partitions_.shard_of(partition));
+  return runtime::submit_to(owner.here_.shard(), [&owner, partition, &key, &input] {
+    return owner.coordinator_.execute<Request>(partition, key, input);
   });
 }
 

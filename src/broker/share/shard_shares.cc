@@ -15,15 +15,15 @@ using protocol::ErrorCode;
 using runtime::Task;
 using runtime::Unit;
 
-ShardShares::ShardShares(BrokerShard& here)
+ShardShares::ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>& all, ShareStateClient& state,
+                         security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends)
     : here_(here),
+      all_(all),
+      state_(state),
       sessions_(static_cast<std::size_t>(max_share_sessions(here.broker().config().from_file().values()))),
-      dead_letters_(here) {
-  here.set_shares(this);
-  here.add_leadership_listener(this);
-}
+      dead_letters_(here, authorizer, slow_appends) {}
 
-ShardShares& ShardShares::session_owner() const { return here_.broker().at(0).shares(); }
+ShardShares& ShardShares::session_owner() const { return all_.at(0); }
 
 Task<ShardShares::SessionPartitions> ShardShares::fetch_in_session(const ShareMember& member, ShareSessionUpdate update,
                                                                    transport::ConnectionContext& connection) {
@@ -101,10 +101,9 @@ Task<void> ShardShares::close_and_release(const ShareMember& member) {
 Task<void> ShardShares::release_on_all_shards(const ShareMember& member) {
   const bool is_last = !sessions_.has_group(member.group);
   std::vector<Task<Unit>> released;
-  for (std::size_t i = 0; i < here_.broker().shard_count(); ++i) {
-    BrokerShard& shard = here_.broker().at(i);
-    released.push_back(runtime::submit_to(shard.shard(), [&shard, &member, is_last] {
-      shard.shares().release(member, is_last);
+  for (ShardShares* shares : all_.instances()) {
+    released.push_back(runtime::submit_to(shares->here_.shard(), [shares, &member, is_last] {
+      shares->release(member, is_last);
       return Unit{};
     }));
   }
@@ -147,7 +146,7 @@ std::expected<SharePartition*, ErrorCode> ShardShares::find_or_load(const std::s
   if ((*leader)->has_failed()) return std::unexpected(ErrorCode::kKafkaStorageError);
   if (SharePartition* const loaded = find(group, id)) return loaded;
   auto& partition = by_group_[group][id];
-  partition = std::make_shared<SharePartition>(here_, group, (*leader)->shared_from_this());
+  partition = std::make_shared<SharePartition>(here_, *this, group, (*leader)->shared_from_this());
   partition->load();
   return partition.get();
 }
@@ -207,9 +206,9 @@ void ShardShares::add_samples(Samples& out) const {
             static_cast<double>(counts_.acknowledged.at(type++)));
   }
   out.add(Metric::kShareLockTimeouts, static_cast<double>(counts_.expired_locks));
-  out.add(Metric::kDeadLetters, static_cast<double>(counts_.dead_letters));
-  out.add(Metric::kDeadLetterFailures, static_cast<double>(counts_.failed_dead_letter_writes));
-  out.add(Metric::kDeadLettersDiscarded, static_cast<double>(counts_.discarded_dead_letters));
+  out.add(Metric::kDeadLetters, static_cast<double>(dead_letters_.counts().written));
+  out.add(Metric::kDeadLetterFailures, static_cast<double>(dead_letters_.counts().failed_writes));
+  out.add(Metric::kDeadLettersDiscarded, static_cast<double>(dead_letters_.counts().discarded));
   for (const auto& [group, partitions] : by_group_) {
     for (const auto& [id, each] : partitions) {
       const std::string number = std::to_string(id.partition);

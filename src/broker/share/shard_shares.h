@@ -15,6 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include <replication/leadership_listener.h>
+#include <runtime/per_shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <transport/request.h>
@@ -23,6 +25,7 @@
 #include "share/dead_letter_writer.h"
 #include "share/share_partition.h"
 #include "share/share_sessions.h"
+#include "share/share_state_client.h"
 
 namespace dohle::broker {
 
@@ -32,15 +35,13 @@ struct ShareCounts {
   std::array<std::uint64_t, 5> acknowledged{};  // records, by AcknowledgeType
   std::uint64_t expired_locks = 0;
   std::uint64_t evicted_sessions = 0;
-  std::uint64_t dead_letters = 0;
-  std::uint64_t discarded_dead_letters = 0;
-  std::uint64_t failed_dead_letter_writes = 0;
 };
 
-class ShardShares final : public LeadershipListener {
+class ShardShares final : public replication::LeadershipListener {
  public:
-  // On the shard of `here`, before here.start(). `here` must outlive this object.
-  explicit ShardShares(BrokerShard& here);
+  // On the shard of `here`. The arguments must outlive this object.
+  ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>& all, ShareStateClient& state,
+              security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends);
 
   // Sessions, from any shard; see ShareSessions. A session that is opened ends with `connection` at the latest.
   using SessionPartitions = std::expected<std::vector<SessionPartition>, protocol::ErrorCode>;
@@ -66,6 +67,7 @@ class ShardShares final : public LeadershipListener {
   void forget(const SharePartition& partition);
   void count_acknowledged(std::span<const AcknowledgedRange> ranges);
   [[nodiscard]] ShareCounts& counts() { return counts_; }
+  [[nodiscard]] ShareStateClient& state() { return state_; }
   [[nodiscard]] DeadLetterWriter& dead_letters() { return dead_letters_; }
   [[nodiscard]] runtime::Gate::Pass enter() { return gate_.enter(); }
 
@@ -98,6 +100,8 @@ class ShardShares final : public LeadershipListener {
   [[nodiscard]] Partitions partitions_if(Predicate predicate) const;
 
   BrokerShard& here_;
+  const runtime::PerShard<ShardShares>& all_;
+  ShareStateClient& state_;
   std::map<std::string, std::map<TopicIdPartition, std::shared_ptr<SharePartition>>> by_group_;
   ShareSessions sessions_;        // only on shard 0
   runtime::Mutex open_or_close_;  // so that a release cannot overtake the member's next session

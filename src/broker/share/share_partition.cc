@@ -68,9 +68,9 @@ void ShareWaiter::leave() {
   for (const auto& partition : std::exchange(partitions, {})) partition->remove_waiter(this);
 }
 
-SharePartition::SharePartition(BrokerShard& here, std::string group, PartitionRef partition)
+SharePartition::SharePartition(BrokerShard& here, ShardShares& owner, std::string group, PartitionRef partition)
     : here_(here),
-      owner_(here.shares()),
+      owner_(owner),
       group_(std::move(group)),
       partition_(std::move(partition)),
       loaded_epoch_(partition_->leader_epoch()),
@@ -120,7 +120,7 @@ Task<ErrorCode> SharePartition::read_state() {
   auto& topic = request.topics.emplace_back();
   topic.topic_id = partition_->id().topic.uuid;
   topic.partitions.push_back({.partition = partition_->id().partition, .leader_epoch = loaded_epoch_.value()});
-  const auto response = co_await here_.share_state().read(std::move(request));
+  const auto response = co_await owner_.state().read(std::move(request));
   const auto& state = response.results.front().partitions.front();
   if (state.error_code != 0) co_return client_error_of(protocol::error_code_from(state.error_code));
   if (phase_ == Phase::kFenced) co_return ErrorCode::kNotLeaderOrFollower;
@@ -407,7 +407,7 @@ Task<ErrorCode> SharePartition::write_state(DeliveryUpdate update) {
                                    .delivery_state = std::to_underlying(range.state),
                                    .delivery_count = range.delivery_count});
   }
-  const auto response = co_await here_.share_state().write(std::move(request));
+  const auto response = co_await owner_.state().write(std::move(request));
   co_return protocol::error_code_from(response.results.front().partitions.front().error_code);
 }
 

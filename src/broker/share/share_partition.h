@@ -16,13 +16,12 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "shard/replica_table.h"
+#include "shard/broker_shard.h"
 #include "share/in_flight_records.h"
 #include "share/share_settings.h"
 
 namespace dohle::broker {
 
-class BrokerShard;
 class ShardShares;
 class SharePartition;
 struct ReadOutcome;
@@ -57,7 +56,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
                              private replication::Partition::Watch {
  public:
   // `partition` is led by this broker.
-  SharePartition(BrokerShard& here, std::string group, PartitionRef partition);
+  SharePartition(BrokerShard& here, ShardShares& owner, std::string group, PartitionRef partition);
   ~SharePartition() override { Watch::leave(); }
 
   // Reads the state from the share coordinator, in the background.

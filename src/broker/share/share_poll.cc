@@ -45,9 +45,10 @@ struct ShardVisit {
 
 class SharePoll {
  public:
-  SharePoll(BrokerShard& here, const ShareMember& member, std::span<const SessionPartition> partitions,
-            SharePollLimits limits)
+  SharePoll(BrokerShard& here, const runtime::PerShard<ShardShares>& shares, const ShareMember& member,
+            std::span<const SessionPartition> partitions, SharePollLimits limits)
       : here_(here),
+        shares_(shares),
         member_(member),
         partitions_(partitions),
         limits_(limits),
@@ -105,13 +106,14 @@ class SharePoll {
 
   // The poll's own shard waits meanwhile, and does not touch what is used here.
   Task<runtime::Unit> fetch_on_owner(ShardVisit* visit, bool only_counts_bytes) {
-    const auto pass = visit->owner->shares().enter();
+    ShardShares& shares = shares_.at(visit->owner->index());
+    const auto pass = shares.enter();
     visit->counted_bytes = 0;
     for (const std::size_t index : visit->indexes) {
       ShareRead& read = reads_[index];
       if (is_full()) break;
       if (read.error != ErrorCode::kNone) continue;
-      const auto partition = visit->owner->shares().find_or_load(member_.group, partitions_[index].id);
+      const auto partition = shares.find_or_load(member_.group, partitions_[index].id);
       if (partition) {
         ShareReadRequest request = left_;
         request.only_counts_bytes = only_counts_bytes;
@@ -173,6 +175,7 @@ class SharePoll {
   }
 
   BrokerShard& here_;
+  const runtime::PerShard<ShardShares>& shares_;
   const ShareMember& member_;
   const std::span<const SessionPartition> partitions_;
   const SharePollLimits limits_;
@@ -186,10 +189,11 @@ class SharePoll {
 
 }  // namespace
 
-Task<std::vector<ShareRead>> poll_share_partitions(BrokerShard& here, const ShareMember& member,
+Task<std::vector<ShareRead>> poll_share_partitions(BrokerShard& here, const runtime::PerShard<ShardShares>& shares,
+                                                   const ShareMember& member,
                                                    std::span<const SessionPartition> partitions, SharePollLimits limits,
                                                    runtime::StopSource& disconnected) {
-  SharePoll poll(here, member, partitions, limits);
+  SharePoll poll(here, shares, member, partitions, limits);
   co_return co_await poll.run(&disconnected);
 }
 

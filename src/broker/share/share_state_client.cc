@@ -11,6 +11,7 @@
 #include <base/topic_name.h>
 #include <runtime/start_all.h>
 
+#include "shard/auto_topic_creator.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 #include "share/remote_state_calls.h"
@@ -27,7 +28,9 @@ using runtime::Task;
 
 class ShareStateClient::Sender {
  public:
-  explicit Sender(BrokerShard& here) : here_(here), peers_(here, "share-state") {}
+  Sender(BrokerShard& here, AutoTopicCreator& topic_creator,
+         const runtime::PerShard<ShardShareCoordinator>& coordinators)
+      : here_(here), topic_creator_(topic_creator), coordinators_(coordinators), peers_(here, "share-state") {}
 
   template <typename Request>
   Task<typename Request::Response> send(Request request) {
@@ -77,13 +80,14 @@ class ShareStateClient::Sender {
   Task<StateResult<Request>> call_with_retries(SharePartitionKey key, const StateInput<Request>& input,
                                                runtime::MonotonicTime deadline) {
     for (auto backoff = kFirstBackoff;; backoff = std::min(backoff * 2, kMaxBackoff)) {
-      const std::int32_t partition = here_.share_coordinator().partition_for(key);
+      ShardShareCoordinator& local = coordinators_.at(here_.index());
+      const std::int32_t partition = local.partition_for(key);
       const std::optional<std::int32_t> leader = find_leader(partition);
       StateResult<Request> result;
       if (!leader) {
         result = coordinator::state_error<Request>(key.partition, ErrorCode::kCoordinatorNotAvailable);
       } else if (*leader == here_.broker().id().value()) {
-        result = co_await here_.share_coordinator().execute<Request>(partition, key, input);
+        result = co_await local.execute<Request>(partition, key, input);
       } else {
         result = co_await static_cast<RemoteStateCalls<Request>&>(remote_).call(*leader, key, input);
       }
@@ -96,7 +100,7 @@ class ShareStateClient::Sender {
   std::optional<std::int32_t> find_leader(std::int32_t partition) {
     const auto* topic = here_.image()->topics().find(kShareGroupStateTopic);
     if (topic == nullptr) {
-      here_.topic_creator().create(std::string(kShareGroupStateTopic), {.from_this_node = true});
+      topic_creator_.create(std::string(kShareGroupStateTopic), {.from_this_node = true});
       return std::nullopt;
     }
     const auto* registration = topic->find(partition);
@@ -119,12 +123,14 @@ class ShareStateClient::Sender {
 
   template <typename... Requests>
   struct Remote : RemoteStateCalls<Requests>... {
-    Remote(BrokerPeers& peers, runtime::Gate& gate, runtime::Duration timeout)
+    Remote(replication::BrokerPeers& peers, runtime::Gate& gate, runtime::Duration timeout)
         : RemoteStateCalls<Requests>(peers, gate, timeout)... {}
   };
 
   BrokerShard& here_;
-  BrokerPeers peers_;
+  AutoTopicCreator& topic_creator_;
+  const runtime::PerShard<ShardShareCoordinator>& coordinators_;
+  replication::BrokerPeers peers_;
   runtime::StopSource stop_;
   runtime::Gate gate_;
   Remote<protocol::InitializeShareGroupStateRequest, protocol::ReadShareGroupStateRequest,
@@ -133,9 +139,9 @@ class ShareStateClient::Sender {
       remote_{peers_, gate_, std::chrono::milliseconds(here_.broker().settings().request_timeout_ms)};
 };
 
-ShareStateClient::ShareStateClient(BrokerShard& here) : sender_(std::make_unique<Sender>(here)) {
-  here.set_share_state(this);
-}
+ShareStateClient::ShareStateClient(BrokerShard& here, AutoTopicCreator& topic_creator,
+                                   const runtime::PerShard<ShardShareCoordinator>& coordinators)
+    : sender_(std::make_unique<Sender>(here, topic_creator, coordinators)) {}
 
 ShareStateClient::~ShareStateClient() = default;
 

@@ -4,13 +4,16 @@
 #include <memory>
 
 #include <coordinator/share/state_messages.h>
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
 
 namespace dohle::broker {
 
+class AutoTopicCreator;
 class BrokerShard;
+class ShardShareCoordinator;
 
-// One for each shard (BrokerShard::share_state); call it on that shard.
+// One for each shard; call it on that shard.
 //
 // Every partition of a request goes to its own coordinator, on this node or another. __share_group_state is created if
 // it is missing. Partitions of concurrent calls for one group and one remote coordinator share a request. A partition
@@ -23,8 +26,9 @@ class BrokerShard;
 // If the group id of a request is a view, it must stay valid until the call completes.
 class ShareStateClient {
  public:
-  // On the shard of `here`, which must outlive this object.
-  explicit ShareStateClient(BrokerShard& here);
+  // On the shard of `here`. The arguments must outlive this object; `coordinators` is first used by a call.
+  ShareStateClient(BrokerShard& here, AutoTopicCreator& topic_creator,
+                   const runtime::PerShard<ShardShareCoordinator>& coordinators);
   ~ShareStateClient();
 
   [[nodiscard]] runtime::Task<protocol::InitializeShareGroupStateResponse> initialize(

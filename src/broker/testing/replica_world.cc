@@ -69,9 +69,8 @@
 #include <storage/log_manager.h>
 #include <transport/server.h>
 
-#include "dispatch/dispatcher.h"
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
+#include "dispatch/handler_table.h"
+#include "node/partition_services.h"
 
 namespace dohle::broker {
 namespace {
@@ -194,8 +193,8 @@ struct ReplicaWorld::Process {
   std::unique_ptr<storage::LogManager> logs;
   std::unique_ptr<Broker> broker;
   std::vector<std::unique_ptr<metadata::ShardMetadata>> metadata;
-  std::vector<std::unique_ptr<BrokerShard>> parts;
-  std::vector<std::unique_ptr<Dispatcher>> dispatchers;
+  std::unique_ptr<ServiceTable> services;
+  std::vector<std::unique_ptr<PartitionServices>> parts;
   std::unique_ptr<transport::Server> server;
 };
 
@@ -229,7 +228,6 @@ ReplicaWorld::~ReplicaWorld() {
     each.machine->process().run(0, [&each] { return close(each.process.get()); });
     for (std::size_t i = 0; i < shards_; ++i) {
       const auto scope = each.machine->process().enter(i);
-      each.process->dispatchers[i].reset();
       each.process->parts[i].reset();
     }
     const auto scope = each.machine->process().enter(0);
@@ -283,8 +281,8 @@ void ReplicaWorld::start(std::int32_t id) {
   commit();
   for (std::size_t i = 0; i < shards_; ++i) {
     shards.at(i).executor().post([&process, i] {
-      process.parts[i]->start();
-      process.dispatchers[i]->open();
+      process.parts[i]->replicas().start();
+      process.parts[i]->dispatcher().open();
     });
   }
   world_.run_until_idle();
@@ -303,19 +301,19 @@ Task<Result<>> ReplicaWorld::open(Process* process, std::int32_t id) {
   process->logs->start();
   process->logs->on_directory_failed([process](storage::LogDirectory& directory, const Error& error) {
     for (std::size_t i = 0; i < process->parts.size(); ++i) {
-      process->shards->at(i).executor().post(
-          [process, i, path = directory.path(), error] { process->parts[i]->on_directory_failed(path, error); });
+      process->shards->at(i).executor().post([process, i, path = directory.path(), error] {
+        process->parts[i]->replicas().on_directory_failed(path, error);
+      });
     }
   });
 
   RequestSettings settings;
   settings.prefer_near_replicas = config::prefers_near_replicas(process->config.from_file());
-  process->broker = std::make_unique<Broker>(BrokerId(id), kCluster, settings, shards.size());
+  process->broker = std::make_unique<Broker>(process->config, kCluster, settings, shards.size());
   process->broker->session().set_timeout(std::chrono::seconds(9));
   process->broker->set_controller(*process->controller);
   process->broker->set_logs(*process->logs);
-  process->broker->set_config(std::make_shared<const config::NodeConfig>(process->config));
-  std::vector<BrokerShard*> parts;
+  process->services = std::make_unique<ServiceTable>(shards.size(), announced_apis());
   for (std::size_t i = 0; i < shards.size(); ++i) {
     const auto scope = shards.enter(i);
     process->metadata.push_back(std::make_unique<metadata::ShardMetadata>());
@@ -323,19 +321,16 @@ Task<Result<>> ReplicaWorld::open(Process* process, std::int32_t id) {
       const auto& configs = image.configs().of(metadata::ConfigResourceType::kTopic, topic);
       return config::log_config(*process->config.topic(configs));
     };
-    process->parts.push_back(std::make_unique<BrokerShard>(
-        BrokerShard::Parts{.shard = shards.at(i),
-                           .broker = *process->broker,
-                           .metadata = *process->metadata[i],
-                           .logs = process->logs->on(i),
-                           .log_config = log_config,
-                           .topic_shape = [](std::string_view) { return InternalTopicShape(); }}));
-    process->dispatchers.push_back(std::make_unique<Dispatcher>(*process->parts[i]));
-    parts.push_back(process->parts[i].get());
+    const PartitionServices::Parts parts{.shards = shards,
+                                         .broker = *process->broker,
+                                         .services = *process->services,
+                                         .metadata = *process->metadata[i],
+                                         .log_config = log_config,
+                                         .topic_shape = [](std::string_view) { return InternalTopicShape(); }};
+    process->parts.push_back(std::make_unique<PartitionServices>(i, parts));
   }
-  process->broker->set_shards(std::move(parts));
   process->server = std::make_unique<transport::Server>(
-      shards, [process](std::size_t shard) -> transport::RequestSink& { return *process->dispatchers[shard]; },
+      shards, [process](std::size_t shard) -> transport::RequestSink& { return process->parts[shard]->dispatcher(); },
       transport::ServerOptions{});
   DOHLE_CO_TRY(process->server->listen({.name = "PLAINTEXT", .bind = {address_of(id), kPort}}));
   co_return Result<>{};
@@ -345,7 +340,7 @@ Task<runtime::Unit> ReplicaWorld::close(Process* process) {
   process->server->stop_accepting();
   for (std::size_t i = 0; i < process->parts.size(); ++i) {
     static_cast<void>(co_await runtime::submit_to(process->shards->at(i), [process, i]() -> Task<runtime::Unit> {
-      process->dispatchers[i]->close();
+      process->parts[i]->dispatcher().close();
       co_await process->parts[i]->close();
       co_return runtime::Unit{};
     }));
@@ -553,16 +548,18 @@ void ReplicaWorld::rot(std::int32_t broker, const std::string& topic) {
   }
 }
 
-ReplicaTraffic ReplicaWorld::replica_traffic(std::int32_t broker) {
-  ReplicaTraffic out;
+replication::ReplicaTraffic ReplicaWorld::replica_traffic(std::int32_t broker) {
+  replication::ReplicaTraffic out;
   for (const auto& part : member(broker).process->parts) {
-    out.repaired_offsets += part->metrics().replicas().repaired_offsets;
-    out.lost_offsets += part->metrics().replicas().lost_offsets;
+    out.repaired_offsets += part->shard().traffic().repaired_offsets;
+    out.lost_offsets += part->shard().traffic().lost_offsets;
   }
   return out;
 }
 
-BrokerSession& ReplicaWorld::session(std::int32_t broker) { return member(broker).process->broker->session(); }
+replication::BrokerSession& ReplicaWorld::session(std::int32_t broker) {
+  return member(broker).process->broker->session();
+}
 
 namespace {
 
@@ -611,7 +608,7 @@ std::vector<std::string> ReplicaWorld::read(std::int32_t broker, const std::stri
 replication::Partition& ReplicaWorld::replica(std::int32_t broker, const std::string& topic) {
   const TopicIdPartition id{image_->topics().find(topic)->id, 0};
   Process& process = *member(broker).process;
-  return **process.parts[process.broker->shard_of(id)]->replica_of(id);
+  return **process.parts[process.broker->shard_of(id)]->shard().replica_of(id);
 }
 
 }  // namespace dohle::broker

@@ -16,14 +16,14 @@
 #include <protocol/metadata_record.h>
 #include <protocol/writer.h>
 #include <records/builder.h>
+#include <replication/broker_session.h>
 #include <replication/partition.h>
+#include <replication/shard_replicas.h>
 #include <runtime/memory/memory_world.h>
 #include <sim/machine.h>
 #include <transport/client_connection.h>
 
-#include "metrics/shard_metrics.h"
 #include "node_world.h"
-#include "shard/broker_session.h"
 
 namespace dohle::broker {
 
@@ -56,9 +56,9 @@ class ReplicaWorld {
   void rot(std::int32_t broker, const std::string& topic);
   [[nodiscard]] runtime::MemoryFileSystem& disk(std::int32_t broker) { return member(broker).machine->disk(); }
   // Summed over its shards.
-  [[nodiscard]] ReplicaTraffic replica_traffic(std::int32_t broker);
+  [[nodiscard]] replication::ReplicaTraffic replica_traffic(std::int32_t broker);
   // What it knows of the controller's patience: 9 s, as long as nobody says that it was heard.
-  [[nodiscard]] BrokerSession& session(std::int32_t broker);
+  [[nodiscard]] replication::BrokerSession& session(std::int32_t broker);
 
   [[nodiscard]] runtime::MemoryFileSystem& files_of(std::int32_t broker) { return member(broker).machine->disk(); }
 

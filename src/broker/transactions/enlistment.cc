@@ -10,7 +10,6 @@
 
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
-#include "transactions/shard_transactions.h"
 
 namespace dohle::broker {
 
@@ -59,8 +58,8 @@ Enlistment enlistment_of_offset_commit(std::int16_t version) {
   return version == 4 ? Enlistment::kVerifyAndTellAbort : Enlistment::kVerify;
 }
 
-Task<AddedTransaction> add_to_transaction(BrokerShard& here, const security::Access* client,
-                                          const TransactionToAdd& transaction) {
+Task<AddedTransaction> add_to_transaction(BrokerShard& here, ShardTransactions& transactions,
+                                          const security::Access* client, const TransactionToAdd& transaction) {
   const auto image = here.image();
   AddedTransaction refused;
   refused.transactional_id = Text(transaction.transactional_id.get());
@@ -83,19 +82,20 @@ Task<AddedTransaction> add_to_transaction(BrokerShard& here, const security::Acc
   }
   if (!may_all) co_return refused;  // all or none
   const auto client_version = static_cast<std::int16_t>(client == nullptr ? 2 : 0);
-  co_return co_await here.transactions().router().add_partitions(client_version, transaction);
+  co_return co_await transactions.router().add_partitions(client_version, transaction);
 }
 
-Task<EnlistmentErrors> enlist(BrokerShard& here, TransactionToAdd transaction, Enlistment how) {
+Task<EnlistmentErrors> enlist(BrokerShard& here, ShardTransactions& transactions, TransactionToAdd transaction,
+                              Enlistment how) {
   transaction.verify_only = how != Enlistment::kAdd;
   const auto image = here.image();
-  const std::int32_t partition = here.transactions().router().partition_for(transaction.transactional_id);
+  const std::int32_t partition = transactions.router().partition_for(transaction.transactional_id);
   const auto* known = image->topics().find(kTransactionStateTopic, partition);
   if (known == nullptr || !known->has_leader()) co_return all_with(transaction, ErrorCode::kCoordinatorNotAvailable);
   if (known->leader == here.broker().id().value()) {
-    co_return errors_in(co_await add_to_transaction(here, nullptr, transaction), how);
+    co_return errors_in(co_await add_to_transaction(here, transactions, nullptr, transaction), how);
   }
-  const auto peer = here.transactions().coordinators().to(known->leader);
+  const auto peer = transactions.coordinators().to(known->leader);
   if (peer == nullptr) co_return all_with(transaction, ErrorCode::kCoordinatorNotAvailable);
   protocol::AddPartitionsToTxnRequest request;
   request.transactions.push_back(transaction);

@@ -11,9 +11,9 @@
 #include <runtime/task.h>
 #include <security/authorizer.h>
 
-namespace dohle::broker {
+#include "transactions/shard_transactions.h"
 
-class BrokerShard;
+namespace dohle::broker {
 
 // What a client's version of Produce or TxnOffsetCommit allows.
 enum class Enlistment : std::uint8_t {
@@ -29,10 +29,11 @@ using EnlistmentErrors = std::map<TopicPartition, protocol::ErrorCode>;  // of t
 // On the node that coordinates: checks that the partitions exist, and asks the coordinator. `client` is null when a
 // broker asks; otherwise it needs WRITE on every topic.
 [[nodiscard]] runtime::Task<coordinator::AddedTransaction> add_to_transaction(
-    BrokerShard& here, const security::Access* client, const coordinator::TransactionToAdd& transaction);
+    BrokerShard& here, ShardTransactions& transactions, const security::Access* client,
+    const coordinator::TransactionToAdd& transaction);
 
 // On any node. Errors as Kafka's producers expect them from a partition.
-[[nodiscard]] runtime::Task<EnlistmentErrors> enlist(BrokerShard& here, coordinator::TransactionToAdd transaction,
-                                                     Enlistment how);
+[[nodiscard]] runtime::Task<EnlistmentErrors> enlist(BrokerShard& here, ShardTransactions& transactions,
+                                                     coordinator::TransactionToAdd transaction, Enlistment how);
 
 }  // namespace dohle::broker

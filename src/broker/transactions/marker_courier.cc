@@ -128,7 +128,7 @@ Task<std::vector<MarkerCourier::Errors>> MarkerCourier::deliver(std::int32_t bro
   protocol::WriteTxnMarkersResponse response;
   Slice answer;  // which the response views
   if (broker == here_.broker().id().value()) {
-    response = co_await write_markers(here_, request);
+    response = co_await write_markers(here_, groups_, request);
   } else {
     const auto peer = peers_.to(broker);
     if (peer == nullptr) co_return out;

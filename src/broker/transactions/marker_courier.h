@@ -10,15 +10,18 @@
 #include <coordinator/transaction/marker_writer.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/write_txn_markers_response.h>
+#include <replication/broker_peers.h>
 #include <runtime/future.h>
 
-#include "transactions/broker_peers.h"
+#include "shard/broker_shard.h"
+#include "transactions/markers.h"
 
 namespace dohle::broker {
 
 class MarkerCourier final : public coordinator::MarkerWriter {
  public:
-  explicit MarkerCourier(BrokerShard& here) : here_(here), peers_(here, "txn-markers") {}
+  MarkerCourier(BrokerShard& here, const runtime::PerShard<coordinator::GroupCoordinator>& groups)
+      : here_(here), groups_(groups), peers_(here, "txn-markers") {}
 
   [[nodiscard]] runtime::Task<bool> write(coordinator::TransactionEnd end, std::vector<TopicPartition> partitions,
                                           runtime::StopSource& stop) override;
@@ -46,7 +49,8 @@ class MarkerCourier final : public coordinator::MarkerWriter {
   [[nodiscard]] runtime::Task<std::vector<Errors>> deliver(std::int32_t broker, const std::deque<Parcel>& parcels);
 
   BrokerShard& here_;
-  BrokerPeers peers_;
+  const runtime::PerShard<coordinator::GroupCoordinator>& groups_;
+  replication::BrokerPeers peers_;
   std::map<std::int32_t, Route> routes_;
   bool gave_up_ = false;
   runtime::Gate gate_;

@@ -12,7 +12,6 @@
 #include <protocol/error_map.h>
 #include <records/builder.h>
 
-#include "groups/shard_groups.h"
 #include "shard/partition_calls.h"
 
 namespace dohle::broker {
@@ -52,9 +51,9 @@ Slice marker_batch(const coordinator::TransactionEnd& end, std::int64_t now_ms) 
   return builder.build();
 }
 
-runtime::Task<ErrorCode> append_marker(BrokerShard& shard, MarkerItem item) {
+runtime::Task<ErrorCode> append_marker(BrokerShard& shard, MarkerItem item, coordinator::GroupCoordinator& groups) {
   if (item.ends_offsets) {
-    co_return offsets_error(co_await shard.groups().coordinator().end_transaction(item.id.partition, item.end));
+    co_return offsets_error(co_await groups.end_transaction(item.id.partition, item.end));
   }
   const auto known = shard.leader_of(item.id);
   if (!known) co_return known.error();
@@ -107,7 +106,8 @@ class AnswerRows {
 
 }  // namespace
 
-runtime::Task<Response> write_markers(BrokerShard& here, const protocol::WriteTxnMarkersRequest& request) {
+runtime::Task<Response> write_markers(BrokerShard& here, const runtime::PerShard<coordinator::GroupCoordinator>& groups,
+                                      const protocol::WriteTxnMarkersRequest& request) {
   const auto image = here.image();
   Response response;
   std::vector<MarkerItem> items;
@@ -134,7 +134,7 @@ runtime::Task<Response> write_markers(BrokerShard& here, const protocol::WriteTx
       }
     }
   }
-  const auto errors = co_await call_partitions(here, std::move(items), &append_marker);
+  const auto errors = co_await call_partitions(here, std::move(items), &append_marker, groups);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     const Place& at = places[i];
     response.markers[at.marker].topics[at.topic].partitions[at.partition].error_code = number(errors[i]);

@@ -1,8 +1,10 @@
 // The markers that end transactions, on the broker that leads their partitions.
 #pragma once
 
+#include <coordinator/group/group_coordinator.h>
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
+#include <runtime/per_shard.h>
 #include <runtime/task.h>
 
 namespace dohle::broker {
@@ -11,6 +13,7 @@ class BrokerShard;
 
 // Appends each marker to its partitions that are led here; answers once they are committed, in Kafka's errors.
 [[nodiscard]] runtime::Task<protocol::WriteTxnMarkersResponse> write_markers(
-    BrokerShard& here, const protocol::WriteTxnMarkersRequest& request);
+    BrokerShard& here, const runtime::PerShard<coordinator::GroupCoordinator>& groups,
+    const protocol::WriteTxnMarkersRequest& request);
 
 }  // namespace dohle::broker

@@ -7,11 +7,13 @@
 
 namespace dohle::broker {
 
-ShardTransactions::ShardTransactions(BrokerShard& here, const coordinator::TransactionConfig& config)
-    : here_(here),
+ShardTransactions::ShardTransactions(BrokerShard& here, ProducerIds& producer_ids,
+                                     const runtime::PerShard<coordinator::GroupCoordinator>& groups,
+                                     const coordinator::TransactionConfig& config)
+    : producer_ids_(producer_ids),
       partitions_(here, kTransactionStateTopic, config.partitions),
       peers_(here, "txn-coordinators"),
-      markers_(here),
+      markers_(here, groups),
       coordinator_(
           {.shard = here.shard(),
            .writer = partitions_,
@@ -19,10 +21,7 @@ ShardTransactions::ShardTransactions(BrokerShard& here, const coordinator::Trans
            .producer_ids = *this,
            .clock = here.settled_clock(),
            .cluster_version = [&here] { return here.image()->features().level(metadata::kTransactionFeature); }},
-          config) {
-  here.add_leadership_listener(this);
-  here.set_transactions(this);
-}
+          config) {}
 
 void ShardTransactions::connect(runtime::Shards& shards,
                                 std::vector<coordinator::TransactionCoordinator*> coordinators) {

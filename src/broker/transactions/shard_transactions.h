@@ -10,26 +10,30 @@
 
 #include <coordinator/transaction/transaction_coordinator.h>
 #include <coordinator/transaction/transaction_router.h>
+#include <replication/broker_peers.h>
+#include <replication/leadership_listener.h>
 #include <runtime/shard.h>
 
 #include "shard/broker_shard.h"
 #include "shard/led_partitions.h"
-#include "transactions/broker_peers.h"
+#include "shard/producer_ids.h"
 #include "transactions/marker_courier.h"
 
 namespace dohle::broker {
 
-class ShardTransactions final : public LeadershipListener, private coordinator::ProducerIdSource {
+class ShardTransactions final : public replication::LeadershipListener, private coordinator::ProducerIdSource {
  public:
-  // On the shard of `here`, which must outlive this object; before here.start().
-  ShardTransactions(BrokerShard& here, const coordinator::TransactionConfig& config);
+  // On the shard of `here`. All arguments but `config` must outlive this object.
+  ShardTransactions(BrokerShard& here, ProducerIds& producer_ids,
+                    const runtime::PerShard<coordinator::GroupCoordinator>& groups,
+                    const coordinator::TransactionConfig& config);
 
   // Once every shard has its own, and before the first request.
   void connect(runtime::Shards& shards, std::vector<coordinator::TransactionCoordinator*> coordinators);
   [[nodiscard]] coordinator::TransactionCoordinator& coordinator() { return coordinator_; }
   [[nodiscard]] coordinator::TransactionRouter& router() { return *router_; }
   // Ways to the coordinators of other brokers.
-  [[nodiscard]] BrokerPeers& coordinators() { return peers_; }
+  [[nodiscard]] replication::BrokerPeers& coordinators() { return peers_; }
   // No coordinator runs any more. Before the partitions close.
   [[nodiscard]] runtime::Task<void> stop();
   // Waits for the last markers. After the partitions have closed.
@@ -42,12 +46,12 @@ class ShardTransactions final : public LeadershipListener, private coordinator::
 
  private:
   [[nodiscard]] runtime::Task<std::expected<ProducerId, protocol::ErrorCode>> next() override {
-    return here_.producer_ids().next();
+    return producer_ids_.next();
   }
 
-  BrokerShard& here_;
+  ProducerIds& producer_ids_;
   LedPartitions partitions_;
-  BrokerPeers peers_;
+  replication::BrokerPeers peers_;
   MarkerCourier markers_;
   coordinator::TransactionCoordinator coordinator_;
   std::optional<coordinator::TransactionRouter> router_;

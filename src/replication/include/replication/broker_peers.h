@@ -7,18 +7,17 @@
 #include <memory>
 #include <string>
 
+#include <replication/shard_replicas.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <transport/peer.h>
 
-namespace dohle::broker {
-
-class BrokerShard;
+namespace dohle::replication {
 
 class BrokerPeers {
  public:
   // `purpose` becomes part of the client id.
-  BrokerPeers(BrokerShard& here, std::string purpose);
+  BrokerPeers(ShardReplicas& here, std::string purpose);
 
   // Null while nobody knows where it listens.
   [[nodiscard]] std::shared_ptr<transport::Peer> to(std::int32_t broker);
@@ -28,12 +27,11 @@ class BrokerPeers {
  private:
   static runtime::Task<void> leave(std::shared_ptr<transport::Peer> peer, runtime::Gate::Pass pass);
 
-  BrokerShard& here_;
+  ShardReplicas& here_;
   const std::string purpose_;
-  const std::string listener_;
   std::map<std::int32_t, std::shared_ptr<transport::Peer>> peers_;
   bool closed_ = false;
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -6,7 +6,7 @@
 
 #include <runtime/clock.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
 class BrokerSession {
  public:
@@ -35,4 +35,4 @@ class BrokerSession {
   std::atomic<runtime::MonotonicTime> doubtful_until_{};
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -6,16 +6,15 @@
 
 #include <base/ids.h>
 #include <base/uuid.h>
+#include <replication/local_broker.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-namespace dohle::broker {
-
-class Broker;
+namespace dohle::replication {
 
 class DirectoryAssigner {
  public:
-  explicit DirectoryAssigner(Broker& broker) : broker_(broker) {}
+  explicit DirectoryAssigner(LocalBroker& broker) : broker_(broker) {}
   void assigned(const TopicIdPartition& partition, const Uuid& directory);
   [[nodiscard]] runtime::Task<void> close();
 
@@ -23,11 +22,11 @@ class DirectoryAssigner {
   runtime::Task<void> send_all();
   runtime::Task<bool> send(const std::map<TopicIdPartition, Uuid>& batch);
 
-  Broker& broker_;
+  LocalBroker& broker_;
   std::map<TopicIdPartition, Uuid> waiting_;
   bool sending_ = false;
   runtime::StopSource stop_;
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

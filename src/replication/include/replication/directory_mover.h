@@ -9,22 +9,23 @@
 #include <base/ids.h>
 #include <base/uuid.h>
 #include <protocol/error_code.h>
+#include <replication/directory_assigner.h>
 #include <replication/partition.h>
+#include <replication/replica_host.h>
+#include <replication/replica_table.h>
+#include <replication/shard_replicas.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <storage/log_manager.h>
 
-#include "shard/replica_table.h"
-
-namespace dohle::broker {
-
-class BrokerShard;
+namespace dohle::replication {
 
 class DirectoryMover {
  public:
   // `in_order` is held by whoever changes which replicas there are, and what they do.
-  DirectoryMover(BrokerShard& here, storage::ShardLogs& logs, runtime::Mutex& in_order)
-      : here_(here), logs_(logs), in_order_(in_order) {}
+  DirectoryMover(ShardReplicas& here, storage::ShardLogs& logs, ReplicaHost& host, DirectoryAssigner& assigner,
+                 runtime::Mutex& in_order)
+      : here_(here), logs_(logs), host_(host), assigner_(assigner), in_order_(in_order) {}
 
   // The replica is to lie in that directory. Answered once its copy is there, or when there is nothing to do; a move to
   // elsewhere ends. One that is still to be made is made there: kReplicaNotAvailable until then.
@@ -52,8 +53,10 @@ class DirectoryMover {
   [[nodiscard]] runtime::Task<Result<>> finish(Move& move);
   runtime::Task<void> move_alone(TopicIdPartition id, Uuid directory);
 
-  BrokerShard& here_;
+  ShardReplicas& here_;
   storage::ShardLogs& logs_;
+  ReplicaHost& host_;
+  DirectoryAssigner& assigner_;
   runtime::Mutex& in_order_;
   std::map<TopicIdPartition, MoveRef> moves_;
   std::map<TopicIdPartition, Uuid> wishes_;
@@ -62,4 +65,4 @@ class DirectoryMover {
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -7,6 +7,7 @@
 
 #include <base/ids.h>
 #include <replication/in_sync_set.h>
+#include <replication/local_broker.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
@@ -14,28 +15,25 @@ namespace dohle::protocol {
 struct AlterPartitionResponse;
 }
 
-namespace dohle::broker {
-
-class Broker;
+namespace dohle::replication {
 
 class IsrUpdater {
  public:
-  using Settle =
-      std::function<void(const TopicIdPartition&, const replication::IsrProposal&, const replication::IsrAnswer&)>;
-  IsrUpdater(Broker& broker, Settle settle) : broker_(broker), settle_(std::move(settle)) {}
+  using Settle = std::function<void(const TopicIdPartition&, const IsrProposal&, const IsrAnswer&)>;
+  IsrUpdater(LocalBroker& broker, Settle settle) : broker_(broker), settle_(std::move(settle)) {}
 
   // Takes the place of an older one that is not sent yet.
-  void propose(const TopicIdPartition& partition, replication::IsrProposal proposal);
+  void propose(const TopicIdPartition& partition, IsrProposal proposal);
   [[nodiscard]] runtime::Task<void> close();
 
  private:
-  using Proposals = std::map<TopicIdPartition, replication::IsrProposal>;
+  using Proposals = std::map<TopicIdPartition, IsrProposal>;
   runtime::Task<void> send_all();
   // False when the controller took nothing of it.
   runtime::Task<bool> send(const Proposals& batch);
   void settle(const Proposals& batch, const protocol::AlterPartitionResponse& answer);
 
-  Broker& broker_;
+  LocalBroker& broker_;
   Settle settle_;
   Proposals waiting_;
   bool sending_ = false;
@@ -43,4 +41,4 @@ class IsrUpdater {
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -9,17 +9,17 @@
 #include <replication/partition.h>
 #include <runtime/clock.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
 // Checks the batches of `read`, and makes their segment suspect if one is damaged. Keeps those before it in `read`;
 // kCorrupt when there are none.
-[[nodiscard]] Result<> keep_valid_batches(storage::Log& log, replication::PartitionRead& read);
+[[nodiscard]] Result<> keep_valid_batches(storage::Log& log, PartitionRead& read);
 
 class ReadVerifier {
  public:
   // Whether `read`, which came from a file, is to be checked.
-  [[nodiscard]] bool is_due(replication::Partition& partition, const replication::ReadRequest& request,
-                            const replication::PartitionRead& read, runtime::MonotonicTime now);
+  [[nodiscard]] bool is_due(Partition& partition, const ReadRequest& request, const PartitionRead& read,
+                            runtime::MonotonicTime now);
 
  private:
   static constexpr double kBytesPerSecond = 8 << 20;
@@ -29,4 +29,4 @@ class ReadVerifier {
   runtime::MonotonicTime refilled_at_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

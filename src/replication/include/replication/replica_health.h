@@ -11,27 +11,25 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <metadata/partition_registration.h>
+#include <replication/directory_assigner.h>
+#include <replication/replica_table.h>
+#include <replication/shard_replicas.h>
 #include <replication/withdrawal.h>
 #include <runtime/clock.h>
+#include <runtime/per_shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "shard/replica_table.h"
-
-namespace dohle::storage {
-class ShardLogs;
-}
-
-namespace dohle::broker {
-
-class BrokerShard;
+namespace dohle::replication {
 
 class ReplicaHealth {
  public:
-  ReplicaHealth(BrokerShard& here, storage::ShardLogs& logs) : here_(here), logs_(logs) {}
+  ReplicaHealth(ShardReplicas& here, storage::ShardLogs& logs, DirectoryAssigner& assigner,
+                const runtime::PerShard<ReplicaHealth>& all)
+      : here_(here), logs_(logs), assigner_(assigner), all_(all) {}
 
   // The metadata of a replica has been applied.
-  void on_applied(replication::Partition& partition, const metadata::PartitionRegistration& registration);
+  void on_applied(Partition& partition, const metadata::PartitionRegistration& registration);
   // An append, or the creation of the log, failed for lack of space.
   void on_no_space(const TopicIdPartition& id);
   void on_damage(const TopicIdPartition& id);
@@ -62,16 +60,18 @@ class ReplicaHealth {
   runtime::Task<void> run();
   // False when it needs no more watching.
   bool review(const TopicIdPartition& id, Watched& watched);
-  [[nodiscard]] replication::ReplicaStatus status_of(const TopicIdPartition& id, replication::Partition* partition,
-                                                     const metadata::PartitionRegistration& registration,
-                                                     const Watched& watched) const;
+  [[nodiscard]] ReplicaStatus status_of(const TopicIdPartition& id, Partition* partition,
+                                        const metadata::PartitionRegistration& registration,
+                                        const Watched& watched) const;
   void withdraw(const TopicIdPartition& id, Watched& watched, bool is_leader, bool is_full);
-  void return_replica(const replication::Partition& partition, Watched& watched);
+  void return_replica(const Partition& partition, Watched& watched);
   runtime::Task<void> repair(PartitionRef partition);
   runtime::Task<Result<>> scan_and_repair(const PartitionRef& partition, Watched& watched);
 
-  BrokerShard& here_;
+  ShardReplicas& here_;
   storage::ShardLogs& logs_;
+  DirectoryAssigner& assigner_;
+  const runtime::PerShard<ReplicaHealth>& all_;
   std::map<TopicIdPartition, Watched> watched_;  // an entry stays while it is being repaired
   Time alert_at_;                                // when all shards may next be alerted to a full disk
   std::size_t repairs_ = 0;
@@ -80,4 +80,4 @@ class ReplicaHealth {
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -12,16 +12,14 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <replication/repair_decision.h>
+#include <replication/replica_table.h>
+#include <replication/shard_replicas.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <storage/damage.h>
 #include <transport/peer.h>
 
-#include "shard/replica_table.h"
-
-namespace dohle::broker {
-
-class BrokerShard;
+namespace dohle::replication {
 
 // The replica id of a repair's fetches: Kafka's for a debugging consumer.
 inline constexpr std::int32_t kRepairReplicaId = -2;
@@ -29,7 +27,7 @@ inline constexpr std::int32_t kRepairReplicaId = -2;
 class ReplicaRepair {
  public:
   // `here` and `stop` outlive the object.
-  ReplicaRepair(BrokerShard& here, PartitionRef partition, runtime::StopSource& stop)
+  ReplicaRepair(ShardReplicas& here, PartitionRef partition, runtime::StopSource& stop)
       : here_(here), partition_(std::move(partition)), log_(&partition_->log()), stop_(stop) {}
 
   // `ranges`: from Log::find_damage(). Repairs the segments that it can; the error is that of the first other one.
@@ -40,15 +38,14 @@ class ReplicaRepair {
   [[nodiscard]] runtime::Task<Result<>> repair_segment(Offset base, const std::vector<storage::DamagedRange>& ranges);
   [[nodiscard]] runtime::Task<Result<storage::Replacement>> fetch_replacement(storage::DamagedRange range);
   // Puts the batches of a copy with records into `batches`.
-  [[nodiscard]] runtime::Task<replication::PeerCopy> ask(BrokerId broker, replication::RepairFetch fetch,
-                                                         std::vector<std::uint8_t>& batches);
+  [[nodiscard]] runtime::Task<PeerCopy> ask(BrokerId broker, RepairFetch fetch, std::vector<std::uint8_t>& batches);
   void report(const storage::RepairReport& done);
 
-  BrokerShard& here_;
+  ShardReplicas& here_;
   PartitionRef partition_;
   storage::Log* log_;  // valid while check_wanted() passes
   runtime::StopSource& stop_;
   std::map<BrokerId, std::shared_ptr<transport::Peer>> peers_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -10,9 +10,9 @@
 #include <base/ids.h>
 #include <replication/partition.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
-using PartitionRef = std::shared_ptr<replication::Partition>;
+using PartitionRef = std::shared_ptr<Partition>;
 
 class ReplicaTable {
  public:
@@ -39,4 +39,4 @@ class ReplicaTable {
   HashMap<TopicIdPartition, PartitionRef> by_id_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

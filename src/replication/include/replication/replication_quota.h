@@ -11,7 +11,7 @@
 
 #include <runtime/clock.h>
 
-namespace dohle::broker {
+namespace dohle::replication {
 
 class ReplicationQuota {
  public:
@@ -40,4 +40,4 @@ struct ReplicationQuotas {
   ReplicationQuota directories;  // from one log directory to another
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

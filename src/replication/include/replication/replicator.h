@@ -2,30 +2,29 @@
 // in-sync sets of those led here, and tells both what the metadata says of brokers.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include <base/ids.h>
 #include <metadata/publisher.h>
+#include <replication/isr_updater.h>
 #include <replication/replica_fetcher.h>
+#include <replication/replica_health.h>
 #include <replication/replica_host.h>
+#include <replication/replica_table.h>
+#include <replication/shard_replicas.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "shard/isr_updater.h"
-#include "shard/replica_table.h"
+namespace dohle::replication {
 
-namespace dohle::broker {
-
-class BrokerShard;
-
-class Replicator final : public replication::ReplicaHost {
+class Replicator final : public ReplicaHost {
  public:
-  // With what the broker was configured to. Reads the replicas and the metadata of `here`.
-  explicit Replicator(BrokerShard& here);
+  // `wake_followers` completes the waiting fetches of followers on all shards.
+  Replicator(ShardReplicas& here, ReplicaHealth& health, std::function<void()> wake_followers);
 
   // From now on, under the partition's present epoch.
   void follow(const PartitionRef& partition, BrokerId leader);
@@ -36,38 +35,35 @@ class Replicator final : public replication::ReplicaHost {
   void on_brokers_changed(const metadata::MetadataUpdate& update);
   // Of records from other brokers, so far.
   [[nodiscard]] std::uint64_t bytes_received() const;
-  // Where `broker` listens for other brokers.
-  [[nodiscard]] std::optional<runtime::Endpoint> endpoint_of(const metadata::MetadataImage& image,
-                                                             BrokerId broker) const;
   // Waits for what is under way. Before the partitions go.
   [[nodiscard]] runtime::Task<void> close();
 
-  // replication::ReplicaHost
+  // ReplicaHost
   [[nodiscard]] BrokerId self() const override;
   [[nodiscard]] std::int64_t broker_epoch() const override;
   [[nodiscard]] runtime::MonotonicTime now() const override;
   [[nodiscard]] runtime::Duration lag_time_max() const override { return lag_time_max_; }
-  [[nodiscard]] std::optional<replication::LiveBroker> live(BrokerId broker) const override;
-  [[nodiscard]] runtime::Duration fetch_pause(const replication::Partition& partition) const override;
-  void count_fetched(const replication::Partition& partition, std::uint64_t bytes) override;
-  void propose_isr(const replication::Partition& partition, replication::IsrProposal proposal) override;
-  [[nodiscard]] replication::ReplicaDirectory directory_of(const TopicIdPartition& partition,
-                                                           BrokerId broker) const override;
-  void on_no_space(const replication::Partition& partition) override;
-  void on_damage(const replication::Partition& partition) override;
+  [[nodiscard]] std::optional<LiveBroker> live(BrokerId broker) const override { return here_.live(broker); }
+  [[nodiscard]] runtime::Duration fetch_pause(const Partition& partition) const override;
+  void count_fetched(const Partition& partition, std::uint64_t bytes) override;
+  void propose_isr(const Partition& partition, IsrProposal proposal) override;
+  [[nodiscard]] ReplicaDirectory directory_of(const TopicIdPartition& partition, BrokerId broker) const override {
+    return here_.directory_of(partition, broker);
+  }
+  void on_no_space(const Partition& partition) override;
+  void on_damage(const Partition& partition) override;
 
  private:
-  using FetcherRef = std::shared_ptr<replication::ReplicaFetcher>;
-  void settle(const TopicIdPartition& id, const replication::IsrProposal& proposal,
-              const replication::IsrAnswer& answer);
+  using FetcherRef = std::shared_ptr<ReplicaFetcher>;
+  void settle(const TopicIdPartition& id, const IsrProposal& proposal, const IsrAnswer& answer);
   runtime::Task<void> review_in_turn();
   runtime::Task<void> call_followers();
   runtime::Task<void> close_fetcher(FetcherRef fetcher);
 
-  BrokerShard& here_;
-  const replication::FetcherConfig config_;
+  ShardReplicas& here_;
+  ReplicaHealth& health_;
+  const std::function<void()> wake_followers_;
   const runtime::Duration lag_time_max_;
-  const std::string listener_;  // of brokers for each other
   IsrUpdater isr_updater_;
   std::map<BrokerId, FetcherRef> fetchers_;  // by leader
   std::map<TopicIdPartition, BrokerId> followed_;
@@ -79,4 +75,4 @@ class Replicator final : public replication::ReplicaHost {
   runtime::Gate gate_;
 };
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

@@ -8,10 +8,9 @@
 #include <base/hash_map.h>
 #include <base/ids.h>
 #include <metadata/publisher.h>
+#include <replication/replication_quota.h>
 
-#include "shard/replication_quota.h"
-
-namespace dohle::broker {
+namespace dohle::replication {
 
 class ThrottledReplicas {
  public:
@@ -39,4 +38,4 @@ class ThrottledReplicas {
 // The rates that are in force on this broker: its own, else those of all brokers.
 void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, ReplicationQuotas& quotas);
 
-}  // namespace dohle::broker
+}  // namespace dohle::replication

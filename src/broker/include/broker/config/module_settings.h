@@ -6,7 +6,7 @@
 #include <coordinator/share/share_coordinator_config.h>
 #include <coordinator/transaction/transaction_config.h>
 #include <raft/driver.h>
-#include <replication/replica_fetcher.h>
+#include <replication/local_broker.h>
 #include <storage/log_config.h>
 #include <storage/log_manager.h>
 #include <transport/connection_limits.h>
@@ -21,7 +21,7 @@ namespace dohle::broker::config {
 // cluster_id is left to the caller. `canonical_host_name` stands for listeners without a host; those without a port (0:
 // any free one) are left out, the voter keeps the endpoints it was formatted with.
 [[nodiscard]] raft::RaftConfig raft_config(const ServerConfig& server, std::string_view canonical_host_name);
-[[nodiscard]] replication::FetcherConfig fetcher_config(const ServerConfig& server);
+[[nodiscard]] replication::ReplicationConfig replication_config(const ServerConfig& server);
 // replica.selector.class is Kafka's RackAwareReplicaSelector, which sends readers to a replica in their rack (KIP-392).
 [[nodiscard]] bool prefers_near_replicas(const ServerConfig& server);
 [[nodiscard]] coordinator::GroupConfig group_config(const ServerConfig& server);

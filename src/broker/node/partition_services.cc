@@ -1,0 +1,47 @@
+#include "node/partition_services.h"
+
+#include <storage/log_manager.h>
+
+#include "dispatch/handler_table.h"
+
+namespace dohle::broker {
+
+PartitionServices::PartitionServices(std::size_t index, const Parts& parts)
+    : services_(parts.services),
+      here_(parts.shards.at(index), parts.broker, parts.metadata, parts.broker.logs().on(index),
+            handler_table().size()),
+      authorizer_(parts.broker.settings().authorizer, {.acls = [this] { return &here_.image()->security().acls; },
+                                                       .now_ms = [this] { return here_.shard().clock().now().ms(); }}),
+      fetch_sessions_(parts.fetch_session_slots, index, parts.broker.shard_count(), here_.shard().random()),
+      resting_partitions_(here_, services_.all<RestingPartitions>(), services_.all<FetchSessions>()),
+      topic_creator_(parts.broker.controller(), parts.topic_shape, parts.broker.settings().request_timeout_ms),
+      producer_ids_(parts.broker),
+      client_quotas_(here_.shard(), parts.shards.at(0), parts.broker.meters(), parts.broker.settings().quota_window),
+      replicas_(here_, services_.all<replication::ReplicaHealth>(),
+                {.log_config = parts.log_config,
+                 .before_update = [this](const auto& update) { client_quotas_.on_metadata_update(update); },
+                 .on_topic_deleted = [this](const TopicId& topic) { here_.metrics().forget(topic); },
+                 .wake_followers = [this] { wake_followers(); }}),
+      dispatcher_(here_, services_) {
+  fetch_sessions_.set_watcher(&resting_partitions_);
+  parts.broker.set_shard(index, here_);
+  services_.add(index, authorizer_, fetch_sessions_, resting_partitions_, topic_creator_, producer_ids_, slow_appends_,
+                client_quotas_, replicas_.replicator(), replicas_.directory_mover());
+}
+
+void PartitionServices::wake_followers() {
+  for (std::size_t i = 0; i < here_.broker().shard_count(); ++i) {
+    auto& sessions = services_.get<FetchSessions>(i);
+    here_.broker().at(i).shard().executor().post([&sessions] { sessions.call_followers(); });
+  }
+}
+
+runtime::Task<void> PartitionServices::close() {
+  co_await replicas_.stop();
+  co_await topic_creator_.close();
+  co_await replicas_.drain();
+  resting_partitions_.close();
+  co_await replicas_.close();
+}
+
+}  // namespace dohle::broker

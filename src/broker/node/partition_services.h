@@ -1,0 +1,65 @@
+// PartitionServices: owns and wires the services of one shard that serve its partitions. They work without the
+// coordinators, which BrokerPart adds.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include <metadata/publisher.h>
+#include <replication/replica_manager.h>
+#include <runtime/shard.h>
+#include <runtime/task.h>
+#include <security/authorizer.h>
+
+#include "dispatch/dispatcher.h"
+#include "dispatch/service_table.h"
+#include "fetch/fetch_session.h"
+#include "fetch/resting_partitions.h"
+#include "produce/slow_appends.h"
+#include "quotas/shard_quotas.h"
+#include "shard/auto_topic_creator.h"
+#include "shard/broker_shard.h"
+#include "shard/producer_ids.h"
+
+namespace dohle::broker {
+
+class PartitionServices {
+ public:
+  // The references outlive the object.
+  struct Parts {
+    runtime::Shards& shards;
+    Broker& broker;
+    ServiceTable& services;
+    metadata::ShardMetadata& metadata;
+    std::size_t fetch_session_slots = 1000;
+    std::function<storage::LogConfig(const metadata::MetadataImage&, const std::string& topic)> log_config;
+    std::function<InternalTopicShape(std::string_view topic)> topic_shape;
+  };
+  // On shard `index`. Adds the shard to the broker, and its services to the table.
+  PartitionServices(std::size_t index, const Parts& parts);
+
+  [[nodiscard]] BrokerShard& shard() { return here_; }
+  [[nodiscard]] replication::ReplicaManager& replicas() { return replicas_; }
+  [[nodiscard]] Dispatcher& dispatcher() { return dispatcher_; }
+  // Ends all waiting requests, and waits for those in flight.
+  [[nodiscard]] runtime::Task<void> close();
+
+ private:
+  void wake_followers();
+
+  ServiceTable& services_;
+  BrokerShard here_;
+  security::Authorizer authorizer_;  // requests are served only after the metadata has caught up
+  FetchSessions fetch_sessions_;
+  RestingPartitions resting_partitions_;
+  AutoTopicCreator topic_creator_;
+  ProducerIds producer_ids_;
+  SlowAppends slow_appends_;
+  ShardQuotas client_quotas_;
+  replication::ReplicaManager replicas_;
+  Dispatcher dispatcher_;
+};
+
+}  // namespace dohle::broker

@@ -1,0 +1,73 @@
+// LocalBroker: what the replicas on all shards of this broker share. Any shard may read it.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <base/hash_map.h>
+#include <base/ids.h>
+#include <metadata/controller_channel.h>
+#include <replication/broker_session.h>
+#include <replication/replica_fetcher.h>
+#include <replication/replication_quota.h>
+#include <runtime/clock.h>
+#include <transport/connection_security.h>
+
+namespace dohle::storage {
+class LogManager;
+}
+
+namespace dohle::replication {
+
+struct ReplicationConfig {
+  FetcherConfig fetcher;
+  runtime::Duration lag_time_max{0};  // replica.lag.time.max.ms
+  std::string inter_broker_listener;
+  std::vector<std::string> log_dirs;
+};
+
+class LocalBroker {
+ public:
+  LocalBroker(BrokerId id, std::size_t shard_count, ReplicationConfig config)
+      : id_(id), shard_count_(shard_count), config_(std::move(config)) {}
+
+  [[nodiscard]] BrokerId id() const { return id_; }
+  [[nodiscard]] const ReplicationConfig& replication_config() const { return config_; }
+  [[nodiscard]] std::size_t shard_count() const { return shard_count_; }
+  // Where a partition lives; the same on every start with the same number of shards.
+  [[nodiscard]] std::size_t shard_of(const TopicIdPartition& id) const { return shard_of(id, shard_count_); }
+  [[nodiscard]] static std::size_t shard_of(const TopicIdPartition& id, std::size_t shards) {
+    return FixedHash{}(id) % shards;
+  }
+  [[nodiscard]] metadata::ControllerChannel& controller() { return *controller_; }
+  [[nodiscard]] storage::LogManager& logs() { return *logs_; }
+  // Of this incarnation, -1 before it is registered.
+  [[nodiscard]] std::int64_t epoch() const { return epoch_.load(std::memory_order_relaxed); }
+  void set_epoch(std::int64_t epoch) { epoch_.store(epoch, std::memory_order_relaxed); }
+  [[nodiscard]] BrokerSession& session() { return session_; }
+  [[nodiscard]] ReplicationQuotas& quotas() { return quotas_; }
+  // For connections to the inter-broker listener.
+  [[nodiscard]] const transport::ClientSecurityRef& peer_security() const { return peer_security_; }
+
+  // Before the shards start.
+  void set_controller(metadata::ControllerChannel& controller) { controller_ = &controller; }
+  void set_logs(storage::LogManager& logs) { logs_ = &logs; }
+  void set_peer_security(transport::ClientSecurityRef security) { peer_security_ = std::move(security); }
+
+ private:
+  BrokerId id_;
+  std::size_t shard_count_;
+  ReplicationConfig config_;
+  metadata::ControllerChannel* controller_ = nullptr;
+  storage::LogManager* logs_ = nullptr;
+  std::atomic<std::int64_t> epoch_{-1};
+  BrokerSession session_;
+  ReplicationQuotas quotas_;
+  transport::ClientSecurityRef peer_security_;
+};
+
+}  // namespace dohle::replication

@@ -1,0 +1,55 @@
+#include <replication/shard_replicas.h>
+
+#include <storage/log_manager.h>
+
+namespace dohle::replication {
+
+std::expected<Partition*, protocol::ErrorCode> ShardReplicas::leader_of(const TopicIdPartition& id) const {
+  const auto partition = replica_of(id);
+  if (partition && !(*partition)->is_leader()) return std::unexpected(protocol::ErrorCode::kNotLeaderOrFollower);
+  return partition;
+}
+
+std::expected<Partition*, protocol::ErrorCode> ShardReplicas::replica_of(const TopicIdPartition& id) const {
+  using protocol::ErrorCode;
+  const PartitionRef* partition = partitions_.find(id);
+  if (partition == nullptr) {
+    if (without_log_.contains(id)) return std::unexpected(ErrorCode::kKafkaStorageError);
+    return std::unexpected(image()->topics().find(id) == nullptr ? ErrorCode::kUnknownTopicOrPartition
+                                                                 : ErrorCode::kNotLeaderOrFollower);
+  }
+  return partition->get();
+}
+
+runtime::SettledClock& ShardReplicas::settled_clock() { return logs_.settled_clock(); }
+
+runtime::Task<void> ShardReplicas::settled() {
+  const auto pass = gate_.enter();
+  const auto hold = co_await in_order_.lock();
+}
+
+std::optional<LiveBroker> ShardReplicas::live(BrokerId broker) const {
+  const auto* known = image()->cluster().broker(broker.value());
+  if (known == nullptr || known->fenced) return std::nullopt;
+  return LiveBroker{.epoch = known->epoch, .may_join = !known->in_controlled_shutdown};
+}
+
+ReplicaDirectory ShardReplicas::directory_of(const TopicIdPartition& partition, BrokerId broker) const {
+  const auto* registration = image()->topics().find(partition);
+  const auto* known = image()->cluster().broker(broker.value());
+  if (registration == nullptr || known == nullptr) return ReplicaDirectory::kOffline;
+  const Uuid directory = registration->directory(broker.value());
+  if (directory == metadata::kDirectoryLost) return ReplicaDirectory::kWithdrawn;
+  return known->has_online_directory(directory) ? ReplicaDirectory::kOnline : ReplicaDirectory::kOffline;
+}
+
+std::optional<runtime::Endpoint> ShardReplicas::endpoint_of(const metadata::MetadataImage& image,
+                                                            BrokerId broker) const {
+  const auto* known = image.cluster().broker(broker.value());
+  const auto* endpoint =
+      known == nullptr ? nullptr : known->endpoint(broker_.replication_config().inter_broker_listener);
+  if (endpoint == nullptr) return std::nullopt;
+  return runtime::Endpoint{endpoint->host, endpoint->port};
+}
+
+}  // namespace dohle::replication
