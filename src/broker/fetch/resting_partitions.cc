@@ -72,8 +72,8 @@ RestingPartitions::~RestingPartitions() = default;
 void RestingPartitions::watch(std::int32_t session_id, std::vector<RestingPartition> partitions) {
   on_their_shards(
       here_, std::move(partitions), [this](const auto& resting) { return here_.broker().shard_of(resting.id); },
-      [this, session_id](BrokerShard& owner, const auto& part) {
-        all_shards_.at(owner.index()).place(session_id, part);
+      [&all = all_shards_, session_id](BrokerShard& owner, const auto& part) {
+        all.at(owner.index()).place(session_id, part);
       });
 }
 
@@ -114,8 +114,8 @@ void RestingPartitions::tell_news() {
   on_their_shards(
       here_, std::move(news),
       [this](const News& one) { return FetchSessions::shard_of(one.session_id, here_.broker().shard_count()); },
-      [this](BrokerShard& home, const auto& part) {
-        for (const auto& one : part) sessions_.at(home.index()).wake(one.session_id, one.place);
+      [&sessions = sessions_](BrokerShard& home, const auto& part) {
+        for (const auto& one : part) sessions.at(home.index()).wake(one.session_id, one.place);
       });
 }
 
