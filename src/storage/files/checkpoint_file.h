@@ -9,7 +9,7 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <runtime/file_system.h>
-#include <storage/log_directory.h>
+#include <storage/checkpoints.h>
 
 namespace dohle::storage {
 

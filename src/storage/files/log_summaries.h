@@ -11,7 +11,7 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <runtime/file_system.h>
-#include <storage/log_directory.h>
+#include <storage/checkpoints.h>
 
 #include "files/checkpoint_file.h"
 

@@ -83,6 +83,12 @@ Result<ReadInfo> Log::State::tell_damage(Result<ReadInfo> read) {
   return read;
 }
 
+void Log::State::collect_damage() {
+  for (auto& [base, segment] : segments) {
+    if (segment->take_skipped_damage()) suspects.add(base, true);
+  }
+}
+
 Result<> Log::State::read_end_once() {
   if (!end_is_unread) return {};
   DOHLE_TRY(LogLoader(*this).read_log_end());

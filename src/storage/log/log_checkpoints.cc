@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <storage/log_directory.h>
+#include <storage/checkpoints.h>
 
 #include "log/log_state.h"
 

@@ -168,7 +168,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   SuspectSegments suspects;
   runtime::Mutex rewriting;  // held by the cleaner or a repair: they use the same temporary files
 
-  // repair/log_repair.cc: makes the segments suspect in which a start skipped damage.
+  // log.cc: makes the segments suspect in which a start skipped damage.
   void collect_damage();
 
  private:

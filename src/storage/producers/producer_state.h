@@ -12,7 +12,7 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <records/batch.h>
-#include <storage/log.h>
+#include <storage/log_types.h>
 
 #include "segment/transaction_index.h"
 

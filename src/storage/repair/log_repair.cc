@@ -48,12 +48,6 @@ Task<Result<RepairReport>> run_repair(LogRepair repair, Offset base, Replacement
 
 }  // namespace
 
-void Log::State::collect_damage() {
-  for (auto& [base, segment] : segments) {
-    if (segment->take_skipped_damage()) suspects.add(base, true);
-  }
-}
-
 void Log::suspect_damage(OffsetSpan offsets) {
   Segments& segments = state_->segments;
   for (auto at = segments.floor(offsets.first); at != segments.end() && at->first < offsets.end; ++at) {

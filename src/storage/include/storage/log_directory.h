@@ -15,54 +15,19 @@
 #include <base/result.h>
 #include <base/uuid.h>
 #include <runtime/shard.h>
+#include <storage/checkpoints.h>
 #include <storage/commit_log.h>
 #include <storage/meta_properties.h>
 
 namespace dohle::storage {
 
-// Text checkpoints: offsets by partition.
-using OffsetMap = std::map<TopicPartition, Offset>;
-// Zero for a partition that is not in there.
-[[nodiscard]] inline Offset offset_of(const OffsetMap& offsets, const TopicPartition& partition) {
-  const auto at = offsets.find(partition);
-  return at == offsets.end() ? Offset(0) : at->second;
-}
-
-struct LogSummary;
-using LogSummaries = std::map<TopicPartition, LogSummary>;
-
-// One log's entries in the four checkpoints.
-struct LogCheckpoint {
-  Offset recovery_point{0};
-  Offset log_start{0};
-  Offset high_watermark{0};
-  Offset cleaned_end{0};
-};
-
-struct DirectoryCheckpoints {
-  OffsetMap recovery_points;
-  OffsetMap log_starts;
-  OffsetMap high_watermarks;
-  OffsetMap cleaned_ends;  // of compacted logs
-  bool recovery_points_damaged = false;
-};
-
-// The next content of the checkpoints. Without a map, a file keeps its entries.
-struct CollectedOffsets {
-  std::optional<OffsetMap> recovery_points;
-  std::optional<OffsetMap> log_starts;
-  std::optional<OffsetMap> high_watermarks;
-  std::optional<OffsetMap> cleaned_ends;
-  std::vector<TopicPartition> unopened;  // these keep the entries that they had at startup
-};
-
-class LogDirectory {
+class LogDirectory final : public CheckpointStore {
  public:
   // Creates the directory when absent, takes its lock, reads and removes the clean marker. Blocks; on the owner shard.
   // kLocked, kPermissionDenied, kMalformed: one sentence that names the file.
   [[nodiscard]] static Result<std::unique_ptr<LogDirectory>> open(const std::string& path, runtime::Shards& shards,
                                                                   std::size_t owner_shard);
-  ~LogDirectory();
+  ~LogDirectory() override;
 
   [[nodiscard]] const std::string& path() const;
   [[nodiscard]] std::size_t owner_shard() const;
@@ -112,7 +77,7 @@ class LogDirectory {
   [[nodiscard]] runtime::Task<LogCheckpoint> initial_checkpoint(TopicPartition partition);
   // From any shard. Completes once the partition's entries on disk do not exceed `limits`, which are all zero for a log
   // that is about to be created. Concurrent calls share writes. After an error write_checkpoints() tries again.
-  [[nodiscard]] runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits);
+  [[nodiscard]] runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits) override;
   // From any shard, before offsets are collected for write_checkpoints(): they then cannot undo a lower_checkpoints().
   [[nodiscard]] runtime::Task<runtime::Unit> begin_collecting_offsets();
   // Of the logs that a clean stop left; none without, and none the second time.
