@@ -7,10 +7,10 @@
 
 #include "durability/look_until_warm.h"
 #include "files/log_files.h"
+#include "log/log_loader.h"
 #include "log/log_reader.h"
 #include "log/log_state.h"
 #include "producers/producer_history.h"
-#include "recovery/log_loader.h"
 
 namespace dohle::storage {
 

@@ -17,19 +17,19 @@
 #include <storage/log.h>
 
 #include "cleaner/clean_plan.h"
+#include "durability/delayed_deletes.h"
+#include "durability/durable_ends.h"
+#include "durability/group_commit.h"
+#include "durability/unsynced_files.h"
 #include "log/append.h"
-#include "log/delayed_deletes.h"
-#include "log/durable_ends.h"
-#include "log/group_commit.h"
 #include "log/leader_epoch_cache.h"
 #include "log/placement.h"
 #include "log/retention.h"
 #include "log/tail_cache.h"
-#include "log/unsynced_files.h"
 #include "producers/producer_snapshot_files.h"
 #include "producers/producer_state.h"
-#include "repair/suspect_segments.h"
 #include "segment/segments.h"
+#include "segment/suspect_segments.h"
 
 namespace dohle::storage {
 

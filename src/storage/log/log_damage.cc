@@ -9,7 +9,7 @@
 #include <storage/catch_up_file.h>
 
 #include "files/log_files.h"
-#include "recovery/log_loader.h"
+#include "log/log_loader.h"
 #include "segment/sound_batches.h"
 
 namespace dohle::storage {

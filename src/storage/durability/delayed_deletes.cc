@@ -1,4 +1,4 @@
-#include "log/delayed_deletes.h"
+#include "durability/delayed_deletes.h"
 
 #include <base/log.h>
 

@@ -1,4 +1,4 @@
-#include "log/group_commit.h"
+#include "durability/group_commit.h"
 
 #include <algorithm>
 #include <utility>

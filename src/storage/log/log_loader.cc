@@ -1,4 +1,4 @@
-#include "recovery/log_loader.h"
+#include "log/log_loader.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "log/durable_ends.h"
+#include "durability/durable_ends.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "log/unsynced_files.h"
+#include "durability/unsynced_files.h"
 
 #include <utility>
 
