@@ -11,8 +11,8 @@
 #include <dohle/streams/builder.h>
 #include <dohle/streams/json.h>
 
-#include "core/commit_metadata.h"
-#include "core/task.h"
+#include "task/commit_metadata.h"
+#include "task/task.h"
 
 namespace dohle::v1::streams::detail {
 namespace {

@@ -3,9 +3,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "backend/byte_store.h"
 #include "core/time_math.h"
 #include "core/wire.h"
-#include "state/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 namespace {

@@ -12,11 +12,11 @@
 
 #include <dohle/streams/processor.h>
 
+#include "backend/byte_store.h"
+#include "backend/memory_budget.h"
 #include "core/record_collector.h"
 #include "core/task_config.h"
 #include "core/time_math.h"
-#include "state/byte_store.h"
-#include "state/memory_budget.h"
 
 namespace dohle::v1::streams::detail {
 

@@ -8,7 +8,7 @@
 
 #include <dohle/streams/erased.h>
 
-#include "core/task_node.h"
+#include "task/task_node.h"
 
 namespace dohle::v1::streams::detail {
 

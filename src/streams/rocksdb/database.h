@@ -11,8 +11,8 @@
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
+#include "backend/byte_store.h"
 #include "rocksdb/range_cache.h"
-#include "state/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 

@@ -13,7 +13,7 @@
 
 #include <base/hash_map.h>
 
-#include "state/byte_store.h"
+#include "backend/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 

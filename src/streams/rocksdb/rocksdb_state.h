@@ -7,7 +7,7 @@
 
 #include <runtime/file_system.h>
 
-#include "runtime/local_state.h"
+#include "backend/local_state.h"
 
 namespace dohle::v1::streams::detail {
 

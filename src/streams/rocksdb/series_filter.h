@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "backend/byte_store.h"
 #include "rocksdb/range_cache.h"
-#include "state/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 

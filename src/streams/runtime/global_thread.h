@@ -10,9 +10,9 @@
 
 #include <client/consumer.h>
 
-#include "core/task.h"
 #include "runtime/instance.h"
 #include "runtime/task_offsets.h"
+#include "task/task.h"
 
 namespace dohle::v1::streams::detail {
 

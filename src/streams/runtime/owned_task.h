@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/task.h"
 #include "runtime/instance.h"
 #include "runtime/task_offsets.h"
+#include "task/task.h"
 
 namespace dohle::v1::streams::detail {
 

@@ -10,7 +10,7 @@
 #include <runtime/live/monitor.h>
 #include <runtime/random.h>
 
-#include "runtime/local_state.h"
+#include "backend/local_state.h"
 
 namespace dohle::v1::streams::detail {
 

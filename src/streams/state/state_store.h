@@ -11,9 +11,9 @@
 
 #include <dohle/streams/stores.h>
 
+#include "backend/byte_store.h"
 #include "core/task_context.h"
 #include "core/wire.h"
-#include "state/byte_store.h"
 #include "state/record_cache.h"
 
 namespace dohle::v1::streams::detail {

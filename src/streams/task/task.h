@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/task_context.h"
-#include "core/task_node.h"
-#include "core/time_heap.h"
 #include "core/topology_plan.h"
+#include "task/task_node.h"
+#include "task/time_heap.h"
 
 namespace dohle::v1::streams::detail {
 

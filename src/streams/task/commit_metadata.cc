@@ -1,4 +1,4 @@
-#include "core/commit_metadata.h"
+#include "task/commit_metadata.h"
 
 #include <algorithm>
 #include <stdexcept>

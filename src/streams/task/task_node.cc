@@ -1,4 +1,4 @@
-#include "core/task_node.h"
+#include "task/task_node.h"
 
 #include <algorithm>
 #include <memory>

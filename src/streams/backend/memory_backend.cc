@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "state/byte_store.h"
+#include "backend/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/task.h"
+#include "task/task.h"
 
 namespace dohle::v1::streams {
 namespace detail {

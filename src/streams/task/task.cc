@@ -1,4 +1,4 @@
-#include "core/task.h"
+#include "task/task.h"
 
 #include <algorithm>
 #include <map>
@@ -9,8 +9,8 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
-#include "core/commit_metadata.h"
 #include "state/suppression_buffer.h"
+#include "task/commit_metadata.h"
 
 namespace dohle::v1::streams::detail {
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "state/byte_store.h"
+#include "backend/byte_store.h"
 
 namespace dohle::v1::streams::detail {
 

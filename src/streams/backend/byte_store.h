@@ -12,7 +12,7 @@
 #include <dohle/result.h>
 #include <dohle/streams/stores.h>
 
-#include "state/memory_budget.h"
+#include "backend/memory_budget.h"
 
 namespace dohle::v1::streams::detail {
 

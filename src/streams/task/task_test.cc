@@ -1,4 +1,4 @@
-#include "core/task.h"
+#include "task/task.h"
 
 #include <deque>
 #include <map>
@@ -13,7 +13,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/commit_metadata.h"
+#include "task/commit_metadata.h"
 
 namespace dohle::v1::streams::detail {
 namespace {
