@@ -9,7 +9,7 @@ add_library(dohle_tools STATIC ${tools})
 target_include_directories(dohle_tools PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/tools)
 target_link_libraries(dohle_tools PUBLIC dohle_client dohle_broker)
 dohle_batch(dohle_tools)
-dohle_optimize_for_size(tools/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
+dohle_optimize_for_size(tools/cli/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
                         tools/storage/*.cc tools/topics/*.cc tools/cli/options.cc tools/cli/subcommands.cc tools/cli/config_providers.cc tools/cli/json_file.cc
                         tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc)
 

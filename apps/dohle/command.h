@@ -4,11 +4,10 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+
+#include "tools/cli/arguments.h"
 
 namespace dohle::app {
-
-using Arguments = std::vector<std::string>;
 
 struct Command {
   std::string_view name;                             // dohle <name>

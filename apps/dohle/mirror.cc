@@ -16,7 +16,7 @@
 #include "dohle/mirror_progress.h"
 #include "dohle/server_process.h"
 #include "tools/cli/config_providers.h"
-#include "tools/tool.h"
+#include "tools/cli/tool.h"
 
 namespace dohle::app {
 namespace {

@@ -9,7 +9,7 @@
 #include <registry/registry_client.h>
 #include <registry/subject_name.h>
 
-#include "tools/tool.h"
+#include "tools/cli/tool.h"
 
 namespace dohle::app {
 

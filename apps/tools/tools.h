@@ -1,7 +1,7 @@
 // Kafka's command-line tools: each takes the arguments behind its name and gives the exit code.
 #pragma once
 
-#include "dohle/command.h"
+#include "cli/arguments.h"
 
 namespace dohle::app {
 

@@ -10,7 +10,7 @@
 
 #include <protocol/json_value.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

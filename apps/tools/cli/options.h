@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dohle/command.h"
+#include "cli/arguments.h"
 
 namespace dohle::app {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

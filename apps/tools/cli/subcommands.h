@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/options.h"
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

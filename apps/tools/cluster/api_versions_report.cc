@@ -8,7 +8,7 @@
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/api_versions_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

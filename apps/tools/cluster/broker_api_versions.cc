@@ -1,6 +1,6 @@
 // kafka-broker-api-versions: which versions of which requests each broker takes.
+#include "cli/tool.h"
 #include "cluster/api_versions_report.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

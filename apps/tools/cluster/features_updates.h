@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "cli/options.h"
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

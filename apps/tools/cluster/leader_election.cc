@@ -7,8 +7,8 @@
 #include <protocol/messages/elect_leaders_response.h>
 
 #include "cli/json_file.h"
+#include "cli/tool.h"
 #include "groups/offset_json.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 #include <protocol/json_value.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -9,7 +9,7 @@
 #include <client/client_config.h>
 #include <protocol/messages/describe_quorum_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -14,7 +14,7 @@
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

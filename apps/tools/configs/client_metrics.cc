@@ -6,7 +6,7 @@
 #include <protocol/messages/list_config_resources_request.h>
 #include <protocol/messages/list_config_resources_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

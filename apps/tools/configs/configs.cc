@@ -7,9 +7,9 @@
 #include <protocol/messages/list_config_resources_request.h>
 #include <protocol/messages/list_config_resources_response.h>
 
-#include "groups/group_queries.h"
+#include "cli/tool.h"
 #include "configs/quota_configs.h"
-#include "tool.h"
+#include "groups/group_queries.h"
 #include "tools.h"
 
 namespace dohle::app {

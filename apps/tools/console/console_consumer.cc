@@ -10,10 +10,10 @@
 
 #include "cli/closing.h"
 #include "cli/name_matcher.h"
+#include "cli/tool.h"
 #include "console/console_consuming.h"
 #include "console/console_plugins.h"
 #include "console/message_formatter.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

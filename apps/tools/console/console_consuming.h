@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/tool.h"
 #include "console/message_formatter.h"
-#include "tool.h"
 
 namespace dohle::app::console_tool {
 

@@ -12,7 +12,7 @@
 #include <runtime/task.h>
 
 #include "cli/line_reader.h"
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

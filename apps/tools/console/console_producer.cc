@@ -11,8 +11,8 @@
 #include <runtime/sync.h>
 
 #include "cli/line_reader.h"
+#include "cli/tool.h"
 #include "console/console_plugins.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -8,8 +8,8 @@
 #include <fmt/core.h>
 
 #include "cli/closing.h"
+#include "cli/tool.h"
 #include "console/console_consuming.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app::console_tool {

@@ -8,7 +8,7 @@
 #include <client/client_config.h>
 #include <client/consumer.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -9,7 +9,7 @@
 #include <base/bytes.h>
 #include <records/record.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -13,7 +13,7 @@
 #include <protocol/messages/sasl_handshake_request.h>
 #include <protocol/messages/sasl_handshake_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 namespace {

@@ -1,7 +1,7 @@
 // dohle doctor --bootstrap-server: says in a sentence why a client cannot use a cluster.
 #pragma once
 
-#include "dohle/command.h"
+#include "cli/arguments.h"
 
 namespace dohle::app {
 

@@ -7,11 +7,11 @@
 #include <fmt/core.h>
 #include <runtime/clock.h>
 
+#include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "groups/group_queries.h"
 #include "groups/group_text.h"
 #include "groups/group_times.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

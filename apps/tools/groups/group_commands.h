@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/tool.h"
 #include "groups/group_queries.h"
 #include "groups/group_text.h"
-#include "tool.h"
 
 namespace dohle::app::group_tool {
 

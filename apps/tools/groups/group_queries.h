@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/tool.h"
 #include "groups/group_text.h"
-#include "tool.h"
 
 namespace dohle::app {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/core.h>
 
+#include "cli/tool.h"
 #include "groups/group_queries.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

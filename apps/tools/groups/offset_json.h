@@ -8,7 +8,7 @@
 
 #include <base/ids.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -6,8 +6,8 @@
 #include <client/share_admin.h>
 #include <fmt/core.h>
 
+#include "cli/tool.h"
 #include "groups/group_commands.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app::share_tool {

@@ -11,9 +11,9 @@
 #include <protocol/messages/leave_group_response.h>
 #include <runtime/live/system.h>
 
+#include "cli/tool.h"
 #include "groups/group_queries.h"
 #include "groups/streams_group_view.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -8,8 +8,8 @@
 
 #include <protocol/messages/streams_group_describe_response.h>
 
+#include "cli/tool.h"
 #include "groups/group_queries.h"
-#include "tool.h"
 
 namespace dohle::app {
 

@@ -8,9 +8,9 @@
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/delete_topics_response.h>
 
+#include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "groups/streams_group_view.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app::streams_tool {

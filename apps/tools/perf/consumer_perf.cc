@@ -7,9 +7,9 @@
 #include <runtime/live/system.h>
 
 #include "cli/name_matcher.h"
+#include "cli/tool.h"
 #include "perf/consumer_perf_job.h"
 #include "perf/perf_text.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

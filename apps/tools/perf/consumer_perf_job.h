@@ -7,8 +7,8 @@
 
 #include <client/consumer.h>
 
+#include "cli/tool.h"
 #include "perf/perf_text.h"
-#include "tool.h"
 
 namespace dohle::app {
 

@@ -10,7 +10,7 @@
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

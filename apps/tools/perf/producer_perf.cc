@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 
+#include "cli/tool.h"
 #include "perf/perf_text.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 #include <runtime/start_all.h>
 
+#include "cli/tool.h"
 #include "perf/consumer_perf_job.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app::share_perf_tool {

@@ -5,8 +5,8 @@
 #include <fmt/core.h>
 
 #include "cli/closing.h"
+#include "cli/tool.h"
 #include "perf/test_events.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -6,8 +6,8 @@
 #include <client/producer.h>
 #include <fmt/core.h>
 
+#include "cli/tool.h"
 #include "perf/test_events.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

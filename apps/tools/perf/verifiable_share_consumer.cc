@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 
 #include "cli/closing.h"
+#include "cli/tool.h"
 #include "perf/test_events.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app::verifiable_share_tool {

@@ -10,11 +10,11 @@
 #include <client/admin.h>
 #include <runtime/task.h>
 
-#include "cli/options.h"
 #include <client/replica_placement.h>
-#include "reassignment/reassign_partitions_plan.h"
 #include <client/replica_throttle.h>
-#include "tool.h"
+#include "cli/options.h"
+#include "cli/tool.h"
+#include "reassignment/reassign_partitions_plan.h"
 
 namespace dohle::app {
 

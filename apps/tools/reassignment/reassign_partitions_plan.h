@@ -11,7 +11,7 @@
 #include <client/admin.h>
 #include <client/replica_throttle.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -9,7 +9,7 @@
 
 #include <security/acl.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -12,9 +12,9 @@
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_acls_response.h>
 
+#include "cli/tool.h"
 #include "security/acl_options.h"
 #include "security/principals.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

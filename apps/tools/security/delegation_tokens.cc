@@ -14,8 +14,8 @@
 #include <protocol/messages/renew_delegation_token_request.h>
 #include <protocol/messages/renew_delegation_token_response.h>
 
+#include "cli/tool.h"
 #include "security/principals.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

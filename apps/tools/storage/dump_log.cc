@@ -4,8 +4,8 @@
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 
+#include "cli/tool.h"
 #include "storage/log_dump.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

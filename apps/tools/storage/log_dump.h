@@ -12,8 +12,8 @@
 #include <runtime/file_system.h>
 #include <storage/batch_scan.h>
 
+#include "cli/tool.h"
 #include "console/record_decoders.h"
-#include "tool.h"
 
 namespace dohle::app {
 

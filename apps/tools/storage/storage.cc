@@ -9,7 +9,7 @@
 
 #include "cli/config_providers.h"
 #include "cli/subcommands.h"
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

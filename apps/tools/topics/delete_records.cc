@@ -1,8 +1,8 @@
 // kafka-delete-records: deletes what lies before given offsets.
 #include <fmt/core.h>
 
+#include "cli/tool.h"
 #include "groups/offset_json.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

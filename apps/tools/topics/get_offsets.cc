@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "cli/partition_filter.h"
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -15,7 +15,7 @@
 #include <protocol/messages/describe_topic_partitions_request.h>
 #include <protocol/messages/describe_topic_partitions_response.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 #include "topics/topic_text.h"
 

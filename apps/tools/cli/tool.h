@@ -15,7 +15,7 @@
 #include <runtime/shard.h>
 #include <runtime/task.h>
 
-#include "dohle/command.h"
+#include "cli/arguments.h"
 #include "cli/options.h"
 
 namespace dohle::app {
