@@ -23,4 +23,4 @@ add_custom_command(
 
 dohle_module(NAME console DEPS base runtime http records protocol client formats registry LIBS fmt::fmt PkgConfig::RE2 OpenSSL::Crypto
              SOURCES ${work}/web_assets.cc)
-dohle_optimize_for_size(*.cc api/*.cc monitor/*.cc reassignment/*.cc)
+dohle_optimize_for_size(*.cc api/*.cc core/*.cc monitor/*.cc reassignment/*.cc)

@@ -6,8 +6,8 @@
 #include <runtime/start_all.h>
 
 #include "api/api.h"
+#include "api/sessions.h"
 #include "pages.h"
-#include "sessions.h"
 
 namespace dohle::console {
 namespace {

@@ -13,8 +13,8 @@
 #include <base/json.h>
 #include <http/server.h>
 
+#include "api/sessions.h"
 #include "monitor/monitor.h"
-#include "sessions.h"
 
 namespace dohle::console {
 

@@ -5,8 +5,8 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
+#include "core/numbers.h"
 #include "monitor/problems.h"
-#include "numbers.h"
 
 namespace dohle::console {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "config_changes.h"
+#include "core/config_changes.h"
 
 namespace dohle::console {
 namespace {

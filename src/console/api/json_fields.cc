@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "numbers.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 

@@ -12,7 +12,7 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "config_changes.h"
+#include "core/config_changes.h"
 #include "reassignment/balance.h"
 
 namespace dohle::console {

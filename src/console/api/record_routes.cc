@@ -10,7 +10,7 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "numbers.h"
+#include "core/numbers.h"
 #include "records/partition_fetch.h"
 #include "records/record_scan.h"
 

@@ -22,8 +22,8 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "config_changes.h"
-#include "numbers.h"
+#include "core/config_changes.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

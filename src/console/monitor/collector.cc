@@ -14,8 +14,8 @@
 #include <protocol/messages/list_partition_reassignments_request.h>
 #include <protocol/messages/list_partition_reassignments_response.h>
 
-#include "config_changes.h"
-#include "numbers.h"
+#include "core/config_changes.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 

@@ -11,11 +11,11 @@
 #include <console/config.h>
 #include <registry/registry_client.h>
 
+#include "core/rest_client.h"
 #include "monitor/history.h"
 #include "monitor/lag_probe.h"
 #include "monitor/snapshot.h"
 #include "reassignment/throttles.h"
-#include "rest_client.h"
 
 namespace dohle::console {
 

@@ -2,7 +2,7 @@
 
 #include <base/log.h>
 
-#include "numbers.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "numbers.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

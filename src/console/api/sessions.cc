@@ -1,4 +1,4 @@
-#include "sessions.h"
+#include "api/sessions.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "config_changes.h"
+#include "core/config_changes.h"
 
 #include <utility>
 

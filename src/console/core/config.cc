@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <http/rest_options.h>
 
-#include "numbers.h"
+#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

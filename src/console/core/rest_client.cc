@@ -1,4 +1,4 @@
-#include "rest_client.h"
+#include "core/rest_client.h"
 
 #include <utility>
 #include <vector>
