@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <records/batch.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 
 namespace dohle::raft {
 

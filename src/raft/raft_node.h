@@ -16,7 +16,7 @@
 #include <runtime/sync.h>
 
 #include "append_queue.h"
-#include "control_records.h"
+#include "core/control_records.h"
 #include "core/core.h"
 #include "quorum_state_file.h"
 #include "quorum_trouble.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <records/batch.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 #include "raft_node.h"
 
 namespace dohle::raft {

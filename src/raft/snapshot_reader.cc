@@ -6,7 +6,7 @@
 
 #include <records/batch.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 
 namespace dohle::raft {
 

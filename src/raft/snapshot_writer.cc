@@ -4,7 +4,7 @@
 #include <raft/snapshot_reader.h>
 #include <records/builder.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 
 namespace dohle::raft {
 

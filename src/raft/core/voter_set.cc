@@ -7,7 +7,7 @@
 #include <base/reader.h>
 #include <protocol/messages/voters_record.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 
 namespace dohle::raft {
 

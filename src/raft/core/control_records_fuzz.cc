@@ -5,7 +5,7 @@
 #include <base/check.h>
 #include <records/batch.h>
 
-#include "control_records.h"
+#include "core/control_records.h"
 
 using namespace dohle;        // NOLINT
 using namespace dohle::raft;  // NOLINT

@@ -1,4 +1,4 @@
-#include "control_records.h"
+#include "core/control_records.h"
 
 #include <base/reader.h>
 #include <protocol/messages/kraft_version_record.h>
