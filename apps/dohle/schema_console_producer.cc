@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 #include <formats/protobuf/protobuf_schema.h>
+#include <formats/schema_parser.h>
 #include <registry/registry_client.h>
 
 #include "dohle/schema_console_properties.h"

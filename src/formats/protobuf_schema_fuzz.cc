@@ -7,6 +7,7 @@
 #include <base/bytes.h>
 #include <base/check.h>
 #include <formats/parsed_schema.h>
+#include <formats/schema_parser.h>
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dohle;

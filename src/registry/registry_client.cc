@@ -1,5 +1,7 @@
 #include <registry/registry_client.h>
 
+#include <formats/schema_parser.h>
+
 namespace dohle::registry {
 
 using runtime::Task;

@@ -11,6 +11,7 @@
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <formats/parsed_schema.h>
+#include <formats/schema_parser.h>
 
 #include "monitoring.h"
 #include "queries.h"

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <formats/schema_parser.h>
 #include <formats/schema_tags.h>
 
 #include "metadata.h"

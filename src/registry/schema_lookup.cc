@@ -3,6 +3,8 @@
 #include <ranges>
 #include <utility>
 
+#include <formats/schema_parser.h>
+
 #include "metadata.h"
 
 namespace dohle::registry {

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <formats/json_schema/json_schema.h>
+#include <formats/schema_parser.h>
 
 namespace dohle::registry {
 namespace {

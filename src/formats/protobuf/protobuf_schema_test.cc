@@ -8,8 +8,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <google/protobuf/descriptor.h>
 #include <formats/protobuf/protobuf_schema.h>
+#include <formats/schema_parser.h>
+#include <google/protobuf/descriptor.h>
 
 namespace dohle::registry {
 namespace {

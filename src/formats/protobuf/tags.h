@@ -1,7 +1,7 @@
 // Inline tags of a .proto file.
 #pragma once
 
-#include <formats/schema_tags.h>
+#include <formats/schema_entity.h>
 #include <google/protobuf/descriptor.pb.h>
 
 namespace dohle::registry::protobuf {

@@ -2,31 +2,15 @@
 // property "confluent:tags", Protobuf in the options (confluent.message_meta) and (confluent.field_meta).
 #pragma once
 
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include <base/result.h>
 #include <formats/parsed_schema.h>
+#include <formats/schema_entity.h>
 
 namespace dohle::registry {
-
-// A record or a field. Paths: "shop.Order.id" in Avro, "Order.id" in Protobuf, "object.id" in JSON Schema.
-struct SchemaEntity {
-  std::string path;
-  bool is_field = false;
-  friend bool operator==(const SchemaEntity&, const SchemaEntity&) = default;
-};
-
-struct EntityTags {
-  SchemaEntity entity;
-  std::vector<std::string> tags;
-  friend bool operator==(const EntityTags&, const EntityTags&) = default;
-};
-
-// Called for every entity of a schema, tagged or not. It may change the tags.
-using TagVisitor = std::function<void(const SchemaEntity& entity, std::vector<std::string>& tags)>;
 
 // The entities that have tags, in the order of the text. Referenced schemas are not included.
 [[nodiscard]] std::vector<EntityTags> inline_tags(const ParsedSchema& schema);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <formats/parsed_schema.h>
-#include <formats/schema_tags.h>
+#include <formats/schema_entity.h>
 
 namespace google::protobuf {
 class Descriptor;

@@ -1,3 +1,4 @@
+#include <formats/schema_parser.h>
 #include <formats/schema_tags.h>
 
 #include <gmock/gmock.h>

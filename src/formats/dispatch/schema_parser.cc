@@ -1,4 +1,4 @@
-#include <formats/parsed_schema.h>
+#include <formats/schema_parser.h>
 
 #include <algorithm>
 #include <array>

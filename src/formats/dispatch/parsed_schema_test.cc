@@ -1,5 +1,6 @@
 // Schemas that Confluent's registry accepts or has stored.
 #include <formats/parsed_schema.h>
+#include <formats/schema_parser.h>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
