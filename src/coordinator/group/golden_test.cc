@@ -8,7 +8,7 @@
 #include <records/reader.h>
 #include <runtime/memory/memory_shards.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 #include "memory_partition.h"
 #include "test_topics.h"
 
@@ -98,7 +98,7 @@ TEST_F(GoldenGroups, AreLoaded) {
   EXPECT_EQ(committed("transactions", 2), nullptr) << "still open";
   EXPECT_TRUE(machine->offsets().has_pending("transactions", "orders", 2));
 
-  const ConsumerGroup* modern = groups.find_consumer("modern");
+  const ConsumerGroup* modern = groups.find_as<ConsumerGroup>("modern");
   ASSERT_NE(modern, nullptr) << "of the newer protocol, with a member";
   ASSERT_EQ(modern->members().size(), 1U);
   const ConsumerMember& member = *modern->members().begin()->second;
@@ -112,7 +112,7 @@ TEST_F(GoldenGroups, AreLoaded) {
 // Its member is not heard any more.
 TEST_F(GoldenGroups, OfTheNewerProtocolGoOn) {
   shards.run_until_idle();
-  const auto modern = [this] { return machine->groups().find_consumer("modern"); };
+  const auto modern = [this] { return machine->groups().find_as<ConsumerGroup>("modern"); };
   shards.advance(std::chrono::seconds(44));
   EXPECT_FALSE(modern()->is_empty());
   shards.advance(std::chrono::seconds(2));
@@ -124,7 +124,7 @@ TEST_F(GoldenGroups, OfTheNewerProtocolGoOn) {
 // The last record of each key is what we would write for the group as it stands.
 TEST_F(GoldenGroups, OfTheNewerProtocolAreWrittenAsKafkaWritesThem) {
   shards.run_until_idle();
-  const ConsumerGroup& group = *machine->groups().find_consumer("modern");
+  const ConsumerGroup& group = *machine->groups().find_as<ConsumerGroup>("modern");
   Records ours;
   add_group_records(group, ours);
   std::map<ByteVector, ByteVector> theirs;

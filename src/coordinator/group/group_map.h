@@ -11,7 +11,6 @@
 #include <coordinator/core/undo_log.h>
 
 #include "group/classic_group.h"
-#include "group/consumer/consumer_group.h"
 #include "group/group.h"
 
 namespace dohle::coordinator {
@@ -38,9 +37,6 @@ class GroupMap {
     return group != nullptr && group->type() == G::kType ? static_cast<G*>(group) : nullptr;
   }
   [[nodiscard]] ClassicGroup* find(std::string_view group_id) const { return find_as<ClassicGroup>(group_id); }
-  [[nodiscard]] ConsumerGroup* find_consumer(std::string_view group_id) const {
-    return find_as<ConsumerGroup>(group_id);
-  }
   // The message of GROUP_ID_NOT_FOUND for a request that needs a group of `type`.
   [[nodiscard]] std::string not_found_message(std::string_view group_id, GroupType type) const;
 

@@ -4,7 +4,7 @@
 
 #include <base/reader.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 #include "testing/test_topics.h"
 
 namespace {

@@ -14,7 +14,7 @@
 #include <runtime/memory/memory_shards.h>
 #include <runtime/memory/seeded_random.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 #include "test_topics.h"
 
 namespace dohle::coordinator {

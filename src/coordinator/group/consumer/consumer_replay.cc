@@ -28,7 +28,7 @@ using CurrentAssignment = protocol::ConsumerGroupCurrentMemberAssignmentValue;
 
 // Where the record goes: a group that is made for it, or an existing one; a tombstone needs none.
 ConsumerGroup* group_for(GroupMap& groups, const Text& id, bool make, UndoLog& undo) {
-  if (ConsumerGroup* found = groups.find_consumer(id); found != nullptr || !make) return found;
+  if (ConsumerGroup* found = groups.find_as<ConsumerGroup>(id); found != nullptr || !make) return found;
   return &groups.put(std::make_unique<ConsumerGroup>(id.str()), undo);
 }
 

@@ -36,7 +36,7 @@ class Conversion : public testing::Test {
     if (synced.error() != ErrorCode::kNone) return {joined.get().generation_id, {}};
     return {joined.get().generation_id, assigned(synced.get(), tester.topics)};
   }
-  [[nodiscard]] ConsumerGroup* consumer_group() { return tester.machine->groups().find_consumer("group"); }
+  [[nodiscard]] ConsumerGroup* consumer_group() { return tester.machine->groups().find_as<ConsumerGroup>("group"); }
 
   GroupTester tester;
   Uuid orders;

@@ -23,7 +23,7 @@ ConsumerGroups::ConsumerGroups(GroupMap& groups, ClassicGroups& classic, const G
       metadata_(metadata),
       timers_(GroupType::kConsumer, std::bind_front(&ConsumerGroups::expire, this),
               [this](const std::string& group_id, const std::string& member_id, std::int32_t epoch) {
-                const ConsumerGroup* group = groups_.find_consumer(group_id);
+                const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id);
                 const MemberRef found = group == nullptr ? nullptr : group->find(member_id);
                 return found != nullptr && found->epoch == epoch && found->state == MemberState::kUnrevokedPartitions;
               }) {}
@@ -91,7 +91,7 @@ void ConsumerGroups::on_loaded(Turn& turn) {
 
 void ConsumerGroups::expire(Turn& turn, const std::string& group_id, const std::string& member_id,
                             std::string_view why) {
-  ConsumerGroup* group = groups_.find_consumer(group_id);
+  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id);
   const MemberRef member = group == nullptr ? nullptr : group->find(member_id);
   if (member == nullptr) return;
   log::info("coordinator", "group {}: removed member {}: {}", group_id, member_id, why);

@@ -131,7 +131,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
 }
 
 GroupResult<> ConsumerGroups::open(std::string_view group_id, bool joins, Change& change) {
-  change.group = groups_.find_consumer(group_id);
+  change.group = groups_.find_as<ConsumerGroup>(group_id);
   if (change.group != nullptr) return {};
   ClassicGroup* classic = groups_.find(group_id);
   const bool exists = groups_.find_any(group_id) != nullptr;
@@ -213,7 +213,7 @@ void ConsumerGroups::finish(Turn& turn, Change& change) {
 
 GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
                                                                   const ConsumerGroupHeartbeatRequest& request) {
-  ConsumerGroup* group = groups_.find_consumer(request.group_id);
+  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id);
   if (group == nullptr) {
     return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(request.group_id, GroupType::kConsumer));
   }

@@ -8,7 +8,7 @@ namespace {
 class ConsumerHeartbeat : public testing::Test {
  protected:
   ConsumerHeartbeat() : orders(tester.topics.set("orders", 6)) {}
-  [[nodiscard]] ConsumerGroup& group() { return *tester.machine->groups().find_consumer("group"); }
+  [[nodiscard]] ConsumerGroup& group() { return *tester.machine->groups().find_as<ConsumerGroup>("group"); }
   [[nodiscard]] ConsumerGroupState state() { return group().state(); }
 
   GroupTester tester;
@@ -251,7 +251,7 @@ TEST_F(ConsumerHeartbeat, WhatCouldNotBeWrittenDidNotHappen) {
   TestConsumer first(tester, "first");
   first.group = "other";
   (void)first.beat();
-  EXPECT_EQ(tester.machine->groups().find_consumer("other"), nullptr);
+  EXPECT_EQ(tester.machine->groups().find_as<ConsumerGroup>("other"), nullptr);
 }
 
 TEST_F(ConsumerHeartbeat, AFullGroupTakesNobody) {

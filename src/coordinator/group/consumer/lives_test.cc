@@ -23,7 +23,7 @@ class Lives : public testing::TestWithParam<std::uint64_t> {
   }
 
   [[nodiscard]] std::uint64_t roll(std::uint64_t sides) { return random.below(sides); }
-  [[nodiscard]] ConsumerGroup* group() { return tester.machine->groups().find_consumer("group"); }
+  [[nodiscard]] ConsumerGroup* group() { return tester.machine->groups().find_as<ConsumerGroup>("group"); }
 
   void check() {
     if (group() == nullptr) return;

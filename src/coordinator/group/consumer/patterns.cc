@@ -128,7 +128,7 @@ GroupResult<ConsumerGroups::PatternChange> ConsumerGroups::update_pattern(Turn& 
 }
 
 void ConsumerGroups::resolve_patterns(Turn& turn, const RequestContext& context, const std::string& group_id) {
-  const ConsumerGroup* group = groups_.find_consumer(group_id);
+  const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id);
   if (group == nullptr) return;
   Subscriptions subscriptions = group->subscriptions();
   bool changed = false;

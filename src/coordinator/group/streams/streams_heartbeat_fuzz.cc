@@ -4,7 +4,7 @@
 #include <base/reader.h>
 #include <runtime/memory/seeded_random.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 #include "testing/test_topics.h"
 
 namespace {

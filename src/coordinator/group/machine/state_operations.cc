@@ -1,4 +1,4 @@
-#include "group/share/state_operations.h"
+#include "group/machine/state_operations.h"
 
 #include <cstdint>
 #include <set>
@@ -6,8 +6,8 @@
 
 #include <base/log.h>
 
+#include "group/machine/run_decision.h"
 #include "group/request_text.h"
-#include "group/run_decision.h"
 
 namespace dohle::coordinator::share {
 

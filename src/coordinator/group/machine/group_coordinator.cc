@@ -8,8 +8,8 @@
 #include <coordinator/core/partition_runtime.h>
 
 #include "core/operation_error.h"
-#include "group/group_machine.h"
-#include "group/group_partition.h"
+#include "group/machine/group_machine.h"
+#include "group/machine/group_partition.h"
 
 namespace dohle::coordinator {
 

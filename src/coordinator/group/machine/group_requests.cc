@@ -4,7 +4,7 @@
 
 #include <base/log.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 
 namespace dohle::coordinator {
 
@@ -12,7 +12,7 @@ using protocol::ErrorCode;
 
 void GroupMachine::join(Turn& turn, const RequestContext& context, const protocol::JoinGroupRequest& request,
                         JoinReply reply) {
-  ConsumerGroup* group = groups_.find_consumer(request.group_id);
+  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id);
   if (group != nullptr && !group->is_empty()) return consumer_.join(turn, *group, context, request, std::move(reply));
   const Group* other = groups_.find_any(request.group_id);
   if (other != nullptr && other->type() != GroupType::kClassic && other->may_become_classic() &&
@@ -28,14 +28,14 @@ void GroupMachine::join(Turn& turn, const RequestContext& context, const protoco
 }
 
 void GroupMachine::sync(Turn& turn, const protocol::SyncGroupRequest& request, SyncReply reply) {
-  if (const ConsumerGroup* group = groups_.find_consumer(request.group_id)) {
+  if (const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id)) {
     return consumer_.sync(turn, *group, request, std::move(reply));
   }
   classic_.sync(turn, request, std::move(reply));
 }
 
 ErrorCode GroupMachine::heartbeat(Turn& turn, const protocol::HeartbeatRequest& request) {
-  if (const ConsumerGroup* group = groups_.find_consumer(request.group_id)) {
+  if (const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id)) {
     return consumer_.heartbeat(turn, *group, request);
   }
   return classic_.heartbeat(turn, request);
@@ -43,7 +43,7 @@ ErrorCode GroupMachine::heartbeat(Turn& turn, const protocol::HeartbeatRequest& 
 
 void GroupMachine::leave(Turn& turn, const protocol::LeaveGroupRequest& request,
                          protocol::LeaveGroupResponse& response) {
-  if (ConsumerGroup* group = groups_.find_consumer(request.group_id)) {
+  if (ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id)) {
     return consumer_.leave(turn, *group, request, response);
   }
   classic_.leave(turn, request, response);

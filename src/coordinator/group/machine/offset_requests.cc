@@ -6,8 +6,8 @@
 #include <coordinator/group/group_coordinator.h>
 
 #include "core/operation_error.h"
-#include "group/group_machine.h"
-#include "group/group_partition.h"
+#include "group/machine/group_machine.h"
+#include "group/machine/group_partition.h"
 
 namespace dohle::coordinator {
 

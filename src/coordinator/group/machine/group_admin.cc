@@ -4,7 +4,7 @@
 
 #include <base/log.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 
 namespace dohle::coordinator {
 
@@ -91,7 +91,7 @@ std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup> GroupMachin
     const std::vector<std::string>& group_ids) {
   std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup> all;
   for (const auto& group_id : group_ids) {
-    if (const ConsumerGroup* group = groups_.find_consumer(group_id)) {
+    if (const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id)) {
       all.push_back(consumer_.describe(*group));
       continue;
     }

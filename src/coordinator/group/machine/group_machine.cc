@@ -1,4 +1,4 @@
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 
 #include <base/log.h>
 #include <base/reader.h>

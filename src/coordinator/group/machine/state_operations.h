@@ -13,7 +13,7 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 
 namespace dohle::coordinator::share {
 

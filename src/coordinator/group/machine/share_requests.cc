@@ -2,9 +2,9 @@
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/group/group_coordinator.h>
 
-#include "group/group_machine.h"
-#include "group/group_partition.h"
-#include "group/run_decision.h"
+#include "group/machine/group_machine.h"
+#include "group/machine/group_partition.h"
+#include "group/machine/run_decision.h"
 
 namespace dohle::coordinator {
 

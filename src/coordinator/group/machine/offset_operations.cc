@@ -5,7 +5,7 @@
 
 #include <base/log.h>
 
-#include "group/group_machine.h"
+#include "group/machine/group_machine.h"
 #include "group/request_text.h"
 
 namespace dohle::coordinator {

@@ -4,8 +4,8 @@
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/group/group_coordinator.h>
 
-#include "group/group_machine.h"
-#include "group/share/state_operations.h"
+#include "group/machine/group_machine.h"
+#include "group/machine/state_operations.h"
 
 namespace dohle::coordinator {
 

@@ -1,5 +1,5 @@
 // Share groups in a GroupCoordinator, over a partition and share coordinators in memory.
-#include "group/share/state_operations.h"
+#include "group/machine/state_operations.h"
 
 #include <chrono>
 
