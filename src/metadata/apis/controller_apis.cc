@@ -6,8 +6,8 @@
 
 #include <base/log.h>
 #include <base/reader.h>
-#include <controller/authorization_rules.h>
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
+#include <controller/security/authorization_rules.h>
 #include <metadata/error_responses.h>
 #include <metadata/refusals.h>
 #include <metadata/security_requests.h>

@@ -1,6 +1,6 @@
 #include <metadata/controller_channel.h>
 
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/controller.h>
 
 namespace dohle::metadata {

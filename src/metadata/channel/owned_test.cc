@@ -7,7 +7,7 @@
 #include <protocol/messages/list_partition_reassignments_response.h>
 #include <protocol/writer.h>
 
-#include "channel/client_address.h"
+#include "security/client_address.h"
 
 namespace dohle::metadata {
 namespace {

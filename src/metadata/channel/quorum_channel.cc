@@ -6,9 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include <channel/client_address.h>
 #include <channel/owned.h>
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/controller.h>
 #include <protocol/error_code.h>
 #include <protocol/header.h>
@@ -17,6 +16,7 @@
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/envelope_request.h>
 #include <protocol/messages/envelope_response.h>
+#include <security/client_address.h>
 #include <transport/peer.h>
 
 namespace dohle::metadata {

@@ -2,10 +2,10 @@
 #include <type_traits>
 #include <utility>
 
-#include <controller/authorization_rules.h>
-#include <controller/controller_messages.h>
 #include <controller/controller_state.h>
-#include <controller/resource_authorization.h>
+#include <controller/core/controller_messages.h>
+#include <controller/security/authorization_rules.h>
+#include <controller/security/resource_authorization.h>
 #include <metadata/error_responses.h>
 #include <metadata/security_requests.h>
 

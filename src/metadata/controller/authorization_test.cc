@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/security_requests.h>
 #include <protocol/messages/describe_delegation_token_request.h>
 #include <protocol/messages/describe_delegation_token_response.h>

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
-#include <controller/activation.h>
+#include <controller/cluster/activation.h>
 #include <controller/controller_state.h>
 #include <protocol/messages/no_op_record.h>
 

@@ -6,7 +6,7 @@
 
 #include <base/log.h>
 #include <controller/controller_state.h>
-#include <controller/replica_log_client.h>
+#include <controller/partitions/replica_log_client.h>
 
 namespace dohle::metadata {
 namespace {

@@ -8,16 +8,16 @@
 #include <utility>
 
 #include <base/log.h>
-#include <controller/broker_heartbeats.h>
-#include <controller/cluster_control.h>
-#include <controller/complete_replicas.h>
-#include <controller/configuration_control.h>
-#include <controller/mutation_allowance.h>
-#include <controller/partition_change_log.h>
-#include <controller/partition_control.h>
-#include <controller/recovery_tracker.h>
-#include <controller/token_control.h>
-#include <controller/topic_control.h>
+#include <controller/cluster/cluster_control.h>
+#include <controller/configs/configuration_control.h>
+#include <controller/core/broker_heartbeats.h>
+#include <controller/core/mutation_allowance.h>
+#include <controller/partitions/complete_replicas.h>
+#include <controller/partitions/partition_change_log.h>
+#include <controller/partitions/partition_control.h>
+#include <controller/partitions/recovery_tracker.h>
+#include <controller/partitions/topic_control.h>
+#include <controller/security/token_control.h>
 #include <metadata/controller.h>
 #include <runtime/sync.h>
 

@@ -1,9 +1,9 @@
 // Controller: registrations, heartbeats, producer ids and features.
 #include <fmt/format.h>
 
+#include <controller/cluster/feature_control.h>
+#include <controller/cluster/producer_id_control.h>
 #include <controller/controller_state.h>
-#include <controller/feature_control.h>
-#include <controller/producer_id_control.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
 #include <protocol/messages/allocate_producer_ids_response.h>
 #include <protocol/messages/broker_registration_response.h>

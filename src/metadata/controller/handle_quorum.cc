@@ -1,6 +1,6 @@
 // Controller: what clients ask of the quorum itself, DescribeQuorum, AddRaftVoter and RemoveRaftVoter. Raft answers,
 // whether it leads or not; they come this way so that brokers reach them like everything else of the controller.
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/controller.h>
 
 namespace dohle::metadata {

@@ -1,9 +1,9 @@
 // Controller: client quotas, SCRAM credentials, ACLs and delegation tokens.
-#include <controller/acl_control.h>
-#include <controller/client_quota_control.h>
-#include <controller/controller_messages.h>
 #include <controller/controller_state.h>
-#include <controller/scram_control.h>
+#include <controller/core/controller_messages.h>
+#include <controller/security/acl_control.h>
+#include <controller/security/client_quota_control.h>
+#include <controller/security/scram_control.h>
 #include <metadata/error_responses.h>
 #include <metadata/security_requests.h>
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <controller/record_list.h>
+#include <controller/core/record_list.h>
 #include <metadata/features.h>
 #include <metadata/publisher.h>
 #include <protocol/messages/feature_level_record.h>

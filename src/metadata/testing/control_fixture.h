@@ -8,11 +8,11 @@
 
 #include <gtest/gtest.h>
 
-#include <controller/broker_heartbeats.h>
-#include <controller/cluster_control.h>
-#include <controller/configuration_control.h>
-#include <controller/partition_control.h>
-#include <controller/topic_control.h>
+#include <controller/cluster/cluster_control.h>
+#include <controller/configs/configuration_control.h>
+#include <controller/core/broker_heartbeats.h>
+#include <controller/partitions/partition_control.h>
+#include <controller/partitions/topic_control.h>
 #include <metadata/delta.h>
 #include <protocol/messages/feature_level_record.h>
 #include <protocol/messages/register_broker_record.h>

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include <base/check.h>
-#include <controller/controller_messages.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/delta.h>
 #include <protocol/messages/add_raft_voter_request.h>
 #include <protocol/messages/add_raft_voter_response.h>

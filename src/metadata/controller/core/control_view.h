@@ -1,0 +1,38 @@
+// What a manager sees when it decides: the newest state, uncommitted changes included, and who is alive.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include <controller/core/broker_heartbeats.h>
+#include <controller/core/mutation_allowance.h>
+#include <metadata/config_validator.h>
+#include <metadata/features.h>
+#include <metadata/image.h>
+#include <metadata/replica_placer.h>
+
+namespace dohle::metadata {
+
+class RecoveryTracker;
+
+struct ControlView {
+  const MetadataImage& image;
+  const BrokerHeartbeats& heartbeats;
+  MutationAllowance* mutations = nullptr;     // null: no limit
+  const RecoveryTracker* recovery = nullptr;  // null: no logs were compared
+
+  [[nodiscard]] MetadataVersion version() const { return MetadataVersion(image.features().metadata_version()); }
+  [[nodiscard]] bool elr_enabled() const { return image.features().level(kElrFeature) > 0; }
+  [[nodiscard]] bool is_active(std::int32_t broker) const { return image.cluster().is_active(broker); }
+  // Where a new replica of a broker goes: its only directory, or not decided yet.
+  [[nodiscard]] Uuid default_directory(std::int32_t broker) const;
+  [[nodiscard]] std::vector<UsableBroker> usable_brokers() const;
+  // Counts partitions that are created or deleted; see MutationAllowance.
+  [[nodiscard]] ApiError take_partitions(std::size_t count) const {
+    return mutations == nullptr ? ApiError{} : mutations->take(count);
+  }
+  // STALE_BROKER_EPOCH unless this incarnation is registered.
+  [[nodiscard]] ApiError check_broker_epoch(std::int32_t broker, std::int64_t epoch) const;
+};
+
+}  // namespace dohle::metadata

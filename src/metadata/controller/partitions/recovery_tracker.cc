@@ -1,0 +1,139 @@
+#include <controller/partitions/recovery_tracker.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <controller/partitions/partition_change.h>
+
+namespace dohle::metadata {
+namespace {
+
+bool is_replica_online(const MetadataImage& image, const PartitionRegistration& partition, std::int32_t broker) {
+  const BrokerRegistration* registration = image.cluster().broker(broker);
+  return registration != nullptr && registration->is_active() &&
+         registration->has_online_directory(partition.directory(broker));
+}
+
+// A single replica that the partition still names is elected as soon as its broker is unfenced.
+bool needs_recovery(const PartitionRegistration& partition) {
+  if (partition.has_leader()) return false;
+  if (partition.replicas.size() != 1) return true;
+  return !is_in_isr_or_elr(partition, partition.replicas.front()) && partition.last_known_elr != partition.replicas;
+}
+
+}  // namespace
+
+RecoveryTracker::RecoveryTracker(const ConfigurationControl& configs, const MetadataImage& image,
+                                 CompleteReplicas complete)
+    : configs_(configs), complete_(std::move(complete)) {
+  for (auto [id, topic] : image.topics().by_id()) {
+    for (auto [index, partition] : topic->partitions) {
+      if (needs_recovery(*partition)) leaderless_.try_emplace({id, index});
+    }
+  }
+}
+
+void RecoveryTracker::on_change(const MetadataImage& before, const MetadataImage& after,
+                                const MetadataChanges& changes) {
+  complete_.on_change(before, after, changes);
+  for (const auto& [topic, partitions] : changes.topics) {
+    for (const std::int32_t index : partitions) {
+      const TopicIdPartition id{topic, index};
+      const PartitionRegistration* partition = after.topics().find(id);
+      if (partition != nullptr && needs_recovery(*partition)) {
+        leaderless_.try_emplace(id);
+      } else {
+        leaderless_.erase(id);
+      }
+    }
+  }
+}
+
+std::optional<ReplicaLog> RecoveryTracker::reported_log(const MetadataImage& image,
+                                                        const PartitionRegistration& partition, const Leaderless& entry,
+                                                        std::int32_t broker) {
+  const auto found = entry.reports.find(broker);
+  if (found == entry.reports.end() || !is_replica_online(image, partition, broker)) return std::nullopt;
+  const Report& report = found->second;
+  const bool current =
+      report.broker_epoch == image.cluster().broker(broker)->epoch && report.leader_epoch == partition.leader_epoch;
+  return current ? std::optional(report.log) : std::nullopt;
+}
+
+std::map<std::int32_t, std::vector<ReplicaLogQuery>> RecoveryTracker::queries(const MetadataImage& image) const {
+  std::map<std::int32_t, std::vector<ReplicaLogQuery>> out;
+  for (const auto& [id, entry] : leaderless_) {
+    const PartitionRegistration& partition = *image.topics().find(id);
+    for (const std::int32_t broker : partition.replicas) {
+      if (!is_replica_online(image, partition, broker) || reported_log(image, partition, entry, broker)) continue;
+      out[broker].push_back({id, image.topics().find(id.topic)->name, partition.leader_epoch});
+    }
+  }
+  return out;
+}
+
+void RecoveryTracker::on_response(const MetadataImage& image, BrokerIdAndEpoch broker, const ReplicaLogQuery& query,
+                                  ReplicaLog log) {
+  reachable_[broker.id] = broker.epoch;
+  const auto entry = leaderless_.find(query.id);
+  if (entry == leaderless_.end()) return;
+  entry->second.reports[broker.id] = {broker.epoch, query.leader_epoch, log};
+  const Uuid directory = image.topics().find(query.id)->directory(broker.id);
+  if (log.end_offset > 0 && !is_reserved_directory(directory) && complete_.contains(image, query.id, broker.id)) {
+    directories_with_data_[directory] = broker.epoch;
+  }
+}
+
+RecoveryState RecoveryTracker::state_of(const ControlView& view, const TopicIdPartition& id, const Leaderless& entry,
+                                        runtime::MonotonicTime now) const {
+  const PartitionRegistration& partition = *view.image.topics().find(id);
+  RecoveryState state;
+  if (view.elr_enabled() && partition.last_known_elr.size() == 1) state.last_known_leader = partition.last_known_elr[0];
+  for (const std::int32_t broker : partition.replicas) {
+    ReplicaState& replica = state.replicas.emplace_back();
+    replica.broker = broker;
+    replica.eligible = is_in_isr_or_elr(partition, broker);
+    replica.was_complete = complete_.contains(view.image, id, broker);
+    replica.online = is_replica_online(view.image, partition, broker);
+    replica.log = reported_log(view.image, partition, entry, broker);
+    const BrokerRegistration* registration = view.image.cluster().broker(broker);
+    if (registration == nullptr) continue;
+    replica.starting = registration->fenced && view.heartbeats.has_valid_session({broker, registration->epoch}, now);
+    const auto reached = reachable_.find(broker);
+    replica.reachable = reached != reachable_.end() && reached->second == registration->epoch;
+    const auto data = directories_with_data_.find(partition.directory(broker));
+    replica.directory_has_data = data != directories_with_data_.end() && data->second == registration->epoch;
+  }
+  return state;
+}
+
+std::vector<RecoveryTracker::Outcome> RecoveryTracker::decide(const ControlView& view, runtime::MonotonicTime now) {
+  std::vector<Outcome> out;
+  for (auto& [id, entry] : leaderless_) {
+    RecoveryState state = state_of(view, id, entry, now);
+    Candidates candidates = Candidates::kNone;
+    for (const ReplicaState& replica : state.replicas) {
+      if (!replica.online) continue;
+      candidates = std::max(candidates, replica.was_complete ? Candidates::kComplete : Candidates::kIncomplete);
+    }
+    if (std::exchange(entry.candidates, candidates) != candidates) entry.since = now;
+    if (candidates == Candidates::kNone) continue;
+    state.waited = now - entry.since;
+    state.unclean_allowed = configs_.unclean_leader_election(view.image, view.image.topics().find(id.topic)->name);
+    const auto choice = choose_recovery_leader(state);
+    if (choice || (state.waited >= 2 * kRecoveryShortWait && !std::exchange(entry.logged, true))) {
+      out.push_back({id, choice, describe_replica_logs(state)});
+    }
+  }
+  return out;
+}
+
+std::optional<std::int32_t> RecoveryTracker::best_known(const ControlView& view, const TopicIdPartition& id) const {
+  const auto entry = leaderless_.find(id);
+  if (entry == leaderless_.end()) return std::nullopt;
+  const RecoveryState state = state_of(view, id, entry->second, entry->second.since);
+  const ReplicaState* best = most_complete_replica(state);
+  return best == nullptr ? std::nullopt : std::optional(best->broker);
+}
+
+}  // namespace dohle::metadata

@@ -1,0 +1,139 @@
+#include <controller/partitions/replica_log_client.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <protocol/messages/describe_configs_request.h>
+#include <protocol/messages/describe_configs_response.h>
+#include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/list_offsets_response.h>
+
+namespace dohle::metadata {
+namespace {
+
+constexpr std::chrono::seconds kLogQueryTimeout{3};
+constexpr std::size_t kMaxLogQueriesPerRequest = 5000;
+constexpr std::int32_t kDebuggingReplicaId = -2;
+constexpr std::int64_t kLogEndTimestamp = -1;
+constexpr std::string_view kFlushMessages = "flush.messages";
+
+protocol::ListOffsetsRequest log_end_request(const std::vector<ReplicaLogQuery>& queries) {
+  protocol::ListOffsetsRequest request;
+  request.replica_id = kDebuggingReplicaId;
+  for (const ReplicaLogQuery& query : queries) {
+    if (request.topics.empty() || request.topics.back().name.get() != query.topic) {
+      request.topics.emplace_back().name = Text(query.topic);
+    }
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = query.id.partition;
+    partition.current_leader_epoch = query.leader_epoch;
+    partition.timestamp = kLogEndTimestamp;
+  }
+  return request;
+}
+
+// A broker describes no broker but itself. That exposes an address such as localhost that leads to another one.
+protocol::DescribeConfigsRequest flush_config_request(std::int32_t broker,
+                                                      const std::vector<ReplicaLogQuery>& queries) {
+  protocol::DescribeConfigsRequest request;
+  const auto add = [&request](ConfigResourceType type, const std::string& name, std::string_view key) {
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(type);
+    resource.resource_name = Text(name);
+    resource.configuration_keys = std::vector<Text>{Text(std::string(key))};
+  };
+  add(ConfigResourceType::kBroker, std::to_string(broker), "node.id");
+  std::set<std::string_view> seen;
+  for (const ReplicaLogQuery& query : queries) {
+    if (seen.insert(query.topic).second) add(ConfigResourceType::kTopic, query.topic, kFlushMessages);
+  }
+  return request;
+}
+
+// By topic, whether the broker flushes before it acknowledges.
+Result<std::map<std::string, bool>> read_flush_configs(std::int32_t broker,
+                                                       const protocol::DescribeConfigsResponse& response) {
+  std::map<std::string, bool> out;
+  bool is_that_broker = false;
+  for (const auto& result : response.results) {
+    if (result.error_code != 0) continue;
+    if (result.resource_type == static_cast<std::int8_t>(ConfigResourceType::kBroker)) {
+      is_that_broker = true;
+      continue;
+    }
+    out[result.resource_name.str()] = std::ranges::any_of(result.configs, [](const auto& config) {
+      return config.name.get() == kFlushMessages && config.value && config.value->get() == "1";
+    });
+  }
+  if (!is_that_broker) return fail(Errc::kInvalidRequest, fmt::format("the node there is not broker {}", broker));
+  return out;
+}
+
+runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_log_batch(std::shared_ptr<transport::Peer> peer,
+                                                                              std::int32_t broker,
+                                                                              std::vector<ReplicaLogQuery> queries) {
+  const auto configs_request = flush_config_request(broker, queries);
+  DOHLE_CO_ASSIGN(const auto configs, co_await peer->call(configs_request, kLogQueryTimeout));
+  DOHLE_CO_ASSIGN(const auto flushes, read_flush_configs(broker, configs.message));
+  const auto offsets_request = log_end_request(queries);
+  DOHLE_CO_ASSIGN(const auto offsets, co_await peer->call(offsets_request, kLogQueryTimeout));
+  std::map<std::pair<std::string_view, std::int32_t>, std::pair<std::int64_t, std::int32_t>> ends;
+  for (const auto& topic : offsets.message.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0 || partition.offset < 0) continue;
+      ends[{topic.name.get(), partition.partition_index}] = {partition.offset, partition.leader_epoch};
+    }
+  }
+  std::vector<std::optional<ReplicaLog>> out;
+  for (const ReplicaLogQuery& query : queries) {
+    auto& log = out.emplace_back();
+    const auto end = ends.find({query.topic, query.id.partition});
+    const auto flush = flushes.find(query.topic);
+    if (end == ends.end() || flush == flushes.end()) continue;
+    const auto [offset, epoch] = end->second;
+    log = ReplicaLog{.end_offset = offset, .last_epoch = std::nullopt, .flushes = flush->second};
+    // Apache Kafka returns the current epoch. That one has no leader, so no record has it.
+    if (epoch >= 0 && epoch < query.leader_epoch) log->last_epoch = epoch;
+  }
+  co_return out;
+}
+
+}  // namespace
+
+std::vector<BrokerAddress> broker_addresses(const BrokerRegistration& broker, std::string_view preferred_listener,
+                                            const transport::ClientSecurityRef& security) {
+  std::vector<BrokerAddress> out;
+  for (const EndpointImage& endpoint : broker.endpoints) {
+    const auto fitting = transport::security_for(endpoint.security_protocol, security);
+    if (!fitting) continue;
+    out.insert(endpoint.listener == preferred_listener ? out.begin() : out.end(),
+               BrokerAddress{{endpoint.host, endpoint.port}, *fitting});
+  }
+  return out;
+}
+
+runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_replica_logs(std::shared_ptr<transport::Peer> peer,
+                                                                                 std::int32_t broker,
+                                                                                 std::vector<ReplicaLogQuery> queries) {
+  std::vector<std::optional<ReplicaLog>> out;
+  while (out.size() < queries.size()) {
+    const auto rest = std::span(queries).subspan(out.size());
+    const auto part = rest.first(std::min(rest.size(), kMaxLogQueriesPerRequest));
+    std::vector<ReplicaLogQuery> batch(part.begin(), part.end());
+    const auto logs = co_await fetch_log_batch(peer, broker, std::move(batch));
+    if (!logs && out.empty()) co_return std::unexpected(logs.error());
+    if (!logs) break;
+    out.insert(out.end(), logs->begin(), logs->end());
+  }
+  out.resize(queries.size());
+  co_return out;
+}
+
+}  // namespace dohle::metadata

@@ -1,0 +1,143 @@
+#include <controller/partitions/unclean_recovery.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace dohle::metadata {
+namespace {
+
+// A witness had every committed record on disk when it stopped, so a crash took none of them.
+bool is_witness(const ReplicaState& replica) { return replica.was_complete && replica.log && replica.log->flushes; }
+
+// Whether `log` continues `base`. A later epoch may also belong to a deposed leader whose records were never
+// committed, so it counts only when `base` may have lost records.
+bool extends_log(const ReplicaLog& log, const ReplicaLog& base, bool base_is_durable) {
+  if (log.end_offset <= base.end_offset) return false;
+  if (base.end_offset == 0) return true;
+  if (!log.last_epoch || !base.last_epoch) return false;
+  return base_is_durable ? *log.last_epoch == *base.last_epoch : *log.last_epoch >= *base.last_epoch;
+}
+
+// Whether the best reported log is known to hold every committed record. An empty log can also be the result of a
+// wiped directory that kept its id, so a single empty witness needs confirmation.
+bool is_proven_complete(const RecoveryState& state, const ReplicaState& best, bool all_reported) {
+  if (std::ranges::count_if(state.replicas, is_witness) >= 2) return true;
+  const auto witness = std::ranges::find_if(state.replicas, is_witness);
+  if (witness == state.replicas.end()) return false;
+  if (witness->log->end_offset > 0) return true;
+  return best.log->end_offset == 0 && (all_reported || witness->directory_has_data);
+}
+
+std::ptrdiff_t count_reported(const RecoveryState& state) {
+  return std::ranges::count_if(state.replicas, [](const ReplicaState& replica) { return replica.log.has_value(); });
+}
+
+bool is_expected_soon(const ReplicaState& replica) { return (replica.online || replica.starting) && !replica.log; }
+
+// After a crash, a corrupted last batch looks like a torn write and is truncated, so a witness can lack committed
+// records. If it is the only one back of three or more, it waits longer for a replica that would have them.
+runtime::Duration witness_wait(const RecoveryState& state) {
+  const bool is_alone = count_reported(state) == 1 && state.replicas.size() > 2;
+  const bool complete_is_away = std::ranges::any_of(state.replicas, [](const ReplicaState& replica) {
+    return !replica.log && (replica.was_complete || replica.eligible);
+  });
+  if (is_alone && complete_is_away) return kRecoveryLongWait;
+  return kRecoveryShortWait;
+}
+
+// With unclean.leader.election.enable, availability comes first.
+std::optional<RecoveryChoice> choose_quickly(const RecoveryState& state, const ReplicaState* best, bool proven) {
+  const bool overdue = state.waited >= kRecoveryShortWait;
+  if (best != nullptr) {
+    const bool settled = best->log->end_offset > 0 && std::ranges::none_of(state.replicas, is_expected_soon);
+    return settled || overdue ? std::optional(RecoveryChoice{best->broker, proven}) : std::nullopt;
+  }
+  const auto online = std::ranges::find_if(state.replicas, &ReplicaState::online);
+  if (!overdue || online == state.replicas.end()) return std::nullopt;
+  return RecoveryChoice{online->broker, false};
+}
+
+// Every member of the last ISR and ELR has restarted, and each may have lost records that it had not flushed.
+std::optional<RecoveryChoice> choose_among_restarted(const RecoveryState& state, const ReplicaState* best) {
+  const auto complete = std::ranges::count_if(state.replicas, &ReplicaState::was_complete);
+  const auto reported = std::ranges::count_if(
+      state.replicas, [](const ReplicaState& replica) { return replica.was_complete && replica.log; });
+  if (best != nullptr && reported > 0) {
+    const bool not_wiped = best->log->end_offset > 0 || reported >= 2 || best->directory_has_data;
+    if (!not_wiped && (reported < complete || count_reported(state) < 2)) return std::nullopt;
+    const bool settled = reported == complete && not_wiped && std::ranges::none_of(state.replicas, is_expected_soon);
+    if (state.waited >= (settled ? kRecoveryShortWait : kRecoveryLongWait)) return RecoveryChoice{best->broker, false};
+    return std::nullopt;
+  }
+  // The controller may have no route to the brokers' listeners.
+  const auto last = std::ranges::find(state.replicas, state.last_known_leader, &ReplicaState::broker);
+  if (last == state.replicas.end() || !last->online) return std::nullopt;
+  const bool no_route = best == nullptr && std::ranges::none_of(state.replicas, &ReplicaState::reachable);
+  if (state.waited < (no_route ? kRecoveryUnreachableWait : kRecoveryLongWait)) return std::nullopt;
+  return RecoveryChoice{last->broker, false};
+}
+
+}  // namespace
+
+const ReplicaState* most_complete_replica(const RecoveryState& state) {
+  // The logs of replicas that were complete differ only above the high watermark, so the longest lost the least.
+  const ReplicaState* base = nullptr;
+  for (const ReplicaState& replica : state.replicas) {
+    if (!replica.was_complete || !replica.log) continue;
+    if (base == nullptr || replica.log->end_offset > base->log->end_offset) base = &replica;
+  }
+  const bool durable = std::ranges::any_of(state.replicas, is_witness);
+  std::vector<const ReplicaState*> candidates;
+  for (const ReplicaState& replica : state.replicas) {
+    if (replica.log && (base == nullptr || extends_log(*replica.log, *base->log, durable))) {
+      candidates.push_back(&replica);
+    }
+  }
+  if (candidates.empty()) return base;
+  const bool epochs_known = std::ranges::all_of(candidates, [](const ReplicaState* replica) {
+    return replica->log->last_epoch || replica->log->end_offset == 0;
+  });
+  return *std::ranges::max_element(candidates, {}, [epochs_known](const ReplicaState* replica) {
+    return std::pair(epochs_known ? replica->log->last_epoch.value_or(-1) : -1, replica->log->end_offset);
+  });
+}
+
+std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& state) {
+  const ReplicaState* best = most_complete_replica(state);
+  bool proven = false;
+  if (best != nullptr) {
+    const auto reported = count_reported(state);
+    const bool all_reported = reported == std::ssize(state.replicas);
+    proven = is_proven_complete(state, *best, all_reported);
+    const auto witnesses = std::ranges::count_if(state.replicas, is_witness);
+    const bool confirmed = witnesses >= 2 && std::ranges::none_of(state.replicas, is_expected_soon);
+    if (all_reported || confirmed || (proven && state.waited >= witness_wait(state))) {
+      return RecoveryChoice{best->broker, proven};
+    }
+    // A second replica confirms that the partition never had a record.
+    if (witnesses > 0 && reported >= 2 && best->log->end_offset == 0 && state.waited >= kRecoveryLongWait) {
+      return RecoveryChoice{best->broker, false};
+    }
+  }
+  if (state.unclean_allowed) return choose_quickly(state, best, proven);
+  // A member of the ISR or ELR that has not restarted may be the only one with every record.
+  if (std::ranges::any_of(state.replicas, &ReplicaState::eligible)) return std::nullopt;
+  return choose_among_restarted(state, best);
+}
+
+std::string describe_replica_logs(const RecoveryState& state) {
+  std::vector<std::string> parts;
+  for (const ReplicaState& replica : state.replicas) {
+    std::string text = replica.online ? "has not responded" : "is offline";
+    if (replica.log) text = fmt::format("ends at offset {}", replica.log->end_offset);
+    if (replica.log && replica.log->last_epoch) text += fmt::format(" in epoch {}", *replica.log->last_epoch);
+    parts.push_back(fmt::format("broker {} {}", replica.broker, text));
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+}  // namespace dohle::metadata

@@ -1,0 +1,184 @@
+#include <controller/security/resource_authorization.h>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <base/topic_name.h>
+#include <controller/core/controller_messages.h>
+#include <metadata/error_responses.h>
+#include <metadata/security_requests.h>
+
+namespace dohle::metadata {
+namespace {
+
+using protocol::ErrorCode;
+using security::Access;
+using security::AclOperation;
+using security::Audit;
+
+// Removes the items whose key is unique and for which `deny` returns true.
+template <typename Item, typename KeyOf, typename Deny>
+void erase_denied(std::vector<Item>& items, const KeyOf& key_of, const Deny& deny) {
+  std::map<decltype(key_of(items.front())), int> occurrences;
+  for (const Item& item : items) ++occurrences[key_of(item)];
+  std::erase_if(items, [&](const Item& item) { return occurrences[key_of(item)] == 1 && deny(item); });
+}
+
+constexpr auto kTopicName = [](const auto& topic) { return topic.name.str(); };
+
+template <typename Result>
+void append_results(std::vector<Result>& to, const std::vector<Result>& more) {
+  to.insert(to.end(), more.begin(), more.end());
+}
+
+template <typename Request>
+Request::Response remove_denied_configs(Request& request, const Access& access) {
+  typename Request::Response denied;
+  const auto key_of = [](const auto& resource) {
+    return std::pair(resource.resource_type, resource.resource_name.str());
+  };
+  erase_denied(request.resources, key_of, [&](const auto& resource) {
+    const auto type = static_cast<ConfigResourceType>(resource.resource_type);
+    const ErrorCode error = authorize_config(access, AclOperation::kAlterConfigs, type, resource.resource_name);
+    if (error == ErrorCode::kNone) return false;
+    auto& result = denied.responses.emplace_back();
+    result.resource_type = resource.resource_type;
+    result.resource_name = resource.resource_name.str();
+    set_error(result, error);
+    return true;
+  });
+  return denied;
+}
+
+// Whether a topic exists, and the name that belongs to an id, are revealed only with DESCRIBE.
+class TopicDeletionCheck {
+ public:
+  TopicDeletionCheck(const Access& access, const MetadataImage& image, protocol::DeleteTopicsResponse& denied)
+      : access_(access), image_(image), denied_(denied) {}
+
+  bool denies_name(std::string_view name) {
+    const bool may_describe = access_.allows_topic(AclOperation::kDescribe, name);
+    if (may_describe && image_.topics().find(name) == nullptr) return false;
+    if (may_describe && access_.allows_topic(AclOperation::kDelete, name)) return false;
+    deny(Text(name), {});
+    return true;
+  }
+
+  bool denies_id(const Uuid& id) {
+    const TopicImage* topic = image_.topics().find(TopicId{id});
+    if (topic == nullptr || access_.allows_topic(AclOperation::kDelete, topic->name)) return false;
+    const bool may_describe = access_.allows_topic(AclOperation::kDescribe, topic->name, Audit::kSilent);
+    deny(may_describe ? std::optional(Text(topic->name)) : std::nullopt, id);
+    return true;
+  }
+
+ private:
+  void deny(std::optional<Text> name, const Uuid& id) {
+    auto& result = denied_.responses.emplace_back();
+    result.name = std::move(name);
+    result.topic_id = id;
+    set_error(result, ErrorCode::kTopicAuthorizationFailed);
+  }
+
+  const Access& access_;
+  const MetadataImage& image_;
+  protocol::DeleteTopicsResponse& denied_;
+};
+
+}  // namespace
+
+protocol::AlterConfigsResponse remove_denied(protocol::AlterConfigsRequest& request, const Access& access,
+                                             const MetadataImage& /*image*/) {
+  return remove_denied_configs(request, access);
+}
+
+protocol::IncrementalAlterConfigsResponse remove_denied(protocol::IncrementalAlterConfigsRequest& request,
+                                                        const Access& access, const MetadataImage& /*image*/) {
+  return remove_denied_configs(request, access);
+}
+
+protocol::CreatePartitionsResponse remove_denied(protocol::CreatePartitionsRequest& request, const Access& access,
+                                                 const MetadataImage& /*image*/) {
+  protocol::CreatePartitionsResponse denied;
+  erase_denied(request.topics, kTopicName, [&](const auto& topic) {
+    if (access.allows_topic(AclOperation::kAlter, topic.name)) return false;
+    auto& result = denied.results.emplace_back();
+    result.name = topic.name.str();
+    result.error_code = number(ErrorCode::kTopicAuthorizationFailed);
+    return true;
+  });
+  return denied;
+}
+
+protocol::CreateTopicsResponse remove_denied(protocol::CreateTopicsRequest& request, const Access& access,
+                                             const MetadataImage& /*image*/) {
+  protocol::CreateTopicsResponse denied;
+  if (access.allows_cluster(AclOperation::kCreate, Audit::kSilent)) return denied;
+  erase_denied(request.topics, kTopicName, [&](const auto& topic) {
+    const bool is_never_created = topic.name.get() == kClusterMetadataTopic;
+    if (is_never_created || access.allows_topic(AclOperation::kCreate, topic.name)) return false;
+    auto& result = denied.topics.emplace_back();
+    result.name = topic.name.str();
+    set_error(result, {ErrorCode::kTopicAuthorizationFailed, "Authorization failed."});
+    return true;
+  });
+  return denied;
+}
+
+// `image` must be the one that the controller decides on: a topic that it lacks is passed on unchecked.
+protocol::DeleteTopicsResponse remove_denied(protocol::DeleteTopicsRequest& request, const Access& access,
+                                             const MetadataImage& image) {
+  protocol::DeleteTopicsResponse denied;
+  if (access.allows_cluster(AclOperation::kDelete, Audit::kSilent)) return denied;
+  TopicDeletionCheck check(access, image, denied);
+  erase_denied(
+      request.topic_names, [](const Text& name) { return name.str(); },
+      [&](const Text& name) { return check.denies_name(name); });
+  const auto key_of = [](const auto& topic) {
+    return std::pair(topic.name ? std::optional(topic.name->str()) : std::nullopt, topic.topic_id);
+  };
+  erase_denied(request.topics, key_of, [&](const auto& topic) {
+    if (!topic.name) return check.denies_id(topic.topic_id);
+    return topic.topic_id.is_zero() && check.denies_name(*topic.name);  // a name with an id is invalid
+  });
+  return denied;
+}
+
+void add_denied(protocol::AlterConfigsResponse& response, const protocol::AlterConfigsResponse& denied,
+                const Access& /*access*/) {
+  append_results(response.responses, denied.responses);
+}
+
+void add_denied(protocol::IncrementalAlterConfigsResponse& response,
+                const protocol::IncrementalAlterConfigsResponse& denied, const Access& /*access*/) {
+  append_results(response.responses, denied.responses);
+}
+
+void add_denied(protocol::CreatePartitionsResponse& response, const protocol::CreatePartitionsResponse& denied,
+                const Access& /*access*/) {
+  append_results(response.results, denied.results);
+}
+
+// The settings of a new topic are returned only with DESCRIBE_CONFIGS (KIP-525).
+void add_denied(protocol::CreateTopicsResponse& response, const protocol::CreateTopicsResponse& denied,
+                const Access& access) {
+  for (auto& topic : response.topics) {
+    if (topic.error_code != 0 || access.allows_topic(AclOperation::kDescribeConfigs, topic.name, Audit::kSilent))
+      continue;
+    topic.topic_config_error_code = number(ErrorCode::kTopicAuthorizationFailed);
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
+    topic.configs.emplace();
+  }
+  append_results(response.topics, denied.topics);
+}
+
+void add_denied(protocol::DeleteTopicsResponse& response, const protocol::DeleteTopicsResponse& denied,
+                const Access& /*access*/) {
+  append_results(response.responses, denied.responses);
+}
+
+}  // namespace dohle::metadata

@@ -1,0 +1,18 @@
+// ScramControl: what AlterUserScramCredentials may change (KIP-554). Sans-I/O.
+#pragma once
+
+#include <controller/core/control_view.h>
+#include <controller/core/record_list.h>
+
+namespace dohle::protocol {
+struct AlterUserScramCredentialsRequest;
+struct AlterUserScramCredentialsResponse;
+}  // namespace dohle::protocol
+
+namespace dohle::metadata {
+
+// Each user succeeds or fails alone, and is named once, whatever the mechanism.
+[[nodiscard]] Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(
+    const ControlView& view, const protocol::AlterUserScramCredentialsRequest& request);
+
+}  // namespace dohle::metadata
