@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 #include <runtime/sync.h>
 
-#include "alarm.h"
+#include "core/alarm.h"
 #include "delivered_records.h"
 #include "share_fetcher.h"
 #include "share_membership.h"

@@ -16,7 +16,7 @@
 #include <protocol/messages/share_group_heartbeat_response.h>
 #include <runtime/sync.h>
 
-#include "alarm.h"
+#include "core/alarm.h"
 
 namespace dohle::client {
 

@@ -22,8 +22,8 @@
 #include <protocol/messages/offset_for_leader_epoch_response.h>
 #include <runtime/sync.h>
 
-#include "fetch_session.h"
 #include <client/fetched_records.h>
+#include "consumer/fetch_session.h"
 
 namespace dohle::client {
 

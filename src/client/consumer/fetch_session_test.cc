@@ -1,4 +1,4 @@
-#include "fetch_session.h"
+#include "consumer/fetch_session.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "fetcher.h"
+#include "consumer/fetcher.h"
 
 #include <algorithm>
 #include <utility>

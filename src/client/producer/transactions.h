@@ -16,7 +16,7 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "transaction_manager.h"
+#include "producer/transaction_manager.h"
 
 namespace dohle::client {
 

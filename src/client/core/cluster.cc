@@ -14,7 +14,7 @@
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/metadata_response.h>
 
-#include "node_connection.h"
+#include "core/node_connection.h"
 
 namespace dohle::client {
 

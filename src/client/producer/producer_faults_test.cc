@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "accumulator.h"
+#include "producer/accumulator.h"
 #include "scripted_cluster.h"
 
 namespace dohle::client {

@@ -7,7 +7,7 @@
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 
-#include "fetcher.h"
+#include "consumer/fetcher.h"
 
 namespace dohle::client {
 

@@ -1,4 +1,4 @@
-#include "accumulator.h"
+#include "producer/accumulator.h"
 
 #include <algorithm>
 #include <utility>

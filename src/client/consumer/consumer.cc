@@ -10,11 +10,11 @@
 #include <protocol/messages/offset_commit_response.h>
 #include <runtime/sync.h>
 
-#include "alarm.h"
-#include "consumer_membership.h"
-#include "consumer_protocol.h"
-#include "fetcher.h"
-#include "group_membership.h"
+#include "consumer/consumer_membership.h"
+#include "consumer/consumer_protocol.h"
+#include "consumer/fetcher.h"
+#include "consumer/group_membership.h"
+#include "core/alarm.h"
 
 namespace dohle::client {
 

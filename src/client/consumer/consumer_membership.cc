@@ -1,4 +1,4 @@
-#include "consumer_membership.h"
+#include "consumer/consumer_membership.h"
 
 #include <algorithm>
 #include <chrono>

@@ -15,8 +15,8 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "alarm.h"
-#include "member_state.h"
+#include "consumer/member_state.h"
+#include "core/alarm.h"
 
 namespace dohle::client {
 

@@ -14,9 +14,9 @@
 #include <protocol/messages/produce_response.h>
 #include <runtime/sync.h>
 
-#include "accumulator.h"
-#include "alarm.h"
-#include "transactions.h"
+#include "core/alarm.h"
+#include "producer/accumulator.h"
+#include "producer/transactions.h"
 
 namespace dohle::client {
 

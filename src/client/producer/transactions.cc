@@ -1,4 +1,4 @@
-#include "transactions.h"
+#include "producer/transactions.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "consumer_protocol.h"
+#include "consumer/consumer_protocol.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "group_membership.h"
+#include "consumer/group_membership.h"
 
 #include <algorithm>
 #include <utility>

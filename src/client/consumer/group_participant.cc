@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
-#include "alarm.h"
-#include "group_membership.h"
+#include "consumer/group_membership.h"
+#include "core/alarm.h"
 
 namespace dohle::client {
 

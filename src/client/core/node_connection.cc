@@ -1,4 +1,4 @@
-#include "node_connection.h"
+#include "core/node_connection.h"
 
 #include <utility>
 

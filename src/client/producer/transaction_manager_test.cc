@@ -1,4 +1,4 @@
-#include "transaction_manager.h"
+#include "producer/transaction_manager.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "member_state.h"
+#include "consumer/member_state.h"
 
 #include <gtest/gtest.h>
 
