@@ -1,0 +1,136 @@
+// The state of a Producer. producer.cc accepts records, producer_partitioning.cc chooses their partitions,
+// producer_sending.cc sends and retries batches, and producer_transactions.cc drives transactions.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <client/partitioner.h>
+#include <client/producer.h>
+#include <protocol/messages/produce_response.h>
+#include <runtime/sync.h>
+
+#include "core/alarm.h"
+#include "producer/accumulator.h"
+#include "producer/transactions.h"
+
+namespace dohle::client {
+
+class Producer::Impl {
+ public:
+  Impl(Cluster& cluster, ProducerConfig config)
+      : cluster_(cluster),
+        config_(std::move(config)),
+        accumulator_(config_),
+        backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
+        id_backoff_(backoff_) {
+    if (config_.transactional_id) transactions_.emplace(cluster_, config_);
+    runtime::spawn(run());
+  }
+  ~Impl() { DOHLE_CHECK(gate_.count() == 0); }
+
+  runtime::Task<Answer<>> send(ProducerRecord record, Callback callback);
+  std::optional<Answer<>> send_now(const ProducerRecord& record, Callback& callback);
+  runtime::Task<Answer<>> wait_to_send(ProducerRecord record, std::int64_t timeout_ms);
+  runtime::Task<Answer<>> wait_for_room(ProducerRecord record, std::int64_t timeout_ms);
+  void set_partitioner(Partitioner partitioner) { partitioner_ = std::move(partitioner); }
+  runtime::Task<void> flush();
+  runtime::Task<void> close(std::int64_t timeout_ms);
+  runtime::Task<Answer<>> init_transactions();
+  Answer<> begin_transaction();
+  runtime::Task<Answer<>> send_offsets(Offsets offsets, GroupMetadata group);
+  runtime::Task<Answer<>> end_transaction(bool commit, std::int64_t timeout_ms);
+  [[nodiscard]] const ProducerConfig& config() const { return config_; }
+  [[nodiscard]] const Accumulator& accumulator() const { return accumulator_; }
+  [[nodiscard]] Metrics metrics() const;
+
+ private:
+  [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
+  struct Choice {
+    std::int32_t partition;
+    bool exists = true;
+    StickyPartitioner* sticky = nullptr;  // to be told of the record
+  };
+  [[nodiscard]] Choice choose_partition(const TopicInfo& topic, const ProducerRecord& record);
+  [[nodiscard]] std::int32_t next_in_turn(const TopicInfo& topic);
+  [[nodiscard]] const TopicInfo* topic_of(const ProducerRecord& record) const;
+  [[nodiscard]] StickyPartitioner& sticky(const std::string& topic);
+  [[nodiscard]] Answer<> check(const ProducerRecord& record) const;
+  std::unexpected<KafkaError> lose_record(KafkaError error);
+  void tend_transaction();
+  runtime::Task<void> add_partitions();
+  template <typename Open>
+  runtime::Task<void> wait_while(Open open, std::int64_t deadline_ms);
+  runtime::Task<void> leave_transaction(std::int64_t timeout_ms);
+  runtime::Task<bool> wait_for_bytes(std::size_t bytes, std::int64_t deadline_ms);
+  void announce_room();
+  runtime::Task<void> run();
+  runtime::Task<void> ask_for_producer_id();
+  void dispatch();
+  [[nodiscard]] std::int32_t leader_of(const TopicPartition& partition) const;
+  [[nodiscard]] bool reach(std::int32_t node);
+  void refresh_leaders();
+  runtime::Task<void> refresh(std::vector<std::string> topics);
+  runtime::Task<void> send_batches(std::int32_t node, std::vector<BatchPtr> batches);
+  runtime::Task<Answer<bool>> uses_topic_ids(std::int32_t node);
+  void take_answers(std::vector<BatchPtr> batches, const protocol::ProduceResponse& response);
+  void take_verdict(BatchPtr batch, protocol::ErrorCode code, const std::string& message);
+  void take_failure(std::vector<BatchPtr> batches, const KafkaError& error);
+  void retry_or_fail(BatchPtr batch, protocol::ErrorCode code, const std::string& message);
+  void give_up(BatchPtr batch, const KafkaError& error);
+  [[nodiscard]] std::int64_t retry_time_ms(const ProducerBatch& batch) const;
+
+  Cluster& cluster_;
+  ProducerConfig config_;
+  Accumulator accumulator_;
+  std::optional<Transactions> transactions_;  // with transactional.id
+  bool adding_partitions_ = false;
+  bool ending_ = false;
+  Partitioner partitioner_;
+  std::map<std::string, StickyPartitioner, std::less<>> sticky_;
+  std::map<std::string, std::size_t, std::less<>> turns_;  // of round robin, by topic
+  std::map<std::int32_t, std::int32_t> in_flight_;         // requests by node
+  Average latency_ms_;                                     // of requests that were answered
+  Backoff backoff_;
+  std::shared_ptr<Alarm> alarm_ = std::make_shared<Alarm>();  // connections that are being made may outlive this
+  std::deque<runtime::Promise<runtime::Unit>*> room_waiters_;
+  runtime::Event settled_;
+  int flushing_ = 0;
+  bool blocked_ = false;  // something waits that the last dispatch could not send
+  bool armed_ = false;    // the sender sleeps towards a batch's time
+  bool refreshing_ = false;
+  std::int64_t refresh_not_before_ms_ = 0;
+  bool wants_refresh_ = false;
+  bool asking_for_id_ = false;
+  Backoff id_backoff_;
+  std::int64_t id_not_before_ms_ = 0;
+  bool closing_ = false;
+  bool stopped_ = false;
+  runtime::Gate gate_;
+};
+
+// `open` is asked again whenever the fate of records is known.
+template <typename Open>
+runtime::Task<void> Producer::Impl::wait_while(Open open, std::int64_t deadline_ms) {
+  const bool unlimited = deadline_ms == INT64_MAX;
+  while (open() && now_ms() < deadline_ms) {
+    runtime::TimerId timer = runtime::kNoTimer;
+    if (!unlimited) {
+      timer = cluster_.shard().executor().start_timer(std::chrono::milliseconds(deadline_ms - now_ms()),
+                                                      [this] { announce_room(); });
+    }
+    co_await settled_.wait();
+    cluster_.shard().executor().cancel_timer(timer);
+  }
+}
+
+}  // namespace dohle::client

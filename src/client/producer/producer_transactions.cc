@@ -1,0 +1,114 @@
+// The producer's transaction API, and the effect of a transaction's state on buffered records.
+#include <utility>
+
+#include <base/log.h>
+
+#include "producer/producer_impl.h"
+
+namespace dohle::client {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+// A record that is lost takes its transaction with it.
+std::unexpected<KafkaError> Producer::Impl::lose_record(KafkaError error) {
+  if (transactions_) {
+    transactions_->manager().lose_record(error);
+    alarm_->ring();
+  }
+  return std::unexpected(std::move(error));
+}
+
+// Gives up what need not be sent any more, and has the coordinator told of new partitions.
+void Producer::Impl::tend_transaction() {
+  const TransactionManager& manager = transactions_->manager();
+  const bool is_over = manager.has_failed() || manager.state() == TransactionManager::State::kAborting;
+  const std::size_t unsettled = accumulator_.unsettled();
+  if (is_over && unsettled > 0) {
+    const KafkaError aborted{ErrorCode::kTransactionAbortable, "The record was not sent: its transaction is aborted"};
+    if (manager.state() == TransactionManager::State::kFatalError) {
+      accumulator_.fail_all_waiting(*manager.last_error());
+    } else {
+      accumulator_.fail_unsent(aborted);
+    }
+    if (accumulator_.unsettled() < unsettled) announce_room();
+  }
+  if (is_over || adding_partitions_ || manager.not_added().empty()) return;
+  adding_partitions_ = true;
+  runtime::spawn(add_partitions());
+}
+
+Task<void> Producer::Impl::add_partitions() {
+  const auto pass = gate_.enter();
+  co_await transactions_->add_partitions();
+  adding_partitions_ = false;
+  announce_room();
+}
+
+namespace {
+std::unexpected<KafkaError> not_transactional() {
+  return failure(ErrorCode::kInvalidRequest, "A producer without transactional.id has no transactions");
+}
+}  // namespace
+
+Task<Answer<>> Producer::Impl::init_transactions() {
+  const auto pass = gate_.enter();
+  if (!transactions_) co_return not_transactional();
+  TransactionManager& manager = transactions_->manager();
+  if (auto started = manager.start_initializing(); !started) co_return started;
+  auto initialized = co_await transactions_->initialize(now_ms() + config_.max_block_ms);
+  if (initialized) accumulator_.set_producer_id(manager.identity().id, manager.identity().epoch);
+  co_return initialized;
+}
+
+Answer<> Producer::Impl::begin_transaction() {
+  if (!transactions_) return not_transactional();
+  return transactions_->manager().begin();
+}
+
+Task<Answer<>> Producer::Impl::send_offsets(Offsets offsets, GroupMetadata group) {
+  const auto pass = gate_.enter();
+  if (!transactions_) co_return not_transactional();
+  co_return co_await transactions_->send_offsets(std::move(offsets), std::move(group), now_ms() + config_.max_block_ms);
+}
+
+Task<Answer<>> Producer::Impl::end_transaction(bool commit, std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  if (!transactions_) co_return not_transactional();
+  TransactionManager& manager = transactions_->manager();
+  if (ending_) co_return failure(ErrorCode::kInvalidRequest, "The transaction is being ended by another call");
+  if (auto started = manager.start_ending(commit); !started) co_return started;
+  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  const auto is_unknown = [this] {
+    return accumulator_.unsettled() > 0 || accumulator_.under_way() > 0 || adding_partitions_;
+  };
+  ending_ = true;
+  ++flushing_;
+  alarm_->ring();
+  co_await wait_while(is_unknown, deadline_ms);
+  --flushing_;
+  Answer<> ended;
+  if (manager.has_failed()) {
+    ended = std::unexpected(*manager.last_error());
+  } else if (is_unknown()) {
+    ended = failure(ErrorCode::kRequestTimedOut,
+                    "Not all sends completed within max.block.ms: retry the same commit or abort");
+  } else {
+    ended = co_await transactions_->end(deadline_ms);
+  }
+  if (ended) accumulator_.set_producer_id(manager.identity().id, manager.identity().epoch);
+  ending_ = false;
+  co_return ended;
+}
+
+// What is open when the producer closes is aborted; an end that was asked for is brought about.
+Task<void> Producer::Impl::leave_transaction(std::int64_t timeout_ms) {
+  using State = TransactionManager::State;
+  const State state = transactions_->manager().state();
+  const bool is_open = state >= State::kInTransaction && state != State::kFatalError;
+  if (!is_open || ending_ || timeout_ms <= 0) co_return;
+  const auto left = co_await end_transaction(state == State::kCommitting, timeout_ms);
+  if (!left) log::warn("client", "The open transaction was not ended at close: {}", left.error().message);
+}
+
+}  // namespace dohle::client
