@@ -9,6 +9,7 @@
 #include <client/cluster.h>
 #include <connect/connector.h>
 #include <connect/mirror_maker.h>
+#include <connect/plugins.h>
 #include <fmt/format.h>
 #include <runtime/live/allocator.h>
 

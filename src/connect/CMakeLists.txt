@@ -13,7 +13,7 @@ if(TARGET connect_test)
   target_compile_definitions(connect_test PRIVATE DOHLE_LIBRARY_SOURCE)
 endif()
 target_link_libraries(dohle_connect PRIVATE ZLIB::ZLIB PkgConfig::ZSTD)  # compressed binlogs
-dohle_optimize_for_size(config/*.cc rest/*.cc runtime/herder.cc runtime/listeners.cc runtime/logger_levels.cc runtime/worker*.cc runtime/work_sharing.cc
+dohle_optimize_for_size(api/connector.cc config/*.cc rest/*.cc runtime/herder.cc runtime/listeners.cc runtime/logger_levels.cc runtime/worker*.cc runtime/work_sharing.cc
                         runtime/config_state.cc runtime/status_state.cc runtime/clients.cc runtime/task_clients.cc runtime/file_offsets.cc
                         sql/*_options.cc sql/*url*.cc sql/libpq.cc sql/*_library.cc sql/oracle_descriptor.cc connectors/*/*settings.cc connectors/*/*catalog.cc
                         connectors/datagen/annotations.cc connectors/datagen/quickstarts.cc connectors/debezium/capture_filter.cc

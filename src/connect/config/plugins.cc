@@ -1,4 +1,4 @@
-#include <connect/connector.h>
+#include <connect/plugins.h>
 
 #include <algorithm>
 #include <map>
@@ -173,22 +173,6 @@ const ConfigKeys& all_keys(const Plugin& plugin) {
     return out;
   }();
   return kKeys.at(plugin.class_name);
-}
-
-void Interruption::set() {
-  const auto hold = monitor_.enter();
-  set_ = true;
-  monitor_.notify();
-}
-bool Interruption::is_set() {
-  const auto hold = monitor_.enter();
-  return set_;
-}
-bool Interruption::wait(runtime::Duration at_most) {
-  const auto hold = monitor_.enter();
-  while (!set_ && monitor_.wait(at_most)) {
-  }
-  return set_;
 }
 
 }  // namespace dohle::connect

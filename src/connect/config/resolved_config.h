@@ -9,7 +9,6 @@
 
 #include <base/properties.h>
 #include <connect/config.h>
-#include <connect/worker.h>
 
 namespace dohle::connect {
 

@@ -7,6 +7,7 @@
 #include <base/java_regex.h>
 #include <base/trim.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 #include "config/topic_creation.h"
 #include "data/header_converter.h"

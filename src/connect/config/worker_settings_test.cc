@@ -1,6 +1,7 @@
 // What people set: of a worker, and as the offset of a source.
 #include "config/worker_settings.h"
 
+#include <connect/plugins.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include <connect/converter.h>
+#include <connect/plugins.h>
 
 #include <algorithm>
 #include <array>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 #include "data/header_converter.h"
 

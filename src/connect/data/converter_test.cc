@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <connect/json_text.h>
+#include <connect/plugins.h>
 
 namespace dohle::connect {
 namespace {

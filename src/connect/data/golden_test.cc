@@ -8,6 +8,7 @@
 
 #include <base/base64.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 namespace dohle::connect {
 namespace {

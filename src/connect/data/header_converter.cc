@@ -1,5 +1,7 @@
 #include "data/header_converter.h"
 
+#include <connect/plugins.h>
+
 #include "data/text_values.h"
 
 namespace dohle::connect {

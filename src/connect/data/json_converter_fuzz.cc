@@ -4,6 +4,7 @@
 
 #include <base/check.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 using namespace dohle;           // NOLINT
 using namespace dohle::connect;  // NOLINT

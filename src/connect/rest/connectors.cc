@@ -8,6 +8,7 @@
 #include <base/log.h>
 #include <base/log_text.h>
 #include <base/trim.h>
+#include <connect/plugins.h>
 #include <http/url.h>
 
 #include "config/validation.h"

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <connect/plugins.h>
 
 #include "config/validation.h"
 #include "data/converter_keys.h"

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include <connect/plugins.h>
+
 #include "config/validation.h"
 
 #include "runtime/task_reports.h"

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include <connect/plugins.h>
 #include <gtest/gtest.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <connect/plugins.h>
 
 #include "config/worker_settings.h"
 #include "runtime/abandoned_threads.h"

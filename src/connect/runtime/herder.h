@@ -15,6 +15,8 @@
 #include <string>
 #include <vector>
 
+#include <connect/plugins.h>
+
 #include "runtime/config_state.h"
 #include "runtime/logger_levels.h"
 #include "runtime/offset_state.h"

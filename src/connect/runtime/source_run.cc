@@ -8,6 +8,7 @@
 
 #include <base/topic_name.h>
 #include <connect/json_text.h>
+#include <connect/plugins.h>
 
 #include "config/topic_creation.h"
 #include "runtime/source_transactions.h"

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include <connect/worker.h>
+#include <connect/task_report.h>
 #include <http/message.h>
 
 #include "runtime/herder.h"

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <connect/plugins.h>
 
 #include "data/header_converter.h"
 #include "runtime/sink_run.h"

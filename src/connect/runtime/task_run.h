@@ -11,6 +11,7 @@
 
 #include <connect/connector.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 #include <runtime/io_thread.h>
 
 #include "config/resolved_config.h"

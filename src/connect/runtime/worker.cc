@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <connect/plugins.h>
 #include <http/server.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>

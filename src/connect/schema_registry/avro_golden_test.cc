@@ -8,6 +8,7 @@
 
 #include <base/base64.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 #include <formats/avro/avro_schema.h>
 
 #include "schema_registry/avro_data.h"

@@ -9,6 +9,7 @@
 
 #include <connect/converter.h>
 #include <connect/json_text.h>
+#include <connect/plugins.h>
 #include <formats/json_schema/json_schema.h>
 
 #include "schema_registry/golden_lines_test.h"

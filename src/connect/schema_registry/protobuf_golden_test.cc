@@ -10,9 +10,10 @@
 
 #include <base/base64.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
+#include <formats/protobuf/protobuf_schema.h>
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/message.h>
-#include <formats/protobuf/protobuf_schema.h>
 
 #include "schema_registry/golden_lines_test.h"
 #include "schema_registry/protobuf_schemas.h"

@@ -9,6 +9,7 @@
 
 #include <connect/converter.h>
 #include <connect/json_text.h>
+#include <connect/plugins.h>
 
 #include "data/header_converter.h"
 #include "transforms/transform_chain.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <connect/plugins.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {

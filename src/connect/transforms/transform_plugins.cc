@@ -1,4 +1,6 @@
 // The transforms and predicates that there are. A new one is a line here.
+#include <connect/plugins.h>
+
 #include "connectors/debezium/extract_new_record_state.h"
 #include "connectors/debezium/outbox_router.h"
 #include "connectors/debezium/table_router.h"

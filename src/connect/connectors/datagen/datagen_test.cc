@@ -1,6 +1,7 @@
 #include <regex>
 
 #include <connect/converter.h>
+#include <connect/plugins.h>
 #include <fmt/format.h>
 #include <formats/avro/codec.h>
 #include <gmock/gmock.h>

@@ -6,6 +6,7 @@
 #include <base/check.h>
 #include <base/reader.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 #include "connectors/debezium/change_events.h"
 #include "connectors/debezium/copy_text.h"

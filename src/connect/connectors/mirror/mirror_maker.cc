@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <client/client_config.h>
+#include <connect/plugins.h>
 #include <fmt/format.h>
 
 #include "connectors/mirror/mirror_connectors.h"

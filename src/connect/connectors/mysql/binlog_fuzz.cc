@@ -7,6 +7,7 @@
 
 #include <base/check.h>
 #include <connect/converter.h>
+#include <connect/plugins.h>
 
 #include "connectors/mysql/binlog_changes.h"
 #include "connectors/mysql/mysql_settings.h"

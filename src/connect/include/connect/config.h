@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <base/properties.h>
+#include <base/result.h>
 
 namespace dohle::connect {
 
@@ -57,5 +59,9 @@ inline constexpr std::string_view kHidden = "[hidden]";
 [[nodiscard]] std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value);
 [[nodiscard]] PropertyMap shown(const ConfigKeys& keys, const PropertyMap& values);
 void restore_hidden(const ConfigKeys& keys, const PropertyMap& before, PropertyMap& values);
+
+// What a text in a setting stands for, "${file:/etc/secrets.properties:password}": the same text where no provider of
+// the worker has that name. `key` is the setting, for the error.
+using ConfigLookup = std::function<Result<std::string>(const std::string& key, const std::string& reference)>;
 
 }  // namespace dohle::connect

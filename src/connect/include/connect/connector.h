@@ -153,10 +153,4 @@ struct Plugin {
   bool (*takes_key)(std::string_view key) = nullptr;  // whether it knows one whose name holds a part of what is asked
 };
 
-[[nodiscard]] const std::vector<Plugin>& plugins();
-// By its class name, or the last part of that; null when there is none.
-[[nodiscard]] const Plugin* find_plugin(std::string_view class_name);
-// Of every connector of that kind, and the plug-in's own.
-[[nodiscard]] const ConfigKeys& all_keys(const Plugin& plugin);
-
 }  // namespace dohle::connect

@@ -34,10 +34,4 @@ class Converter {
   }
 };
 
-// "org.apache.kafka.connect.json.JsonConverter" or its last part alone, with the settings that follow "key.converter."
-// or "value.converter.". kInvalidConfig names what is wrong.
-[[nodiscard]] Result<std::unique_ptr<Converter>> make_converter(std::string_view class_name,
-                                                                const PropertyMap& settings, bool is_key = false);
-[[nodiscard]] const std::vector<std::string_view>& converter_classes();
-
 }  // namespace dohle::connect

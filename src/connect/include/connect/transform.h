@@ -60,8 +60,4 @@ struct PredicatePlugin {
   Result<std::unique_ptr<Predicate>> (*make)(const Config& config) = nullptr;
 };
 
-// All that there are: transforms/transform_plugins.cc.
-[[nodiscard]] const std::vector<TransformPlugin>& transform_plugins();
-[[nodiscard]] const std::vector<PredicatePlugin>& predicate_plugins();
-
 }  // namespace dohle::connect

@@ -10,29 +10,13 @@
 
 #include <base/properties.h>
 #include <base/result.h>
+#include <connect/config.h>
+#include <connect/task_report.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
 namespace dohle::connect {
-
-// What a text in a setting stands for, "${file:/etc/secrets.properties:password}": the same text where no provider of
-// the worker has that name. `key` is the setting, for the error.
-using ConfigLookup = std::function<Result<std::string>(const std::string& key, const std::string& reference)>;
-
-// Of a task that runs on this worker.
-struct TaskReport {
-  std::string connector;
-  std::int32_t task = 0;
-  bool has_failed = false;
-  std::int64_t records = 0;  // since it was assigned here
-  std::int64_t errors = 0;
-  std::optional<std::int64_t> lag;
-  std::optional<std::int64_t> lag_ms;
-  std::string trouble;  // why it has failed, or what it is waiting for
-  std::string warning;
-  std::int64_t polls = 0;  // successful ones of a source; its lag and warning are from the last
-};
 
 struct WorkerOptions {
   PropertyMap settings;  // Kafka's worker.properties

@@ -1,0 +1,32 @@
+// The connectors, converters, transforms and predicates that are built in.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include <base/properties.h>
+#include <base/result.h>
+#include <connect/config.h>
+#include <connect/connector.h>
+#include <connect/converter.h>
+#include <connect/transform.h>
+
+namespace dohle::connect {
+
+[[nodiscard]] const std::vector<Plugin>& plugins();
+// By its class name, or the last part of that; null when there is none.
+[[nodiscard]] const Plugin* find_plugin(std::string_view class_name);
+// Of every connector of that kind, and the plug-in's own.
+[[nodiscard]] const ConfigKeys& all_keys(const Plugin& plugin);
+
+// "org.apache.kafka.connect.json.JsonConverter" or its last part alone, with the settings that follow "key.converter."
+// or "value.converter.". kInvalidConfig names what is wrong.
+[[nodiscard]] Result<std::unique_ptr<Converter>> make_converter(std::string_view class_name,
+                                                                const PropertyMap& settings, bool is_key = false);
+[[nodiscard]] const std::vector<std::string_view>& converter_classes();
+
+[[nodiscard]] const std::vector<TransformPlugin>& transform_plugins();
+[[nodiscard]] const std::vector<PredicatePlugin>& predicate_plugins();
+
+}  // namespace dohle::connect
