@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "config/source_offsets.h"
-#include "config/validation.h"
+#include "plugins/validation.h"
+#include "rest/source_offsets.h"
 
 namespace dohle::connect {
 namespace {

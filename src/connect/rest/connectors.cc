@@ -11,7 +11,7 @@
 #include <connect/plugins.h>
 #include <http/url.h>
 
-#include "config/validation.h"
+#include "plugins/validation.h"
 #include "rest/rest_face.h"
 
 namespace dohle::connect {

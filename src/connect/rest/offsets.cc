@@ -6,8 +6,8 @@
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include "config/source_offsets.h"
 #include "rest/rest_face.h"
+#include "rest/source_offsets.h"
 
 namespace dohle::connect {
 namespace {

@@ -8,11 +8,11 @@
 #include <base/log.h>
 #include <connect/plugins.h>
 
-#include "config/validation.h"
-#include "data/converter_keys.h"
-#include "data/header_converter.h"
+#include "plugins/converter_keys.h"
+#include "plugins/header_converter.h"
+#include "plugins/transform_chain.h"
+#include "plugins/validation.h"
 #include "rest/rest_face.h"
-#include "transforms/transform_chain.h"
 
 namespace dohle::connect {
 namespace {

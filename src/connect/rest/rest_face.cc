@@ -7,7 +7,7 @@
 
 #include <connect/plugins.h>
 
-#include "config/validation.h"
+#include "plugins/validation.h"
 
 #include "runtime/task_reports.h"
 

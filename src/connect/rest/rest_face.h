@@ -11,10 +11,10 @@
 #include <runtime/io_thread.h>
 #include <runtime/sync.h>
 
+#include "api/clients.h"
 #include "rest/connector_locks.h"
 #include "rest/reply.h"
 #include "rest/validator.h"
-#include "runtime/clients.h"
 #include "runtime/herder.h"
 
 namespace dohle::connect {

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/clients.h"
-#include "runtime/config_state.h"
+#include "api/clients.h"
 #include "runtime/task_clients.h"
+#include "state/config_state.h"
 
 namespace dohle::connect {
 

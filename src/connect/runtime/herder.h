@@ -17,12 +17,12 @@
 
 #include <connect/plugins.h>
 
-#include "runtime/config_state.h"
 #include "runtime/logger_levels.h"
-#include "runtime/offset_state.h"
-#include "runtime/state_log.h"
-#include "runtime/status_state.h"
 #include "runtime/task_run.h"
+#include "state/config_state.h"
+#include "state/offset_state.h"
+#include "state/state_log.h"
+#include "state/status_state.h"
 
 namespace dohle::connect {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
 
 namespace dohle::connect {
 

@@ -11,12 +11,12 @@
 #include <tuple>
 #include <vector>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
+#include "plugins/transform_chain.h"
 #include "runtime/dead_letters.h"
 #include "runtime/retries.h"
 #include "runtime/sink_offsets.h"
 #include "runtime/task_run.h"
-#include "transforms/transform_chain.h"
 
 namespace dohle::connect {
 

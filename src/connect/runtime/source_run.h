@@ -10,12 +10,12 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
+#include "plugins/transform_chain.h"
 #include "runtime/dead_letters.h"
 #include "runtime/poll_acks.h"
 #include "runtime/retries.h"
 #include "runtime/task_run.h"
-#include "transforms/transform_chain.h"
 
 namespace dohle::connect {
 

@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
 #include "runtime/fake_worker_test.h"
 
 namespace dohle::connect {

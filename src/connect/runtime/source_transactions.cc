@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
 
 namespace dohle::connect {
 

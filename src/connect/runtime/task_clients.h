@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
 
 namespace dohle::connect {
 

@@ -9,7 +9,7 @@
 #include <base/log.h>
 #include <connect/plugins.h>
 
-#include "data/header_converter.h"
+#include "plugins/header_converter.h"
 #include "runtime/sink_run.h"
 #include "runtime/source_run.h"
 

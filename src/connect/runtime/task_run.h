@@ -15,11 +15,11 @@
 #include <runtime/io_thread.h>
 
 #include "config/resolved_config.h"
-#include "runtime/config_state.h"
 #include "runtime/progress.h"
-#include "runtime/status_state.h"
 #include "runtime/task_clients.h"
 #include "runtime/task_gate.h"
+#include "state/config_state.h"
+#include "state/status_state.h"
 
 namespace dohle::connect {
 

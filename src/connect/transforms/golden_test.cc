@@ -11,8 +11,8 @@
 #include <connect/json_text.h>
 #include <connect/plugins.h>
 
-#include "data/header_converter.h"
-#include "transforms/transform_chain.h"
+#include "plugins/header_converter.h"
+#include "plugins/transform_chain.h"
 
 namespace dohle::connect {
 namespace {

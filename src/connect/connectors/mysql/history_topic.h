@@ -8,8 +8,8 @@
 #include <base/result.h>
 #include <connect/connector.h>
 
+#include "api/clients.h"
 #include "connectors/mysql/schema_history.h"
-#include "runtime/clients.h"
 
 namespace dohle::connect::debezium::mysql {
 

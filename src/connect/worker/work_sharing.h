@@ -7,7 +7,7 @@
 
 #include <base/result.h>
 
-#include "runtime/config_state.h"
+#include "state/config_state.h"
 
 namespace dohle::connect {
 

@@ -1,10 +1,10 @@
-#include "runtime/worker_group.h"
+#include "worker/worker_group.h"
 
 #include <utility>
 
 #include <base/log.h>
 
-#include "runtime/work_sharing.h"
+#include "worker/work_sharing.h"
 
 namespace dohle::connect {
 namespace {

@@ -7,11 +7,11 @@
 
 #include <connect/json_text.h>
 
-#include "runtime/config_state.h"
-#include "runtime/file_offsets.h"
-#include "runtime/offset_state.h"
-#include "runtime/status_state.h"
-#include "runtime/work_sharing.h"
+#include "state/config_state.h"
+#include "state/file_offsets.h"
+#include "state/offset_state.h"
+#include "state/status_state.h"
+#include "worker/work_sharing.h"
 
 namespace dohle::connect {
 namespace {

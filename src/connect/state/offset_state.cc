@@ -1,4 +1,4 @@
-#include "runtime/offset_state.h"
+#include "state/offset_state.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "runtime/work_sharing.h"
+#include "worker/work_sharing.h"
 
 #include <algorithm>
 

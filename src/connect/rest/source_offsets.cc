@@ -1,4 +1,4 @@
-#include "config/source_offsets.h"
+#include "rest/source_offsets.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "runtime/status_state.h"
+#include "state/status_state.h"
 
 #include <charconv>
 

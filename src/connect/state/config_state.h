@@ -13,7 +13,7 @@
 #include <base/properties.h>
 #include <connect/value.h>
 
-#include "runtime/state_log.h"
+#include "state/state_log.h"
 
 namespace dohle::connect {
 

@@ -1,4 +1,4 @@
-#include "transforms/transform_chain.h"
+#include "plugins/transform_chain.h"
 
 #include <algorithm>
 #include <utility>

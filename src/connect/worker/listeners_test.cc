@@ -1,5 +1,5 @@
 // Where a worker's REST API listens, and who can reach it.
-#include "runtime/listeners.h"
+#include "worker/listeners.h"
 
 #include <gtest/gtest.h>
 

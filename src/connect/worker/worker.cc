@@ -16,15 +16,15 @@
 #include <runtime/start_all.h>
 #include <security/rest_security.h>
 
-#include "config/validation.h"
 #include "config/worker_settings.h"
+#include "plugins/validation.h"
 #include "rest/rest_face.h"
-#include "runtime/file_offsets.h"
 #include "runtime/herder.h"
-#include "runtime/listeners.h"
 #include "runtime/task_reports.h"
-#include "runtime/topic_log.h"
-#include "runtime/worker_group.h"
+#include "state/file_offsets.h"
+#include "state/topic_log.h"
+#include "worker/listeners.h"
+#include "worker/worker_group.h"
 
 namespace dohle::connect {
 namespace {

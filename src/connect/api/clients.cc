@@ -1,4 +1,4 @@
-#include "runtime/clients.h"
+#include "api/clients.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "runtime/file_offsets.h"
+#include "state/file_offsets.h"
 
 #include <base/bytes.h>
 #include <base/log.h>

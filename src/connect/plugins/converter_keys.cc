@@ -1,4 +1,4 @@
-#include "data/converter_keys.h"
+#include "plugins/converter_keys.h"
 
 #include <algorithm>
 #include <iterator>
@@ -7,7 +7,7 @@
 #include <connect/converter.h>
 #include <connect/plugins.h>
 
-#include "data/header_converter.h"
+#include "plugins/header_converter.h"
 
 namespace dohle::connect {
 namespace {

@@ -9,7 +9,7 @@
 
 #include <connect/value.h>
 
-#include "runtime/state_log.h"
+#include "state/state_log.h"
 
 namespace dohle::connect {
 

@@ -1,4 +1,4 @@
-#include "runtime/listeners.h"
+#include "worker/listeners.h"
 
 #include <fmt/format.h>
 

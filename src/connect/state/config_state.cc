@@ -1,4 +1,4 @@
-#include "runtime/config_state.h"
+#include "state/config_state.h"
 
 #include <charconv>
 

@@ -10,7 +10,7 @@
 #include <runtime/file_system.h>
 #include <runtime/live/monitor.h>
 
-#include "runtime/state_log.h"
+#include "state/state_log.h"
 
 namespace dohle::connect {
 

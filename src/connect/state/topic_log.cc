@@ -1,4 +1,4 @@
-#include "runtime/topic_log.h"
+#include "state/topic_log.h"
 
 #include <algorithm>
 #include <chrono>

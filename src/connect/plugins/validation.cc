@@ -1,4 +1,4 @@
-#include "config/validation.h"
+#include "plugins/validation.h"
 
 #include <algorithm>
 #include <array>
@@ -10,8 +10,8 @@
 #include <connect/plugins.h>
 
 #include "config/topic_creation.h"
-#include "data/header_converter.h"
-#include "transforms/transform_chain.h"
+#include "plugins/header_converter.h"
+#include "plugins/transform_chain.h"
 
 namespace dohle::connect {
 namespace {

@@ -12,8 +12,8 @@
 
 #include <runtime/io_thread.h>
 
-#include "runtime/clients.h"
-#include "runtime/state_log.h"
+#include "api/clients.h"
+#include "state/state_log.h"
 
 namespace dohle::connect {
 

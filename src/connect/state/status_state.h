@@ -9,7 +9,7 @@
 
 #include <connect/value.h>
 
-#include "runtime/config_state.h"
+#include "state/config_state.h"
 
 namespace dohle::connect {
 

@@ -1,4 +1,4 @@
-#include "data/header_converter.h"
+#include "plugins/header_converter.h"
 
 #include <connect/plugins.h>
 

@@ -6,7 +6,7 @@
 
 #include <dohle/group.h>
 
-#include "runtime/clients.h"
+#include "api/clients.h"
 #include "runtime/herder.h"
 
 namespace dohle::connect {
