@@ -42,8 +42,4 @@ class Postgres final : public Database {
   std::optional<std::size_t> fetched_;  // rows received of the FETCH in progress
 };
 
-// "a name" and 'a text', whatever they hold.
-[[nodiscard]] std::string quoted_name(std::string_view name);
-[[nodiscard]] std::string quoted_text(std::string_view text);
-
 }  // namespace dohle::connect

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "sql/dialect.h"
-#include "sql/postgres.h"
+#include "sql/postgres_quoting.h"
 
 namespace dohle::connect {
 namespace {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "sql/dialect.h"
-#include "sql/postgres.h"
+#include "sql/postgres_quoting.h"
 #include "sql/url_parameters.h"
 
 namespace dohle::connect {

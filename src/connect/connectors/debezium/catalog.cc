@@ -8,6 +8,8 @@
 #include <connect/connector.h>
 
 #include "connectors/debezium/settings.h"
+#include "connectors/debezium/shared_settings.h"
+#include "sql/postgres_quoting.h"
 
 namespace dohle::connect::debezium {
 namespace {

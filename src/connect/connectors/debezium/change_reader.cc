@@ -10,6 +10,7 @@
 #include "connectors/debezium/pgoutput.h"
 #include "connectors/debezium/shared_settings.h"
 #include "sql/postgres.h"
+#include "sql/postgres_quoting.h"
 
 namespace dohle::connect::debezium {
 

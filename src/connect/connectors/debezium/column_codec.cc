@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "connectors/debezium/settings.h"
-
 namespace dohle::connect::debezium {
 namespace {
 
@@ -68,38 +66,7 @@ bool contains(const Range& range, std::uint32_t type) {
   return std::ranges::find(range, type) != range.end();
 }
 
-template <typename Mode, std::size_t N>
-Mode mode_of(const std::string& text, const std::array<std::pair<std::string_view, Mode>, N>& modes) {
-  for (const auto& [name, mode] : modes) {
-    if (text == name) return mode;
-  }
-  return modes.front().second;
-}
-
 }  // namespace
-
-ValueModes ValueModes::of(const Config& config) {
-  constexpr std::array<std::pair<std::string_view, Numbers>, 3> kNumbers{
-      {{"precise", Numbers::kPrecise}, {"double", Numbers::kDouble}, {"string", Numbers::kString}}};
-  constexpr std::array<std::pair<std::string_view, Times>, 6> kTimes{{{"adaptive", Times::kAdaptive},
-                                                                      {"adaptive_time_microseconds", Times::kMicroTime},
-                                                                      {"connect", Times::kConnect},
-                                                                      {"isostring", Times::kIso},
-                                                                      {"microseconds", Times::kMicros},
-                                                                      {"nanoseconds", Times::kNanos}}};
-  constexpr std::array<std::pair<std::string_view, Binary>, 4> kBinaries{{{"bytes", Binary::kBytes},
-                                                                          {"base64", Binary::kBase64},
-                                                                          {"base64-url-safe", Binary::kBase64Url},
-                                                                          {"hex", Binary::kHex}}};
-  return {.numbers = mode_of(word(config, "decimal.handling.mode"), kNumbers),
-          .times = mode_of(word(config, "time.precision.mode"), kTimes),
-          .binary = mode_of(word(config, "binary.handling.mode"), kBinaries),
-          .intervals_as_text = word(config, "interval.handling.mode") == "string",
-          .hstore_as_map = word(config, "hstore.handling.mode") == "map",
-          .with_unknown_types = config.flag("include.unknown.datatypes"),
-          .money_digits = static_cast<std::int32_t>(config.number("money.fraction.digits")),
-          .placeholder = config.text("unavailable.value.placeholder")};
-}
 
 std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t modifier, const TypeCatalog& types,
                                              const ValueModes& modes) {

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <base/base64.h>
 #include <connect/json_text.h>
 
 #include "connectors/debezium/column_codec.h"
@@ -239,26 +238,6 @@ Result<Value> ColumnCodec::read_free_decimal(std::string_view text) const {
   }
   DOHLE_ASSIGN(const Decimal decimal, Decimal::parse(text));
   return Value::Struct{{decimal.scale(), Value::Octets{decimal.unscaled()}}};
-}
-
-Value binary_value(std::string bytes, ValueModes::Binary mode) {
-  switch (mode) {
-    case ValueModes::Binary::kBytes:
-      return Value::Octets{std::move(bytes)};
-    case ValueModes::Binary::kHex: {
-      std::string out;
-      for (const char byte : bytes) out += fmt::format("{:02x}", static_cast<std::uint8_t>(byte));
-      return out;
-    }
-    default: {
-      std::string out = base64_encode(as_bytes(bytes));
-      for (char& c : out) {
-        if (mode == ValueModes::Binary::kBase64) break;
-        c = c == '+' ? '-' : c == '/' ? '_' : c;
-      }
-      return out;
-    }
-  }
 }
 
 Result<Value> ColumnCodec::read_bytes(std::string_view text) const {

@@ -20,6 +20,7 @@
 #include "connectors/debezium/settings.h"
 #include "connectors/debezium/shared_settings.h"
 #include "connectors/debezium/snapshot_records.h"
+#include "sql/postgres_quoting.h"
 
 namespace dohle::connect {
 namespace debezium {

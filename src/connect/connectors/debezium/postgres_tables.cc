@@ -11,6 +11,7 @@
 #include "connectors/debezium/copy_text.h"
 #include "connectors/debezium/settings.h"
 #include "connectors/debezium/shared_settings.h"
+#include "sql/postgres_quoting.h"
 
 namespace dohle::connect::debezium {
 namespace {

@@ -8,6 +8,8 @@
 
 #include <base/log.h>
 
+#include "sql/postgres_quoting.h"
+
 namespace dohle::connect::debezium {
 namespace {
 

@@ -111,12 +111,6 @@ const ConfigKeys& settings() {
   return kKeys;
 }
 
-std::string word(const Config& config, std::string_view key) {
-  std::string out = config.text(key);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
-}
-
 ConnectionSettings database_of(const Config& config) {
   ConnectionSettings out{{"connect_timeout", "10"}, {"application_name", "dohle connect"}, {"client_encoding", "UTF8"}};
   constexpr std::array<std::pair<const char*, const char*>, 10> kNames{{{"database.hostname", "host"},

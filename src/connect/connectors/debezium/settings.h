@@ -11,8 +11,6 @@
 namespace dohle::connect::debezium {
 
 [[nodiscard]] const ConfigKeys& settings();
-// One of several words, in small letters.
-[[nodiscard]] std::string word(const Config& config, std::string_view key);
 // database.hostname and its kin, for PostgreSQL's library.
 [[nodiscard]] ConnectionSettings database_of(const Config& config);
 

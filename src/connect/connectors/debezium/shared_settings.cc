@@ -11,7 +11,6 @@
 #include <base/trim.h>
 
 #include "connectors/debezium/column_masks.h"
-#include "connectors/debezium/settings.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -212,6 +211,12 @@ void check_signals(const Config& config, ConfigErrors& out) {
 ConfigKeys shared_settings() {
   ConfigKeys out = capture_keys();
   std::ranges::move(output_keys(), std::back_inserter(out));
+  return out;
+}
+
+std::string word(const Config& config, std::string_view key) {
+  std::string out = config.text(key);
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
   return out;
 }
 

@@ -11,6 +11,8 @@
 namespace dohle::connect::debezium {
 
 [[nodiscard]] ConfigKeys shared_settings();
+// One of several words, in small letters.
+[[nodiscard]] std::string word(const Config& config, std::string_view key);
 // Whether a setting is known although no ConfigKey names it: masks, select overrides and names of Debezium 1.x.
 [[nodiscard]] bool is_open_ended_key(std::string_view key);
 // Copies each setting of Debezium 1.x to its current name, unless that one differs from its default.

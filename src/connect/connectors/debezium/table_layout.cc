@@ -8,7 +8,7 @@
 
 #include <base/log.h>
 
-#include "connectors/debezium/settings.h"
+#include "connectors/debezium/shared_settings.h"
 
 namespace dohle::connect::debezium {
 namespace {

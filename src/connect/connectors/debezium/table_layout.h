@@ -12,7 +12,7 @@
 #include <connect/schema.h>
 
 #include "connectors/debezium/capture_filter.h"
-#include "connectors/debezium/column_codec.h"
+#include "connectors/debezium/value_modes.h"
 
 namespace dohle::connect::debezium {
 

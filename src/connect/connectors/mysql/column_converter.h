@@ -11,7 +11,7 @@
 #include <connect/config.h>
 #include <connect/schema.h>
 
-#include "connectors/debezium/column_codec.h"
+#include "connectors/debezium/value_modes.h"
 #include "connectors/mysql/binary_values.h"
 #include "connectors/mysql/charsets.h"
 #include "connectors/mysql/table_definition.h"
