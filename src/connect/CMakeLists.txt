@@ -16,10 +16,12 @@ target_link_libraries(dohle_connect PRIVATE ZLIB::ZLIB PkgConfig::ZSTD)  # compr
 dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validation.cc rest/*.cc
                         runtime/herder.cc runtime/logger_levels.cc runtime/task_clients.cc state/config_state.cc state/file_offsets.cc state/status_state.cc
                         worker/listeners.cc worker/mirror_maker.cc worker/work*.cc
-                        sql/*_options.cc sql/*url*.cc sql/libpq.cc sql/*_library.cc sql/oracle_descriptor.cc connectors/*/*settings.cc connectors/*/*catalog.cc
-                        connectors/datagen/annotations.cc connectors/datagen/quickstarts.cc connectors/debezium/capture_filter.cc
-                        connectors/debezium/postgres_t*.cc connectors/debezium/replica_identity.cc connectors/jdbc/table_choice.cc
-                        connectors/mysql/*_parser.cc connectors/mysql/*history*.cc connectors/mysql/server_state.cc connectors/mysql/table_edits.cc
-                        connectors/mirror/mirror_checkpoint.cc connectors/mirror/mirror_heartbeat.cc
-                        connectors/mirror/replication_policy.cc connectors/mirror/topic_sync.cc connectors/mirror/copy_evidence.cc connectors/mirror/duplicate_check.cc
-                        connectors/mysql/column_schema.cc connectors/mysql/mysql_tables.cc connectors/s3/aws_*.cc schema_registry/*_schemas.cc)
+                        sql/url/*_options.cc sql/url/*url*.cc sql/url/oracle_descriptor.cc sql/drivers/libpq.cc sql/drivers/*_library.cc
+                        connectors/*/*settings.cc connectors/datagen/annotations.cc connectors/datagen/quickstarts.cc connectors/debezium/capture_filter.cc
+                        connectors/debezium/postgres/catalog.cc connectors/debezium/postgres/postgres_t*.cc connectors/debezium/postgres/replica_identity.cc
+                        connectors/debezium/postgres/settings.cc connectors/jdbc/table_choice.cc
+                        connectors/mirror/mirror_checkpoint.cc connectors/mirror/mirror_heartbeat.cc connectors/mirror/replication_policy.cc
+                        connectors/mirror/topic_sync.cc connectors/mirror/copy_evidence.cc connectors/mirror/duplicate_check.cc
+                        connectors/mysql/ddl/*_parser.cc connectors/mysql/ddl/schema_catalog.cc connectors/mysql/ddl/table_edits.cc
+                        connectors/mysql/*history*.cc connectors/mysql/server_state.cc connectors/mysql/column_schema.cc connectors/mysql/mysql_tables.cc
+                        connectors/s3/aws_*.cc schema_registry/*_schemas.cc)

@@ -6,7 +6,7 @@
 #include <base/trim.h>
 
 #include "connectors/datagen/datagen_source.h"
-#include "connectors/debezium/postgres_source.h"
+#include "connectors/debezium/postgres/postgres_source.h"
 #include "connectors/elasticsearch/elasticsearch_sink.h"
 #include "connectors/file/file_connectors.h"
 #include "connectors/jdbc/jdbc_connectors.h"

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "connectors/debezium/postgres_records.h"
-#include "connectors/debezium/settings.h"
-#include "connectors/debezium/table_shape.h"
+#include "connectors/debezium/postgres/postgres_records.h"
+#include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/postgres/table_shape.h"
 
 namespace dohle::connect::debezium {
 namespace {

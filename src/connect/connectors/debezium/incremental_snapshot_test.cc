@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "connectors/debezium/postgres_records.h"
-#include "connectors/debezium/settings.h"
+#include "connectors/debezium/postgres/postgres_records.h"
+#include "connectors/debezium/postgres/settings.h"
 
 namespace dohle::connect::debezium {
 namespace {

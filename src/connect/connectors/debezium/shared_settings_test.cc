@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "connectors/debezium/position.h"
-#include "connectors/debezium/postgres_records.h"
-#include "connectors/debezium/settings.h"
+#include "connectors/debezium/postgres/position.h"
+#include "connectors/debezium/postgres/postgres_records.h"
+#include "connectors/debezium/postgres/settings.h"
 
 namespace dohle::connect::debezium {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "sql/column_types.h"
+#include "sql/types/column_types.h"
 
 namespace dohle::connect {
 namespace {

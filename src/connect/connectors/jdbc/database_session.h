@@ -8,7 +8,7 @@
 
 #include <connect/connector.h>
 
-#include "sql/database.h"
+#include "sql/drivers/database.h"
 
 namespace dohle::connect {
 

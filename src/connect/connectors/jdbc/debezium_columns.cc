@@ -10,7 +10,7 @@
 #include <connect/json_text.h>
 
 #include "connectors/jdbc/sink_table.h"
-#include "sql/column_types.h"
+#include "sql/types/column_types.h"
 
 namespace dohle::connect {
 namespace {

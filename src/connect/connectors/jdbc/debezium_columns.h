@@ -9,7 +9,7 @@
 #include <base/result.h>
 #include <connect/schema.h>
 
-#include "sql/time_zone.h"
+#include "sql/types/time_zone.h"
 
 namespace dohle::connect {
 

@@ -6,7 +6,7 @@
 #include "connectors/jdbc/debezium_records.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
-#include "sql/jdbc_url.h"
+#include "sql/url/jdbc_url.h"
 
 namespace dohle::connect {
 namespace {

@@ -14,8 +14,8 @@
 #include "connectors/jdbc/database_session.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
-#include "sql/jdbc_url.h"
-#include "sql/url_parameters.h"
+#include "sql/url/jdbc_url.h"
+#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {

@@ -15,7 +15,7 @@
 #include "connectors/jdbc/source_rows.h"
 #include "connectors/jdbc/source_tables.h"
 #include "connectors/jdbc/table_choice.h"
-#include "sql/jdbc_url.h"
+#include "sql/url/jdbc_url.h"
 
 namespace dohle::connect {
 namespace {

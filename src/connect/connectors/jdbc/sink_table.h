@@ -8,8 +8,8 @@
 
 #include <connect/connector.h>
 
-#include "sql/database.h"
-#include "sql/time_rules.h"
+#include "sql/dialects/time_rules.h"
+#include "sql/drivers/database.h"
 
 namespace dohle::connect {
 

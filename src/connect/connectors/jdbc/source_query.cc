@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "sql/url_parameters.h"
+#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {

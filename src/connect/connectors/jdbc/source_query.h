@@ -9,7 +9,7 @@
 
 #include <connect/value.h>
 
-#include "sql/dialect.h"
+#include "sql/dialects/dialect.h"
 
 namespace dohle::connect {
 

@@ -10,8 +10,8 @@
 #include <connect/connector.h>
 
 #include "connectors/jdbc/source_query.h"
-#include "sql/time_rules.h"
-#include "sql/timestamp_form.h"
+#include "sql/dialects/time_rules.h"
+#include "sql/types/timestamp_form.h"
 
 namespace dohle::connect {
 

@@ -8,7 +8,7 @@
 
 #include <connect/config.h>
 
-#include "sql/database.h"
+#include "sql/drivers/database.h"
 
 namespace dohle::connect {
 

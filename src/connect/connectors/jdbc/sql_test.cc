@@ -4,8 +4,8 @@
 
 #include "connectors/jdbc/sink_table.h"
 #include "connectors/jdbc/source_query.h"
-#include "sql/column_types.h"
-#include "sql/jdbc_url.h"
+#include "sql/types/column_types.h"
+#include "sql/url/jdbc_url.h"
 
 namespace dohle::connect {
 namespace {

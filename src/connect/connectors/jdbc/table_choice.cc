@@ -8,9 +8,9 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
-#include "sql/jdbc_url.h"
-#include "sql/mariadb_options.h"
-#include "sql/url_parameters.h"
+#include "sql/url/jdbc_url.h"
+#include "sql/url/mariadb_options.h"
+#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {

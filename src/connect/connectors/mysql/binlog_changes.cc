@@ -10,7 +10,7 @@
 #include <base/trim.h>
 
 #include "connectors/debezium/times.h"
-#include "connectors/mysql/logged_statement.h"
+#include "connectors/mysql/ddl/logged_statement.h"
 #include "connectors/mysql/schema_history.h"
 
 namespace dohle::connect::debezium::mysql {

@@ -14,12 +14,12 @@
 #include <connect/connector.h>
 
 #include "connectors/debezium/name_patterns.h"
-#include "connectors/mysql/binlog_event.h"
-#include "connectors/mysql/binlog_position.h"
+#include "connectors/mysql/binlog/binlog_event.h"
+#include "connectors/mysql/binlog/binlog_position.h"
+#include "connectors/mysql/binlog/transaction_payload.h"
 #include "connectors/mysql/captured_table.h"
+#include "connectors/mysql/ddl/schema_catalog.h"
 #include "connectors/mysql/mysql_records.h"
-#include "connectors/mysql/schema_catalog.h"
-#include "connectors/mysql/transaction_payload.h"
 
 namespace dohle::connect::debezium::mysql {
 

@@ -12,9 +12,9 @@
 #include <base/text_encoding.h>
 
 #include "connectors/debezium/times.h"
-#include "connectors/mysql/binary_json.h"
+#include "connectors/mysql/binlog/binary_json.h"
 #include "connectors/mysql/column_schema.h"
-#include "connectors/mysql/sql_tokens.h"
+#include "connectors/mysql/ddl/sql_tokens.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {

@@ -12,9 +12,9 @@
 #include <connect/schema.h>
 
 #include "connectors/debezium/value_modes.h"
-#include "connectors/mysql/binary_values.h"
-#include "connectors/mysql/charsets.h"
-#include "connectors/mysql/table_definition.h"
+#include "connectors/mysql/binlog/binary_values.h"
+#include "connectors/mysql/ddl/charsets.h"
+#include "connectors/mysql/ddl/table_definition.h"
 
 namespace dohle::connect::debezium::mysql {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "connectors/debezium/envelope.h"
-#include "connectors/mysql/schema_catalog.h"
+#include "connectors/mysql/ddl/schema_catalog.h"
 
 namespace dohle::connect::debezium::mysql {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "connectors/debezium/chunk_source.h"
-#include "connectors/mysql/schema_catalog.h"
+#include "connectors/mysql/ddl/schema_catalog.h"
 #include "connectors/mysql/server_connection.h"
 
 namespace dohle::connect::debezium::mysql {

@@ -10,8 +10,8 @@
 
 #include <base/result.h>
 
-#include "connectors/mysql/binlog_position.h"
-#include "connectors/mysql/schema_catalog.h"
+#include "connectors/mysql/binlog/binlog_position.h"
+#include "connectors/mysql/ddl/schema_catalog.h"
 
 namespace dohle::connect::debezium::mysql {
 

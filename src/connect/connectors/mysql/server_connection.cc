@@ -8,7 +8,7 @@
 #include <runtime/live/readable.h>
 
 #include "connectors/debezium/shared_settings.h"
-#include "sql/mariadb_library.h"
+#include "sql/drivers/mariadb_library.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {

@@ -10,7 +10,7 @@
 #include <connect/connector.h>
 
 #include "connectors/s3/path_format.h"
-#include "sql/time_zone.h"
+#include "sql/types/time_zone.h"
 
 namespace dohle::connect {
 

@@ -8,7 +8,7 @@
 
 #include <base/bytes.h>
 
-#include "connectors/debezium/pgoutput.h"
+#include "connectors/debezium/postgres/pgoutput.h"
 
 namespace dohle::connect::debezium {
 

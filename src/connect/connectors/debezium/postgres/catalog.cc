@@ -1,0 +1,216 @@
+#include "connectors/debezium/postgres/catalog.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include <connect/connector.h>
+
+#include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/shared_settings.h"
+#include "sql/dialects/postgres_quoting.h"
+
+namespace dohle::connect::debezium {
+namespace {
+
+template <typename T>
+T number(const std::optional<std::string_view>& text) {
+  T out = 0;
+  if (text) std::from_chars(text->data(), text->data() + text->size(), out);
+  return out;
+}
+
+std::string text(const std::optional<std::string_view>& cell) { return std::string(cell.value_or("")); }
+
+std::optional<std::int64_t> optional_number(const std::optional<std::string_view>& text) {
+  if (!text) return std::nullopt;
+  return number<std::int64_t>(text);
+}
+
+// Whether rows of partitions come as those of the table that has them: the publication decides, once there is one.
+Result<bool> come_as_root(Postgres& database, const Config& config) {
+  auto rows = database.run("SELECT to_jsonb(p) ->> 'pubviaroot' FROM pg_publication p WHERE pubname = $1",
+                           {config.text("publication.name")});
+  if (!rows) return fail(rows.error());
+  return rows->size() > 0 ? rows->at(0, 0) == "true" : config.flag("publish.via.partition.root");
+}
+
+}  // namespace
+
+Result<TypeCatalog> read_types(Postgres& database) {
+  // Not the rows of tables, of which there are as many as tables.
+  auto rows = database.run(
+      "SELECT oid, typname, CASE WHEN typcategory = 'A' THEN typelem ELSE 0 END, "
+      "CASE WHEN typtype = 'd' THEN typbasetype ELSE 0 END, typtypmod FROM pg_type WHERE typtype <> 'c'");
+  if (!rows) return fail(rows.error());
+  TypeCatalog out;
+  for (std::size_t row = 0; row < rows->size(); ++row) {
+    out[number<std::uint32_t>(rows->at(row, 0))] = {.name = text(rows->at(row, 1)),
+                                                    .element = number<std::uint32_t>(rows->at(row, 2)),
+                                                    .base = number<std::uint32_t>(rows->at(row, 3)),
+                                                    .base_modifier = number<std::int32_t>(rows->at(row, 4))};
+  }
+  auto labels = database.run("SELECT enumtypid, enumlabel FROM pg_enum ORDER BY enumtypid, enumsortorder");
+  if (!labels) return fail(labels.error());
+  for (std::size_t row = 0; row < labels->size(); ++row) {
+    out[number<std::uint32_t>(labels->at(row, 0))].labels.push_back(text(labels->at(row, 1)));
+  }
+  return out;
+}
+
+Result<std::vector<TableId>> list_tables(Postgres& database, const Config& config, const CaptureFilter& filter) {
+  // Rows of partitions come as those of one or of the other, never of both.
+  DOHLE_ASSIGN(const bool as_root, come_as_root(database, config));
+  const std::string kinds = as_root ? "c.relkind IN ('r', 'p') AND NOT c.relispartition" : "c.relkind = 'r'";
+  auto rows = database.run(
+      "SELECT n.nspname, c.relname, c.relkind = 'p', c.oid, c.relreplident IN ('f', 'i') OR "
+      "(c.relreplident = 'd' AND EXISTS (SELECT 1 FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)), "
+      "c.relreplident FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
+      "WHERE c.relpersistence = 'p' AND " +
+      kinds);
+  if (!rows) return fail(rows.error());
+  std::vector<TableId> out;
+  for (std::size_t row = 0; row < rows->size(); ++row) {
+    TableId table{.schema = text(rows->at(row, 0)),
+                  .name = text(rows->at(row, 1)),
+                  .has_partitions = rows->at(row, 2) == "t",
+                  .oid = number<std::uint32_t>(rows->at(row, 3)),
+                  .replica_identity = text(rows->at(row, 5)),
+                  .names_rows = rows->at(row, 4) == "t"};
+    if (filter.takes(table.schema, table.name)) out.push_back(std::move(table));
+  }
+  std::ranges::sort(out, {}, [&](const TableId& table) {
+    return std::pair(filter.rank(table.schema, table.name), table.schema + "." + table.name);
+  });
+  return out;
+}
+
+Result<bool> misses_partitions(Postgres& database, const Config& config, const CaptureFilter& filter,
+                               const std::string& table) {
+  DOHLE_ASSIGN(const bool as_root, come_as_root(database, config));
+  if (as_root) return false;
+  auto rows = database.run(
+      "SELECT n.nspname, c.relname FROM pg_class root JOIN pg_namespace r ON r.oid = root.relnamespace "
+      "JOIN pg_inherits i ON i.inhparent = root.oid JOIN pg_class c ON c.oid = i.inhrelid "
+      "JOIN pg_namespace n ON n.oid = c.relnamespace WHERE root.relkind = 'p' AND r.nspname || '.' || root.relname = "
+      "$1",
+      {table});
+  if (!rows) return fail(rows.error());
+  for (std::size_t row = 0; row < rows->size(); ++row) {
+    if (filter.takes(text(rows->at(row, 0)), text(rows->at(row, 1)))) return false;
+  }
+  return rows->size() > 0;
+}
+
+Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std::string& schema,
+                                const std::string& name) {
+  const SqlParameters table{std::to_string(oid)};
+  auto rows = database.run(
+      "SELECT a.attname, a.atttypid, a.atttypmod, a.attnotnull OR t.typnotnull, a.attgenerated <> '', "
+      "pg_get_expr(d.adbin, d.adrelid) FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid "
+      "LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum "
+      "WHERE a.attrelid = $1::oid AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum",
+      table);
+  if (!rows) return fail(rows.error());
+  CatalogTable out{.schema = schema, .name = name};
+  for (std::size_t row = 0; row < rows->size(); ++row) {
+    out.columns.push_back({.name = text(rows->at(row, 0)),
+                           .type = number<std::uint32_t>(rows->at(row, 1)),
+                           .modifier = number<std::int32_t>(rows->at(row, 2)),
+                           .never_null = rows->at(row, 3) == "t",
+                           .is_generated = rows->at(row, 4) == "t",
+                           .default_expression = text(rows->at(row, 5))});
+  }
+  auto key = database.run(
+      "SELECT a.attname FROM (SELECT i.indrelid, i.indkey, i.indnkeyatts FROM pg_index i "
+      "JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = $1::oid AND i.indisunique "
+      "AND i.indexprs IS NULL AND i.indpred IS NULL ORDER BY i.indisprimary DESC, x.relname LIMIT 1) i, "
+      "unnest(i.indkey) WITH ORDINALITY AS k(attnum, place) "
+      "JOIN pg_attribute a ON a.attnum = k.attnum WHERE a.attrelid = i.indrelid AND k.place <= i.indnkeyatts "
+      "ORDER BY k.place",
+      table);
+  if (!key) return fail(key.error());
+  for (std::size_t row = 0; row < key->size(); ++row) out.key.push_back(text(key->at(row, 0)));
+  return out;
+}
+
+Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string& name) {
+  auto rows = database.run(
+      "SELECT plugin, restart_lsn - '0/0'::pg_lsn, confirmed_flush_lsn - '0/0'::pg_lsn, database = current_database(), "
+      "database FROM pg_replication_slots WHERE slot_name = $1",
+      {name});
+  if (!rows) return fail(rows.error());
+  if (rows->size() == 0) return std::nullopt;
+  SlotState out{text(rows->at(0, 0)), optional_number(rows->at(0, 1)), optional_number(rows->at(0, 2))};
+  if (rows->at(0, 3) == "t" && out.plugin == "pgoutput") return out;
+  const std::string what = out.plugin.empty() ? "is not a logical slot" : "uses the plug-in " + out.plugin;
+  return fail(
+      Errc::kInvalidConfig,
+      fmt::format("the replication slot {} {}; choose another slot.name, or remove it with "
+                  "SELECT pg_drop_replication_slot('{}')",
+                  name, rows->at(0, 3) == "t" || out.plugin.empty() ? what :
+                      "belongs to database " + text(rows->at(0, 4)),
+                  name));
+}
+
+Result<> prepare_publication(Postgres& database, const Config& config, const std::vector<TableId>& tables) {
+  const std::string& name = config.text("publication.name");
+  const std::string mode = word(config, "publication.autocreate.mode");
+  // A standby cannot alter the publication, so it is used as it is.
+  auto rows = database.run("SELECT puballtables OR pg_is_in_recovery() FROM pg_publication WHERE pubname = $1", {name});
+  if (!rows) return fail(rows.error());
+  const bool exists = rows->size() > 0;
+  if (exists && (mode != "filtered" || rows->at(0, 0) == "t")) return {};
+  if (mode == "disabled") {
+    return fail(Errc::kInvalidConfig, fmt::format("there is no publication {}: CREATE PUBLICATION {} FOR TABLE ...",
+                                                  name, quoted_name(name)));
+  }
+  std::string members;
+  for (const TableId& table : tables) {
+    members += (members.empty() ? "" : ", ") + quoted_name(table.schema) + "." + quoted_name(table.name);
+  }
+  if (mode == "filtered" && tables.empty()) {
+    return fail(Errc::kInvalidConfig, "the database has none of the tables that are to be captured");
+  }
+  std::string sql = (exists ? "ALTER PUBLICATION " : "CREATE PUBLICATION ") + quoted_name(name);
+  if (exists) sql += " SET TABLE " + members;
+  if (!exists && mode == "filtered") sql += " FOR TABLE " + members;
+  if (!exists && mode == "all_tables") sql += " FOR ALL TABLES";
+  if (!exists && config.flag("publish.via.partition.root")) sql += " WITH (publish_via_partition_root = true)";
+  const auto made = database.run(sql);
+  if (made || !is_worth_another_try(made.error())) {
+    if (made) return {};
+    return fail(Errc::kInvalidConfig,
+                fmt::format("publication {} cannot be created: {}. A user with the privilege can run {}; "
+                            "publication.autocreate.mode=filtered needs no superuser, but the owner of the tables",
+                            name, made.error().message, sql));
+  }
+  return fail(made.error());
+}
+
+Result<> check_replication(Postgres& database) {
+  auto rows = database.run(
+      "SELECT current_setting('wal_level'), rolreplication OR rolsuper, current_user FROM pg_roles "
+      "WHERE rolname = current_user");
+  if (!rows) return fail(rows.error());
+  if (rows->size() == 0) return {};
+  if (rows->at(0, 0) != "logical") {
+    return fail(
+        Errc::kInvalidConfig,
+        fmt::format("the server has wal_level={}, which has to be logical: ALTER SYSTEM SET wal_level = logical, "
+                    "and restart PostgreSQL",
+                    text(rows->at(0, 0))));
+  }
+  if (rows->at(0, 1) == "t") return {};
+  const std::string user = text(rows->at(0, 2));
+  // Where a service has no superusers, a role may stand for the attribute.
+  auto roles = database.run(
+      "SELECT 1 FROM pg_roles WHERE rolname IN ('rds_replication', 'azure_pg_admin') "
+      "AND pg_has_role(current_user, oid, 'member')");
+  if (roles && roles->size() > 0) return {};
+  return fail(Errc::kInvalidConfig,
+              fmt::format("user {} may not read changes: ALTER ROLE {} REPLICATION", user, quoted_name(user)));
+}
+
+}  // namespace dohle::connect::debezium

@@ -1,0 +1,47 @@
+// What the database says of its types, tables and replication, and the publication that this needs. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <base/result.h>
+#include <connect/config.h>
+
+#include "connectors/debezium/capture_filter.h"
+#include "connectors/debezium/postgres/column_codec.h"
+#include "connectors/debezium/postgres/position.h"
+#include "connectors/debezium/postgres/table_shape.h"
+#include "sql/drivers/postgres.h"
+
+namespace dohle::connect::debezium {
+
+struct TableId {
+  std::string schema;
+  std::string name;
+  bool has_partitions = false;
+  std::uint32_t oid = 0;
+  std::string replica_identity = "d";  // as the catalog has it: d, n, f or i
+  bool names_rows = true;  // it has a replica identity, without which rows cannot be changed while they are published
+};
+
+[[nodiscard]] Result<TypeCatalog> read_types(Postgres& database);
+// Those that are captured, in the order of a snapshot.
+[[nodiscard]] Result<std::vector<TableId>> list_tables(Postgres& database, const Config& config,
+                                                       const CaptureFilter& filter);
+// Whether `table`, "schema.name", has partitions that are captured neither as it nor for themselves.
+[[nodiscard]] Result<bool> misses_partitions(Postgres& database, const Config& config, const CaptureFilter& filter,
+                                             const std::string& table);
+// By its number, which stays when its name changes. Without columns when there is no such table any more.
+[[nodiscard]] Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std::string& schema,
+                                              const std::string& name);
+// kInvalidConfig when the slot is none that can be used here.
+[[nodiscard]] Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string& name);
+// Makes it, or gives it the tables that are captured, as publication.autocreate.mode says.
+[[nodiscard]] Result<> prepare_publication(Postgres& database, const Config& config,
+                                           const std::vector<TableId>& tables);
+// Whether changes can be read at all; kInvalidConfig says what has to be done.
+[[nodiscard]] Result<> check_replication(Postgres& database);
+
+}  // namespace dohle::connect::debezium

@@ -1,0 +1,176 @@
+#include "connectors/debezium/postgres/change_events.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "connectors/debezium/postgres/postgres_records.h"
+
+namespace dohle::connect::debezium {
+
+ChangeEvents::ChangeEvents(RecordStyle style, const CaptureFilter& filter, Position from, ShapeOf shape_of)
+    : envelope_(style),
+      style_(std::move(style)),
+      filter_(filter),
+      shape_of_(std::move(shape_of)),
+      position_(std::move(from)) {
+  // Its place may lie before the end of the transaction before it: they were at work side by side.
+  const std::string& last = position_.last_change;
+  const bool is_within = !last.empty() && last != "BEGIN" && last != "COMMIT" && position_.lsn && position_.transaction;
+  if (is_within) resumes_.emplace(*position_.transaction, *position_.lsn);
+  position_.in_snapshot = false;
+  position_.is_snapshot_complete = false;
+}
+
+Result<> ChangeEvents::take(std::int64_t lsn, std::string_view bytes, std::int64_t now_ms,
+                            std::vector<SourceRecord>& out) {
+  DOHLE_ASSIGN(Change change, decode_change(bytes));
+  const Step step{lsn, now_ms, out};
+  return std::visit([&](auto&& one) { return apply(step, std::forward<decltype(one)>(one)); }, std::move(change));
+}
+
+void ChangeEvents::advance(std::int64_t lsn) {
+  if (is_in_transaction_ || lsn <= position_.committed.value_or(0)) return;
+  position_.lsn = position_.processed = position_.committed = lsn;
+  position_.last_change = "COMMIT";
+  position_.open_transaction.clear();
+  position_.changes.clear();
+}
+
+Result<> ChangeEvents::apply(const Step& /*step*/, const Other& /*other*/) { return {}; }
+
+Result<> ChangeEvents::apply(const Step& /*step*/, Relation relation) {
+  DOHLE_ASSIGN(tables_[relation.id], shape_of_(relation));
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Begin& begin) {
+  is_in_transaction_ = true;
+  // It is the first transaction that comes, or not there any more.
+  const auto resumed = std::exchange(resumes_, std::nullopt);
+  skips_until_.reset();
+  if (resumed && resumed->first == begin.transaction) {
+    skips_until_ = resumed->second;
+    return {};  // the position is further
+  }
+  position_.lsn = step.lsn;
+  position_.transaction = begin.transaction;
+  position_.time_us = begin.time_us;
+  position_.last_change = "BEGIN";
+  position_.changes.clear();
+  position_.open_transaction.clear();
+  if (!style_.with_transactions) return {};
+  position_.open_transaction = std::to_string(begin.transaction);
+  step.out.push_back(transaction_record("BEGIN"));
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Commit& commit) {
+  is_in_transaction_ = false;
+  skips_until_.reset();
+  position_.lsn = position_.processed = position_.committed = commit.end_lsn;
+  position_.last_change = "COMMIT";
+  if (style_.with_transactions) step.out.push_back(transaction_record("END"));
+  position_.changes.clear();
+  position_.open_transaction.clear();
+  return {};
+}
+
+Result<const TableShape*> ChangeEvents::table(const Step& step, std::uint32_t relation, std::string_view change) {
+  const auto at = tables_.find(relation);
+  if (at == tables_.end()) {
+    return fail(Errc::kMalformed,
+                fmt::format("PostgreSQL has sent a row of table {}, which it has not described", relation));
+  }
+  if (skips_until_ && step.lsn <= *skips_until_) return nullptr;
+  position_.lsn = position_.processed = step.lsn;
+  position_.last_change = change;
+  return at->second.get();
+}
+
+ChangeContext ChangeEvents::context(const Step& step, const TableShape& table) {
+  ChangeContext out{.source = postgres_source_block(style_, position_, table.schema, table.table, "false"),
+                    .now_ms = step.now_ms};
+  if (style_.with_transactions) {
+    out.transaction_id = position_.transaction_id();
+    out.counts = &position_.changes;
+  }
+  return out;
+}
+
+SourceRecord ChangeEvents::transaction_record(std::string_view status) const {
+  return envelope_.transaction(status, position_.transaction_id(), position_.changes,
+                               position_.time_us.value_or(0) / 1000);
+}
+
+// The catalog may be ahead of the log. The server describes the table again after the ALTER TABLE.
+void ChangeEvents::allow_nulls(std::uint32_t relation, const Row& row) {
+  const auto at = tables_.find(relation);
+  if (at == tables_.end() || !at->second) return;
+  if (auto relaxed = at->second->allowing_nulls_of(row)) at->second = std::move(relaxed);
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Insert& insert) {
+  allow_nulls(insert.relation, insert.row);
+  DOHLE_ASSIGN(const TableShape* const shape, table(step, insert.relation, "INSERT"));
+  if (shape == nullptr || style_.skips('c')) return {};
+  DOHLE_ASSIGN(RowImage after, shape->read(insert.row));
+  envelope_.add(*shape, {.operation = "c", .key = std::move(after.key), .after = std::move(after.value)},
+                context(step, *shape), step.out);
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Update& update) {
+  allow_nulls(update.relation, update.row);
+  if (update.old_kind == 'O') allow_nulls(update.relation, update.old);
+  DOHLE_ASSIGN(const TableShape* const shape, table(step, update.relation, "UPDATE"));
+  if (shape == nullptr || style_.skips('u')) return {};
+  DOHLE_ASSIGN(RowImage after, shape->read(update.row, update.old_kind != 0 ? &update.old : nullptr));
+  std::optional<RowImage> before;
+  if (update.old_kind != 0) {
+    DOHLE_ASSIGN(before, shape->read(update.old));
+  }
+  envelope_.add_update(*shape, std::move(before), std::move(after), context(step, *shape), step.out);
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Delete& removed) {
+  if (removed.old_kind == 'O') allow_nulls(removed.relation, removed.old);
+  DOHLE_ASSIGN(const TableShape* const shape, table(step, removed.relation, "DELETE"));
+  if (shape == nullptr || style_.skips('d')) return {};
+  DOHLE_ASSIGN(RowImage before, shape->read(removed.old));
+  envelope_.add(*shape, {.operation = "d", .key = std::move(before.key), .before = std::move(before.value)},
+                context(step, *shape), step.out);
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Truncate& truncate) {
+  for (const std::uint32_t relation : truncate.relations) {
+    const auto processed = position_.processed;
+    DOHLE_ASSIGN(const TableShape* const shape, table(step, relation, "TRUNCATE"));
+    if (shape == nullptr) continue;
+    if (relation != truncate.relations.back()) position_.processed = processed;
+    envelope_.add(*shape, {.operation = "t"}, context(step, *shape), step.out);
+  }
+  return {};
+}
+
+Result<> ChangeEvents::apply(const Step& step, const Message& message) {
+  if (message.is_transactional && skips_until_ && step.lsn <= *skips_until_) return {};
+  position_.lsn = step.lsn;
+  position_.last_change = "MESSAGE";
+  if (!message.is_transactional) {
+    position_.transaction.reset();
+    position_.processed = position_.committed = step.lsn;
+  }
+  if (!filter_.takes_message(std::string(message.prefix))) return {};
+  Value transaction;
+  if (message.is_transactional && style_.with_transactions) {
+    transaction = transaction_block(position_.transaction_id(), position_.changes, "message");
+  }
+  step.out.push_back(message_record(envelope_, position_, message, std::move(transaction), step.now_ms));
+  return {};
+}
+
+}  // namespace dohle::connect::debezium

@@ -1,0 +1,74 @@
+// ChangeEvents: turns what the replication slot gives into records. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <base/result.h>
+#include <connect/connector.h>
+
+#include "connectors/debezium/envelope.h"
+#include "connectors/debezium/postgres/pgoutput.h"
+#include "connectors/debezium/postgres/position.h"
+#include "connectors/debezium/postgres/table_shape.h"
+
+namespace dohle::connect::debezium {
+
+class ChangeEvents {
+ public:
+  // Of a table as it is from now on; null: it is not captured.
+  using ShapeOf = std::function<Result<std::shared_ptr<const TableShape>>(const Relation& relation)>;
+
+  // `from` is where an earlier task has stopped, if there was one.
+  ChangeEvents(RecordStyle style, const CaptureFilter& filter, Position from, ShapeOf shape_of);
+
+  // The next change, which stands at `lsn` in the log.
+  [[nodiscard]] Result<> take(std::int64_t lsn, std::string_view bytes, std::int64_t now_ms,
+                              std::vector<SourceRecord>& out);
+  // All that was committed before this has come. Only between transactions.
+  void advance(std::int64_t lsn);
+
+  [[nodiscard]] const Position& position() const { return position_; }
+  [[nodiscard]] bool is_in_transaction() const { return is_in_transaction_; }
+
+ private:
+  struct Step {  // what take() is about
+    std::int64_t lsn;
+    std::int64_t now_ms;
+    std::vector<SourceRecord>& out;
+  };
+  Result<> apply(const Step& step, Relation relation);
+  Result<> apply(const Step& step, const Begin& begin);
+  Result<> apply(const Step& step, const Commit& commit);
+  Result<> apply(const Step& step, const Insert& insert);
+  Result<> apply(const Step& step, const Update& update);
+  Result<> apply(const Step& step, const Delete& removed);
+  Result<> apply(const Step& step, const Truncate& truncate);
+  Result<> apply(const Step& step, const Message& message);
+  Result<> apply(const Step& step, const Other& other);
+
+  // The table, if it is captured and this change was not read before the task started.
+  [[nodiscard]] Result<const TableShape*> table(const Step& step, std::uint32_t relation, std::string_view change);
+  void allow_nulls(std::uint32_t relation, const Row& row);
+  [[nodiscard]] ChangeContext context(const Step& step, const TableShape& table);
+  [[nodiscard]] SourceRecord transaction_record(std::string_view status) const;
+
+  Envelope envelope_;
+  RecordStyle style_;
+  const CaptureFilter& filter_;
+  ShapeOf shape_of_;
+  Position position_;
+  // The transaction in which an earlier task stopped, and the last change that it has given.
+  std::optional<std::pair<std::int64_t, std::int64_t>> resumes_;
+  std::optional<std::int64_t> skips_until_;
+  bool is_in_transaction_ = false;
+  std::map<std::uint32_t, std::shared_ptr<const TableShape>> tables_;
+};
+
+}  // namespace dohle::connect::debezium

@@ -1,0 +1,55 @@
+// ChangeReader: follows a replication slot, and tells the server how far it has come. Blocks.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <base/result.h>
+#include <connect/connector.h>
+
+#include "connectors/debezium/postgres/change_events.h"
+#include "connectors/debezium/postgres/copy_connection.h"
+
+namespace dohle::connect::debezium {
+
+class ChangeReader {
+ public:
+  // `connection` is for replication. What lies before `from` in the log is not sent.
+  [[nodiscard]] static Result<std::unique_ptr<ChangeReader>> start(std::unique_ptr<CopyConnection> connection,
+                                                                   const Config& config, std::int64_t from,
+                                                                   std::unique_ptr<ChangeEvents> events);
+
+  // Records of whole transactions, or as many as fit into a batch. None after some time without changes.
+  [[nodiscard]] Result<std::vector<SourceRecord>> read(Interruption& interruption, const runtime::Clock& clock);
+  // What lies before this place in the log is stored in Kafka, and a position that is no earlier.
+  [[nodiscard]] Result<> confirm(std::int64_t lsn, const runtime::Clock& clock);
+  [[nodiscard]] const Position& position() const { return events_->position(); }
+  // Whether the server waits to hear how far all is stored.
+  [[nodiscard]] bool is_asked() const { return is_asked_; }
+
+ private:
+  ChangeReader(std::unique_ptr<CopyConnection> connection, const Config& config, std::unique_ptr<ChangeEvents> events);
+  // Whether the batch ends before this piece.
+  [[nodiscard]] bool is_full(const std::vector<SourceRecord>& out, std::int64_t next_lsn) const;
+  Result<> take(const WalData& data, std::int64_t now_ms, std::vector<SourceRecord>& out);
+  [[nodiscard]] Result<> tell(const runtime::Clock& clock);
+
+  std::unique_ptr<CopyConnection> connection_;
+  std::unique_ptr<ChangeEvents> events_;
+  std::size_t most_records_;
+  std::size_t max_bytes_;
+  runtime::Duration patience_;
+  runtime::Duration status_interval_;
+  std::string held_;  // what did not fit into the last batch
+  std::int64_t last_lsn_ = 0;
+  std::size_t bytes_ = 0;       // of the batch
+  std::int64_t confirmed_ = 0;  // what the server was told
+  runtime::MonotonicTime told_;
+  bool is_asked_ = false;
+};
+
+}  // namespace dohle::connect::debezium

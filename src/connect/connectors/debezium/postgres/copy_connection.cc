@@ -1,0 +1,123 @@
+#include "connectors/debezium/postgres/copy_connection.h"
+
+#include <optional>
+
+#include <fmt/format.h>
+
+#include <runtime/live/readable.h>
+
+#include "sql/drivers/libpq.h"
+
+namespace dohle::connect::debezium {
+namespace {
+
+// By SQLSTATE.
+Errc kind_of(std::string_view state) {
+  if (state == "55006") return Errc::kWouldBlock;  // in use
+  if (state == "42501") return Errc::kPermissionDenied;
+  return passes(state) ? Errc::kClosed : Errc::kInvalidRequest;
+}
+
+using Answer = std::unique_ptr<PGresult, decltype(&PQclear)>;
+
+}  // namespace
+
+Result<std::unique_ptr<CopyConnection>> CopyConnection::connect(ConnectionSettings settings, Purpose purpose,
+                                                                runtime::SocketCanceller& canceller) {
+  if (purpose == Purpose::kReplication) settings.emplace_back("replication", "database");
+  // Values come in these forms.
+  settings.emplace_back("options",
+                        "-c timezone=UTC -c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=1 "
+                        "-c bytea_output=hex -c lc_monetary=C -c statement_timeout=0");
+  DOHLE_ASSIGN(PGconn* const open, connect_libpq(settings));
+  return std::unique_ptr<CopyConnection>(new CopyConnection(open, canceller));
+}
+
+CopyConnection::CopyConnection(void* connection, runtime::SocketCanceller& canceller)
+    : connection_(connection), watch_(canceller, libpq()->socket(static_cast<PGconn*>(connection))) {}
+
+CopyConnection::~CopyConnection() {
+  drop_piece();
+  libpq()->finish(static_cast<PGconn*>(connection_));
+}
+
+std::unexpected<Error> CopyConnection::failure(const void* answer) const {
+  const Libpq& pq = *libpq();
+  const auto* result = static_cast<const PGresult*>(answer);
+  const char* state = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_SQLSTATE);
+  const char* message = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_MESSAGE_PRIMARY);
+  const char* hint = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_MESSAGE_HINT);
+  std::string why = one_line(message == nullptr ? pq.error(static_cast<PGconn*>(connection_)) : message);
+  if (hint != nullptr) why += fmt::format(" ({})", one_line(hint));
+  return fail(kind_of(state == nullptr ? "" : state), "PostgreSQL says: " + why);
+}
+
+Result<std::vector<std::string>> CopyConnection::run(const std::string& sql) {
+  const Libpq& pq = *libpq();
+  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
+  const ExecStatusType status = pq.result_status(answer.get());
+  if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) return failure(answer.get());
+  std::vector<std::string> out;
+  if (pq.rows(answer.get()) == 0) return out;
+  for (int i = 0; i < pq.columns(answer.get()); ++i) out.emplace_back(pq.value(answer.get(), 0, i));
+  return out;
+}
+
+Result<std::vector<std::string>> CopyConnection::column_names(const std::string& sql) {
+  const Libpq& pq = *libpq();
+  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
+  if (pq.result_status(answer.get()) != PGRES_TUPLES_OK) return failure(answer.get());
+  std::vector<std::string> out;
+  out.reserve(static_cast<std::size_t>(pq.columns(answer.get())));
+  for (int i = 0; i < pq.columns(answer.get()); ++i) out.emplace_back(pq.name(answer.get(), i));
+  return out;
+}
+
+Result<> CopyConnection::start(const std::string& sql) {
+  const Libpq& pq = *libpq();
+  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
+  const ExecStatusType status = pq.result_status(answer.get());
+  if (status != PGRES_COPY_OUT && status != PGRES_COPY_BOTH) return failure(answer.get());
+  return {};
+}
+
+void CopyConnection::drop_piece() {
+  if (piece_ != nullptr) libpq()->free(piece_);
+  piece_ = nullptr;
+}
+
+Result<CopyConnection::Piece> CopyConnection::next(runtime::Duration at_most) {
+  const Libpq& pq = *libpq();
+  auto* connection = static_cast<PGconn*>(connection_);
+  drop_piece();
+  constexpr int kDoNotWait = 1;
+  int size = pq.get_copy(connection, &piece_, kDoNotWait);
+  if (size == 0) {
+    if (!runtime::wait_until_readable(pq.socket(connection), at_most)) return Piece{};
+    if (pq.consume(connection) == 0) return failure(nullptr);
+    size = pq.get_copy(connection, &piece_, kDoNotWait);
+  }
+  if (size > 0) return Piece{Piece::Kind::kData, {piece_, static_cast<std::size_t>(size)}};
+  if (size == 0) return Piece{};
+  if (size == -2) return failure(nullptr);
+  // It has ended, or failed; then the answer says why.
+  std::optional<Error> error;
+  for (Answer answer(pq.result(connection), pq.clear); answer != nullptr; answer.reset(pq.result(connection))) {
+    const ExecStatusType status = pq.result_status(answer.get());
+    if (status == PGRES_COPY_BOTH || status == PGRES_COPY_OUT) break;
+    if (status != PGRES_COMMAND_OK && !error) error = failure(answer.get()).error();
+  }
+  if (error) return fail(std::move(*error));
+  return Piece{Piece::Kind::kEnd, {}};
+}
+
+Result<> CopyConnection::send(std::string_view data) {
+  const Libpq& pq = *libpq();
+  auto* connection = static_cast<PGconn*>(connection_);
+  if (pq.put_copy(connection, data.data(), static_cast<int>(data.size())) != 1 || pq.flush(connection) < 0) {
+    return failure(nullptr);
+  }
+  return {};
+}
+
+}  // namespace dohle::connect::debezium

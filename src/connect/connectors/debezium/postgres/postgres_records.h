@@ -1,0 +1,21 @@
+// The parts of records that only Debezium's connector for PostgreSQL has.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "connectors/debezium/envelope.h"
+#include "connectors/debezium/postgres/pgoutput.h"
+#include "connectors/debezium/postgres/position.h"
+
+namespace dohle::connect::debezium {
+
+[[nodiscard]] RecordStyle postgres_style(const Config& config);
+[[nodiscard]] Value postgres_source_block(const RecordStyle& style, const Position& position, const std::string& schema,
+                                          const std::string& table, std::string_view snapshot);
+// For a call of pg_logical_emit_message().
+[[nodiscard]] SourceRecord message_record(const Envelope& envelope, const Position& position, const Message& message,
+                                          Value transaction, std::int64_t now_ms);
+
+}  // namespace dohle::connect::debezium

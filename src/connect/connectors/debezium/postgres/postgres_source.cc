@@ -1,0 +1,366 @@
+#include "connectors/debezium/postgres/postgres_source.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <base/log.h>
+
+#include "connectors/debezium/heartbeats.h"
+#include "connectors/debezium/incremental_snapshot.h"
+#include "connectors/debezium/postgres/catalog.h"
+#include "connectors/debezium/postgres/change_reader.h"
+#include "connectors/debezium/postgres/copy_text.h"
+#include "connectors/debezium/postgres/postgres_records.h"
+#include "connectors/debezium/postgres/postgres_tables.h"
+#include "connectors/debezium/postgres/replica_identity.h"
+#include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/shared_settings.h"
+#include "connectors/debezium/snapshot_records.h"
+#include "sql/dialects/postgres_quoting.h"
+
+namespace dohle::connect {
+namespace debezium {
+namespace {
+
+std::int64_t lsn_of(std::string_view text) {  // "0/16EF0A8"
+  const std::string owned(text);
+  unsigned high = 0;
+  unsigned low = 0;
+  if (std::sscanf(owned.c_str(), "%X/%X", &high, &low) != 2) return 0;
+  return static_cast<std::int64_t>((std::uint64_t{high} << 32U) | low);
+}
+
+class PostgresSourceTask final : public SourceTask {
+ public:
+  PostgresSourceTask(TaskContext context, Config config, CaptureFilter filter)
+      : context_(std::move(context)),
+        config_(std::move(config)),
+        filter_(std::move(filter)),
+        style_(postgres_style(config_)),
+        envelope_(style_),
+        heartbeats_(config_, envelope_) {}
+
+  ~PostgresSourceTask() override {
+    if (!config_.flag("slot.drop.on.stop") || !follows_) return;
+    changes_.reset();
+    const auto dropped = drop_slot();
+    if (!dropped)
+      log::warn("connect", "Failed to drop slot {}: {}", config_.text("slot.name"), dropped.error().message);
+  }
+
+  Result<std::vector<SourceRecord>> poll() override {
+    auto records = read();
+    if (!records) {  // whatever was open begins again after the last record that was given
+      changes_.reset();
+      rows_.reset();
+      snapshot_.reset();
+      source_.reset();
+      database_.reset();
+    }
+    return records;
+  }
+
+  void cancel() override {
+    canceller_.cancel();
+    catalog_calls_.cancel();
+  }
+
+ private:
+  // The slot stays active until its WAL sender has noticed the closed connection. A leaked slot retains WAL for ever.
+  Result<> drop_slot() {
+    constexpr int kMaxWaits = 100;
+    const std::string slot = config_.text("slot.name");
+    DOHLE_ASSIGN(const auto database, Postgres::connect(database_of(config_)));
+    for (int waits = 0; waits < kMaxWaits; ++waits) {
+      DOHLE_ASSIGN(const SqlRows active,
+                   database->run("SELECT pg_sleep(0.1) FROM pg_replication_slots WHERE slot_name = $1 AND active", {slot}));
+      if (active.size() == 0) break;
+    }
+    DOHLE_TRY(database->run("SELECT pg_drop_replication_slot($1)", {slot}));
+    return {};
+  }
+
+  Result<std::vector<SourceRecord>> read() {
+    if (given_) stored_ = std::exchange(given_, std::nullopt);
+    if (!database_) {
+      DOHLE_TRY(start());
+      // Where the snapshot begins is stored before any of its rows, for the case that it is interrupted.
+      if (snapshot_) return with_position({envelope_.progress()}, snapshot_position_);
+    }
+    if (snapshot_) return read_rows();
+    if (!follows_) {
+      static_cast<void>(context_.interruption.wait(std::chrono::seconds(1)));
+      return {};
+    }
+    if (!changes_) DOHLE_TRY(follow());
+    DOHLE_TRY(changes_->confirm(stored_ ? stored_->committed.value_or(0) : 0, context_.clock));
+    DOHLE_ASSIGN(std::vector<SourceRecord> out, changes_->read(context_.interruption, context_.clock));
+    if (context_.interruption.is_set()) return {};
+    const auto source_of = [this](const TableLayout& table) {
+      const Position now{.time_us = context_.clock.wall_ms() * 1000};
+      return postgres_source_block(style_, now, table.schema, table.table, "incremental");
+    };
+    DOHLE_TRY(incremental_->process(out, *source_, source_of, context_.clock.wall_ms()));
+    DOHLE_TRY(incremental_->advance(*source_, context_.clock.wall_ms()));
+    DOHLE_TRY(add_heartbeat(out));
+    return with_position(std::move(out), changes_->position());
+  }
+
+  // The last record alone has an offset: all of them are stored, or all come again.
+  std::vector<SourceRecord> with_position(std::vector<SourceRecord> out, const Position& position) {
+    if (out.empty()) return out;
+    offset_ = position.offset();
+    incremental_->save(offset_);
+    out.back().offset = offset_;
+    given_ = position;
+    return out;
+  }
+
+  Result<> start() {
+    DOHLE_ASSIGN(database_, Postgres::connect(database_of(config_), {.cancellation = &catalog_calls_}));
+    for (const std::string& statement : initial_statements(config_)) DOHLE_TRY(database_->run(statement));
+    source_ = std::make_unique<PostgresTables>(config_, filter_, style_, *database_, canceller_);
+    DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
+    const std::string mode = word(config_, "snapshot.mode");
+    if (!stored_) {
+      offset_ = context_.stored_offset(object({{"server", style_.server}}));
+      if (!offset_.is_null()) stored_ = Position::of(offset_);
+    }
+    incremental_ = std::make_unique<IncrementalSnapshot>(config_, envelope_, offset_);
+    std::optional<SlotState> slot;
+    follows_ = mode != "initial_only";
+    if (follows_) {
+      DOHLE_TRY(check_replication(*database_));
+      DOHLE_ASSIGN(slot, read_slot(*database_, config_.text("slot.name")));
+    }
+    // A snapshot that this task has made is not made again after the connection was lost.
+    DOHLE_ASSIGN(const StartPlan plan, plan_start(has_read_rows_ ? "initial" : mode, stored_, slot));
+    std::string exported;
+    if (follows_) {
+      DOHLE_TRY(prepare_replica_identities(*database_, config_, tables));
+      DOHLE_TRY(prepare_publication(*database_, config_, tables));
+      DOHLE_ASSIGN(exported, prepare_slot(slot, plan.reads_rows));
+    }
+    if (!plan.reads_rows) return {};
+    if (plan.changes_from) begins_at_ = *plan.changes_from;
+    return begin_snapshot(tables, exported);
+  }
+
+  Result<std::unique_ptr<CopyConnection>> connect_for_replication() {
+    return CopyConnection::connect(database_of(config_), CopyConnection::Purpose::kReplication, canceller_);
+  }
+
+  // Makes the slot if there is none. For a snapshot gives its name: it holds exactly what was committed before the
+  // place where the changes begin.
+  Result<std::string> prepare_slot(const std::optional<SlotState>& slot, bool reads_rows) {
+    const std::string name = quoted_name(config_.text("slot.name"));
+    DOHLE_ASSIGN(replication_, connect_for_replication());
+    const bool is_lost = slot && !slot->oldest_lsn;
+    if (slot && !is_lost && !reads_rows) return "";
+    if (is_lost) DOHLE_TRY(replication_->run("DROP_REPLICATION_SLOT " + name));
+    const bool is_new = !slot || is_lost;
+    // Beside a slot that is there, another one for as long as this connection lives has the snapshot.
+    const std::string sql = is_new ? fmt::format("CREATE_REPLICATION_SLOT {} LOGICAL pgoutput", name)
+                                   : fmt::format("CREATE_REPLICATION_SLOT {} TEMPORARY LOGICAL pgoutput",
+                                                 quoted_name(config_.text("slot.name").substr(0, 50) + "_rows"));
+    DOHLE_ASSIGN(const std::vector<std::string> made, replication_->run(sql));
+    if (made.size() < 3)
+      return fail(Errc::kInternal, "PostgreSQL did not return the start position of the replication slot");
+    if (is_new) log::info("connect", "Replication slot {} begins at {}", config_.text("slot.name"), made[1]);
+    begins_at_ = lsn_of(made[1]);
+    return made[2];
+  }
+
+  Result<> begin_snapshot(const std::vector<TableId>& tables, const std::string& exported) {
+    DOHLE_ASSIGN(rows_, source_->connect());
+    DOHLE_TRY(rows_->run("BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"));
+    if (!exported.empty()) DOHLE_TRY(rows_->run("SET TRANSACTION SNAPSHOT " + quoted_text(exported)));
+    replication_.reset();  // with the slot that it may have had for this
+    DOHLE_ASSIGN(const std::vector<std::string> now,
+                 rows_->run("SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
+                            "ELSE pg_current_wal_lsn() END, txid_snapshot_xmax(txid_current_snapshot()), "
+                            "(extract(epoch FROM now()) * 1000000)::bigint"));
+    if (now.size() < 3) return fail(Errc::kInternal, "PostgreSQL did not return its WAL position");
+    snapshot_position_ = {.lsn = exported.empty() ? lsn_of(now[0]) : begins_at_,
+                          .transaction = std::strtoll(now[1].c_str(), nullptr, 10),
+                          .time_us = std::strtoll(now[2].c_str(), nullptr, 10),
+                          .in_snapshot = true};
+    snapshot_ = std::make_unique<SnapshotRecords>(envelope_, [this](const TableLayout& table, std::string_view place) {
+      return postgres_source_block(style_, snapshot_position_, table.schema, table.table, place);
+    });
+    tables_.assign(tables.rbegin(), tables.rend());
+    std::erase_if(tables_, [&](const TableId& table) { return !filter_.is_in_snapshot(table.schema, table.name); });
+    reading_.reset();
+    log::info("connect", "Starting the snapshot of {} tables of {}", tables_.size(), style_.database);
+    return {};
+  }
+
+  Result<std::vector<SourceRecord>> read_rows() {
+    const auto most = static_cast<std::size_t>(config_.number("max.batch.size"));
+    std::vector<SourceRecord> out;
+    std::size_t bytes = 0;
+    const std::size_t max_bytes = max_batch_bytes(config_);
+    while (out.size() < most && bytes < max_bytes && !context_.interruption.is_set()) {
+      if (!reading_ && !tables_.empty()) {
+        DOHLE_ASSIGN(reading_, source_->start_copy(*rows_, tables_.back()));
+        tables_.pop_back();
+        continue;
+      }
+      if (!reading_) return end_snapshot(std::move(out));
+      DOHLE_ASSIGN(const CopyConnection::Piece piece, rows_->next(std::chrono::milliseconds(100)));
+      if (piece.kind == CopyConnection::Piece::Kind::kEnd) {
+        snapshot_->end_table();
+        reading_.reset();
+      }
+      if (piece.kind != CopyConnection::Piece::Kind::kData) continue;
+      std::string line(piece.data);
+      bytes += line.size();
+      DOHLE_ASSIGN(const Row cells, read_copy_row(line));
+      DOHLE_ASSIGN(RowImage row, reading_->read(cells));
+      snapshot_->add(reading_, std::move(row), context_.clock.wall_ms(), out);
+    }
+    return with_position(std::move(out), snapshot_position_);
+  }
+
+  Result<std::vector<SourceRecord>> end_snapshot(std::vector<SourceRecord> out) {
+    snapshot_->end(out);
+    snapshot_position_.is_snapshot_complete = true;
+    if (out.empty()) out.push_back(envelope_.progress());
+    snapshot_.reset();
+    rows_.reset();
+    has_read_rows_ = true;
+    return with_position(std::move(out), snapshot_position_);
+  }
+
+  Result<> follow() {
+    if (!replication_) {
+      DOHLE_ASSIGN(replication_, connect_for_replication());
+    }
+    const Position position = stored_.value_or(Position());
+    // Without the end of a transaction, the slot knows where the changes begin.
+    const std::int64_t from = position.committed.value_or(position.in_snapshot ? position.lsn.value_or(0) : 0);
+    auto events = std::make_unique<ChangeEvents>(style_, filter_, position,
+                                                 [this](const Relation& relation) { return shape_of(relation); });
+    DOHLE_ASSIGN(changes_, ChangeReader::start(std::move(replication_), config_, from, std::move(events)));
+    last_offset_ = context_.clock.now();
+    return {};
+  }
+
+  Result<std::shared_ptr<const TableShape>> shape_of(const Relation& relation) {
+    if (!filter_.takes(relation.schema, relation.table)) return nullptr;
+    DOHLE_ASSIGN(const CatalogTable table, read_table(*database_, relation.id, relation.schema, relation.table));
+    return source_->shape_of(table, relation.columns);
+  }
+
+  // A record that says how far it is, or the offset alone: changes that nobody captures would else keep the server's
+  // log from being removed.
+  Result<> add_heartbeat(std::vector<SourceRecord>& out) {
+    const runtime::MonotonicTime now = context_.clock.now();
+    DOHLE_TRY(heartbeats_.add_if_due(*source_, context_.clock, out));
+    const bool has_moved =
+        stored_ ? changes_->position().committed != stored_->committed : changes_->position().committed.has_value();
+    const runtime::Duration interval = std::chrono::milliseconds(config_.number("status.update.interval.ms"));
+    const bool is_due = now - last_offset_ >= interval || changes_->is_asked();
+    if (out.empty() && has_moved && is_due) out.push_back(envelope_.progress());
+    if (!out.empty()) last_offset_ = now;
+    return {};
+  }
+
+  TaskContext context_;
+  Config config_;
+  CaptureFilter filter_;
+  RecordStyle style_;
+  Envelope envelope_;
+  Heartbeats heartbeats_;
+  runtime::SocketCanceller canceller_;
+  Cancellation catalog_calls_;
+  std::unique_ptr<Postgres> database_;  // for the catalog
+  std::unique_ptr<PostgresTables> source_;
+  std::unique_ptr<IncrementalSnapshot> incremental_;
+  Value offset_;                    // of the records that were given last
+  std::optional<Position> given_;   // after the records that were given last
+  std::optional<Position> stored_;  // after those that are stored
+  bool follows_ = false;
+
+  std::unique_ptr<CopyConnection> rows_;
+  std::unique_ptr<SnapshotRecords> snapshot_;  // while rows are read
+  std::vector<TableId> tables_;                // that are left, the last one first
+  std::shared_ptr<const TableShape> reading_;
+  Position snapshot_position_;
+  bool has_read_rows_ = false;
+
+  std::unique_ptr<CopyConnection> replication_;  // until changes_ has it
+  std::int64_t begins_at_ = 0;
+  std::unique_ptr<ChangeReader> changes_;
+  runtime::MonotonicTime last_offset_;
+};
+
+// The checks that need no database.
+ConfigErrors check_postgres_settings(const Config& config) {
+  ConfigErrors out = check_shared_settings(settings(), config, "io.debezium.schema.SchemaTopicNamingStrategy");
+  if (const auto filter = CaptureFilter::of(config); !filter)
+    out.push_back({"table.include.list", filter.error().message});
+  if (const auto asked = replica_identities(config); !asked) {
+    out.push_back({"replica.identity.autoset.values", asked.error().message});
+  }
+  return out;
+}
+
+Result<std::unique_ptr<SourceTask>> make_postgres_task(TaskContext context) {
+  Config config = with_current_names(settings(), context.config);
+  const ConfigErrors errors = check_postgres_settings(config);
+  if (!errors.empty()) return fail(Errc::kInvalidConfig, errors.front().why);
+  DOHLE_ASSIGN(CaptureFilter filter, CaptureFilter::of(config));
+  return std::make_unique<PostgresSourceTask>(std::move(context), std::move(config), std::move(filter));
+}
+
+ConfigErrors check_source(const Config& given) {
+  const Config config = with_current_names(settings(), given);
+  if (ConfigErrors errors = check_postgres_settings(config); !errors.empty()) return errors;
+  const auto filter = CaptureFilter::of(config);
+  auto database = Postgres::connect(database_of(config));
+  if (!database) return {{"database.hostname", database.error().message}};
+  const bool follows = word(config, "snapshot.mode") != "initial_only";
+  if (follows) {
+    if (const auto ready = check_replication(**database); !ready) return {{"database.user", ready.error().message}};
+    const auto slot = read_slot(**database, config.text("slot.name"));
+    if (!slot) return {{"slot.name", slot.error().message}};
+  }
+  const auto tables = list_tables(**database, config, *filter);
+  if (!tables) return {{"database.dbname", tables.error().message}};
+  const auto names = filter->tables().plain_names();
+  for (const std::string& name : names) {
+    const auto missed = misses_partitions(**database, config, *filter, name);
+    if (!missed) return {{"table.include.list", missed.error().message}};
+    if (*missed) {
+      return {{"table.include.list",
+               fmt::format("{} has partitions, and their changes come under their own names: name these as well, or "
+                           "set publish.via.partition.root=true",
+                           name)}};
+    }
+  }
+  if (!tables->empty() || names.empty()) return {};
+  // A table may be created later, unless the publication has to name it.
+  if (names.front().find('.') != std::string::npos && !config.is("publication.autocreate.mode", "filtered")) return {};
+  return {{"table.include.list",
+           fmt::format("the database has no table {}; tables are named schema.table", names.front())}};
+}
+
+}  // namespace
+}  // namespace debezium
+
+Plugin debezium_postgres_source() {
+  return {.class_name = "io.debezium.connector.postgresql.PostgresConnector",
+          .is_source = true,
+          .keys = debezium::settings,
+          .check = debezium::check_source,
+          .tasks = [](const Config& /*config*/, std::size_t /*most*/) { return std::size_t{1}; },
+          .make_source = debezium::make_postgres_task,
+          .takes_key = debezium::is_open_ended_key};
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,235 @@
+#include "connectors/debezium/transforms/extract_new_record_state.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "transforms/fields.h"
+
+namespace dohle::connect {
+namespace {
+
+using enum KeyType;
+
+const ConfigKeys& keys() {
+  static const ConfigKeys kKeys{
+      {.name = "delete.tombstone.handling.mode",
+       .otherwise = "tombstone",
+       .about =
+           "What a delete event and its tombstone become: nothing, a tombstone, or the old row with __deleted=true.",
+       .allowed = {"drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"}},
+      {.name = "add.fields",
+       .type = kList,
+       .otherwise = "",
+       .about = "Fields of the change to keep: op, source.lsn:at."},
+      {.name = "add.fields.prefix", .otherwise = "__", .about = "The prefix of the added fields."},
+      {.name = "add.headers", .type = kList, .otherwise = "", .about = "Fields of the change to keep in headers."},
+      {.name = "add.headers.prefix", .otherwise = "__", .about = "The prefix of the added headers."},
+      {.name = "route.by.field", .otherwise = "", .about = "A column whose text is the topic."},
+      {.name = "delete.handling.mode",
+       .otherwise = "",
+       .about = "Before Debezium 3.2: drop, rewrite or none. With drop.tombstones it replaces the mode above.",
+       .allowed = {"", "drop", "rewrite", "none"}},
+      {.name = "drop.tombstones",
+       .otherwise = "",
+       .about = "Before Debezium 3.2: whether the tombstone after a deletion is dropped.",
+       .allowed = {"", "true", "false"}},
+      kWithDefaultsKey,
+  };
+  return kKeys;
+}
+
+// A field of a change under its new name: "op", "source.ts_ms:when".
+struct Reference {
+  std::string parent;  // empty: of the change itself
+  std::string field;
+  std::string name;
+
+  static Result<Reference> parse(std::string_view text, const std::string& prefix) {
+    const auto colon = text.find(':');
+    const std::string_view place = text.substr(0, colon);
+    const auto point = place.find('.');
+    Reference out{.field = std::string(place.substr(point == std::string_view::npos ? 0 : point + 1))};
+    out.parent = point == std::string_view::npos ? parent_of(out.field) : place.substr(0, point);
+    out.name = prefix + (point == std::string_view::npos ? out.field : out.parent + "_" + out.field);
+    if (colon != std::string_view::npos) out.name = prefix + std::string(text.substr(colon + 1));
+    if (!out.field.empty() &&
+        text.find(':', colon == std::string_view::npos ? colon : colon + 1) == std::string_view::npos)
+      return out;
+    return fail(Errc::kInvalidConfig, fmt::format("'{}' names no field; examples are op and source.ts_ms:when", text));
+  }
+
+  // Nothing: changes have no such field.
+  [[nodiscard]] std::optional<SchemaAndValue> in(const SchemaAndValue& change) const {
+    auto found = std::optional(change);
+    if (!parent.empty()) {
+      found = find(change, parent);
+      if (!found) return std::nullopt;
+    }
+    const bool has_field = found->schema && found->schema->field(field);
+    if (!has_field) found = change;
+    const auto at = found->schema->field(field);
+    if (!at) return std::nullopt;
+    const auto* fields = found->value.as<Value::Struct>();
+    return SchemaAndValue{found->schema->fields[*at].schema, fields == nullptr ? Value() : fields->fields[*at]};
+  }
+
+ private:
+  static std::string parent_of(std::string_view field) {
+    constexpr std::array<std::string_view, 3> kOfTransaction{"id", "total_order", "data_collection_order"};
+    constexpr std::array<std::string_view, 4> kOfChange{"op", "ts_ms", "ts_us", "ts_ns"};
+    if (std::ranges::find(kOfTransaction, field) != kOfTransaction.end()) return "transaction";
+    return std::ranges::find(kOfChange, field) != kOfChange.end() ? "" : "source";
+  }
+};
+
+Result<std::vector<Reference>> references(const Config& config, std::string_view key) {
+  std::vector<Reference> out;
+  for (const std::string& text : config.list(key)) {
+    auto one = Reference::parse(text, config.text(fmt::format("{}.prefix", key)));
+    if (!one) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", key, one.error().message));
+    out.push_back(std::move(*one));
+  }
+  return out;
+}
+
+class ExtractNewRecordState final : public Transform {
+ public:
+  ExtractNewRecordState(const Config& config, std::vector<Reference> fields, std::vector<Reference> headers)
+      : fields_(std::move(fields)),
+        headers_(std::move(headers)),
+        route_(config.text("route.by.field")),
+        with_defaults_(config.flag(kWithDefaults)) {
+    mode_ = config.text("delete.tombstone.handling.mode");
+    std::ranges::transform(mode_, mode_.begin(),
+                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; });
+    keeps_tombstones_ = mode_ == "rewrite-with-tombstone";
+    const std::string& old_mode = config.text("delete.handling.mode");
+    if (mode_ == "tombstone" && !(old_mode.empty() && config.text("drop.tombstones").empty())) {
+      if (old_mode != "none") mode_ = old_mode.empty() ? "drop" : old_mode;
+      keeps_tombstones_ = config.is("drop.tombstones", "false");
+    }
+  }
+
+  Result<std::optional<Record>> apply(Record record) override {
+    if (record.value.value.is_null()) return of_tombstone(std::move(record));
+    const Schema* schema = record.value.schema.get();
+    const bool is_change = schema != nullptr && schema->name && schema->name->ends_with(".Envelope");
+    if (!is_change) return record;
+    const SchemaAndValue change = std::move(record.value);
+    for (const Reference& header : headers_) {
+      auto found = header.in(change);
+      if (found) record.headers.push_back({header.name, {optional_like(found->schema), std::move(found->value)}});
+    }
+    auto row = find(change, "after");
+    const bool is_deletion = !row || row->value.is_null();
+    if (is_deletion) {
+      auto before = find(change, "before");
+      if (!before || before->value.is_null()) return std::nullopt;  // a table that was emptied
+      if (mode_ == "drop") return std::nullopt;
+      if (!rewrites()) {
+        route(record, *before);
+        record.value = mode_ == "tombstone" && row ? SchemaAndValue{row->schema, {}} : SchemaAndValue();
+        return record;
+      }
+      row = std::move(before);
+    }
+    route(record, *row);
+    record.value = flattened(change, *row, is_deletion);
+    return record;
+  }
+
+ private:
+  [[nodiscard]] bool rewrites() const { return mode_.starts_with("rewrite"); }
+
+  Result<std::optional<Record>> of_tombstone(Record record) {
+    if (!keeps_tombstones_) return std::nullopt;
+    for (const Reference& header : headers_) {
+      if (header.field == "op") record.headers.push_back({header.name, {schema_of(Type::kString), "d"}});
+    }
+    return record;
+  }
+
+  void route(Record& record, const SchemaAndValue& row) const {
+    if (route_.empty()) return;
+    const auto column = find(row, route_);
+    const auto* topic = column ? column->value.as<std::string>() : nullptr;
+    if (topic != nullptr && !topic->empty()) record.topic = *topic;
+  }
+
+  SchemaAndValue flattened(const SchemaAndValue& change, const SchemaAndValue& row, bool is_deletion) {
+    const auto* before = row.value.as<Value::Struct>();
+    if (before == nullptr || !row.schema) return row;
+    std::vector<SchemaAndValue> added;
+    std::vector<std::string_view> names;
+    if (rewrites()) {
+      static const SchemaRef kText = schema_of(Type::kString);
+      added.push_back({kText, is_deletion ? "true" : "false"});
+      names.emplace_back("__deleted");
+    }
+    for (const Reference& field : fields_) {
+      auto found = field.in(change);
+      if (!found) continue;
+      added.push_back(std::move(*found));
+      names.push_back(field.name);
+    }
+    Value::Struct out = *before;
+    for (std::size_t i = 0; rewrites() && with_defaults_ && i < out.fields.size(); ++i) {
+      if (out.fields[i].is_null()) out.fields[i] = row.schema->fields[i].schema->default_value;
+    }
+    for (SchemaAndValue& each : added) out.fields.push_back(std::move(each.value));
+    return {schema_for(row.schema, names, added), std::move(out)};
+  }
+
+  SchemaRef schema_for(const SchemaRef& row, const std::vector<std::string_view>& names,
+                       const std::vector<SchemaAndValue>& added) {
+    const auto made = rows_.get(row, [&](const Schema& schema) -> Result<Schema> {
+      Schema out = schema;
+      out.optional = false;
+      for (std::size_t i = 0; i < names.size(); ++i) {
+        out.fields.push_back({std::string(names[i]), optional_like(added[i].schema)});
+      }
+      return out;
+    });
+    return *made;
+  }
+
+  SchemaRef optional_like(const SchemaRef& schema) {
+    const auto made = optional_.get(schema, [](const Schema& like) -> Result<Schema> {
+      Schema out = like;
+      out.optional = true;
+      out.default_value = {};
+      return out;
+    });
+    return *made;
+  }
+
+  std::vector<Reference> fields_;
+  std::vector<Reference> headers_;
+  std::string route_;
+  bool with_defaults_;
+  std::string mode_;
+  bool keeps_tombstones_ = false;
+  SchemaCache rows_;
+  SchemaCache optional_;
+};
+
+Result<std::unique_ptr<Transform>> make(const Config& config) {
+  for (const char* key : {"drop.fields.header.name", "add.source.fields", "operation.header"}) {
+    if (config.text(key).empty() || config.is(key, "false")) continue;
+    return fail(Errc::kInvalidConfig, fmt::format("{} is not supported", key));
+  }
+  DOHLE_ASSIGN(std::vector<Reference> fields, references(config, "add.fields"));
+  DOHLE_ASSIGN(std::vector<Reference> headers, references(config, "add.headers"));
+  return std::make_unique<ExtractNewRecordState>(config, std::move(fields), std::move(headers));
+}
+
+}  // namespace
+
+TransformPlugin extract_new_record_state() {
+  return {.class_name = "io.debezium.transforms.ExtractNewRecordState", .keys = keys, .make = make};
+}
+
+}  // namespace dohle::connect

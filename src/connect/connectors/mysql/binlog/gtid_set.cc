@@ -1,0 +1,147 @@
+#include "connectors/mysql/binlog/gtid_set.h"
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "connectors/debezium/name_patterns.h"
+#include "connectors/mysql/binlog/byte_cursor.h"
+#include "connectors/mysql/ddl/sql_tokens.h"
+
+namespace dohle::connect::debezium::mysql {
+namespace {
+
+// "1-5" as {1, 5}; empty when a part is not a number.
+std::vector<std::uint64_t> dashed_numbers(std::string_view text) {
+  std::vector<std::uint64_t> out;
+  for (const std::string& part : split_escaped(text, '-')) {
+    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), out.emplace_back());
+    if (error != std::errc() || end != part.data() + part.size()) return {};
+  }
+  return out;
+}
+
+// Empty when the text is not a UUID.
+std::string uuid_bytes(std::string text) {
+  std::erase(text, '-');
+  if (text.size() != 32) return {};
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); i += 2) {
+    std::uint8_t byte = 0;
+    if (std::from_chars(text.data() + i, text.data() + i + 2, byte, 16).ptr != text.data() + i + 2) return {};
+    out += static_cast<char>(byte);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string uuid_text(std::string_view bytes) {
+  constexpr std::string_view kHex = "0123456789abcdef";
+  std::string out;
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    if (i == 4 || i == 6 || i == 8 || i == 10) out += '-';
+    out += kHex[static_cast<std::uint8_t>(bytes[i]) >> 4U];
+    out += kHex[static_cast<std::uint8_t>(bytes[i]) & 15U];
+  }
+  return out;
+}
+
+std::string Gtid::text() const {
+  return server_id ? fmt::format("{}-{}-{}", source, *server_id, number) : fmt::format("{}:{}", source, number);
+}
+
+std::optional<GtidSet> GtidSet::parse(std::string_view text) {
+  GtidSet out;
+  for (const std::string& entry : split_escaped(text, ',')) {
+    if (!out.add_text(entry)) return std::nullopt;
+  }
+  return out;
+}
+
+bool GtidSet::add_text(std::string_view entry) {
+  const std::vector<std::string> parts = split_escaped(entry, ':');
+  if (parts.size() < 2) {
+    const auto numbers = dashed_numbers(entry);
+    if (numbers.size() != 3) return false;
+    const Gtid gtid{std::to_string(numbers[0]), numbers[2], static_cast<std::uint32_t>(numbers[1])};
+    // Debezium lists the last transaction of each server in a domain.
+    const auto known = domains_.find(gtid.source);
+    if (known == domains_.end() || known->second.number < gtid.number) add(gtid);
+    return true;
+  }
+  if (uuid_bytes(parts.front()).empty()) return false;
+  for (std::size_t i = 1; i < parts.size(); ++i) {
+    const auto numbers = dashed_numbers(parts[i]);
+    if (numbers.empty() || numbers.size() > 2 || numbers.front() > numbers.back()) return false;
+    add_interval(to_lower(parts.front()), numbers.front(), numbers.back());
+  }
+  return true;
+}
+
+void GtidSet::add(const Gtid& gtid) {
+  if (gtid.server_id) {
+    domains_.insert_or_assign(gtid.source, gtid);
+  } else {
+    add_interval(gtid.source, gtid.number, gtid.number);
+  }
+}
+
+void GtidSet::add_interval(const std::string& uuid, std::uint64_t first, std::uint64_t last) {
+  auto& intervals = intervals_[uuid];
+  auto at = intervals.upper_bound(first);
+  if (at != intervals.begin() && std::prev(at)->second + 1 >= first) {
+    --at;
+  } else {
+    at = intervals.emplace(first, last).first;
+  }
+  at->second = std::max(at->second, last);
+  for (auto next = std::next(at); next != intervals.end() && next->first <= at->second + 1;) {
+    at->second = std::max(at->second, next->second);
+    next = intervals.erase(next);
+  }
+}
+
+bool GtidSet::contains(const GtidSet& other) const {
+  for (const auto& [uuid, intervals] : other.intervals_) {
+    const auto own = intervals_.find(uuid);
+    if (own == intervals_.end()) return false;
+    for (const auto& [first, last] : intervals) {
+      const auto after = own->second.upper_bound(first);
+      if (after == own->second.begin() || std::prev(after)->second < last) return false;
+    }
+  }
+  return std::ranges::all_of(other.domains_, [this](const auto& domain) {
+    const auto own = domains_.find(domain.first);
+    return own != domains_.end() && own->second.number >= domain.second.number;
+  });
+}
+
+std::string GtidSet::text() const {
+  std::string out;
+  for (const auto& [uuid, intervals] : intervals_) {
+    out += (out.empty() ? "" : ",") + uuid;
+    for (const auto& [first, last] : intervals) out += fmt::format(":{}-{}", first, last);
+  }
+  for (const auto& [domain, gtid] : domains_) out += (out.empty() ? "" : ",") + gtid.text();
+  return out;
+}
+
+std::string GtidSet::encoded() const {
+  std::string out;
+  append_little_endian(out, intervals_.size(), 8);
+  for (const auto& [uuid, intervals] : intervals_) {
+    out += uuid_bytes(uuid);
+    append_little_endian(out, intervals.size(), 8);
+    for (const auto& [first, last] : intervals) {
+      append_little_endian(out, first, 8);
+      append_little_endian(out, last + 1, 8);
+    }
+  }
+  return out;
+}
+
+}  // namespace dohle::connect::debezium::mysql

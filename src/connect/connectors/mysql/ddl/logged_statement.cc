@@ -1,0 +1,43 @@
+#include "connectors/mysql/ddl/logged_statement.h"
+
+namespace dohle::connect::debezium::mysql {
+namespace {
+
+// With row logging, the server removes the query from CREATE TABLE.
+std::optional<TableName> table_filled_by_query(SqlTokens& in, const std::string& database) {
+  in.take("OR REPLACE");
+  in.take("TEMPORARY");
+  if (!in.take("TABLE")) return std::nullopt;
+  in.take("IF NOT EXISTS");
+  TableName name = in.table_name(database);
+  for (; !in.at_end(); in.next()) {
+    if (in.at("SELECT") || in.at("AS TABLE") || in.at("AS VALUES")) return name;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<TableName> written_by(const Statement& statement, bool is_mariadb) {
+  SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
+  if (in.take("SET STATEMENT")) {
+    while (!in.at_end() && !in.take("FOR")) in.skip();
+  }
+  if (in.take("WITH")) {
+    while (!in.at_end() && !in.at("UPDATE") && !in.at("DELETE")) in.skip();
+  }
+  if (in.take("CREATE")) return table_filled_by_query(in, statement.database);
+  if (in.take("ANALYZE")) in.take("FORMAT = JSON");  // MariaDB runs the statement that follows
+  if (in.take("LOAD")) {
+    while (!in.at_end() && !in.take("INTO TABLE")) in.skip();
+  } else if (!in.take("INSERT") && !in.take("REPLACE") && !in.take("UPDATE") && !in.take("DELETE") &&
+             !in.take("SELECT") && !in.take("DO") && !in.take("CALL")) {
+    return std::nullopt;
+  }
+  while (in.take("LOW_PRIORITY") || in.take("HIGH_PRIORITY") || in.take("DELAYED") || in.take("QUICK") ||
+         in.take("IGNORE") || in.take("INTO") || in.take("FROM") || in.take("(")) {
+  }
+  return in.table_name(statement.database);
+}
+
+}  // namespace dohle::connect::debezium::mysql

@@ -1,0 +1,14 @@
+// Recognizes a change of data that the binlog has as a statement instead of rows. No I/O.
+#pragma once
+
+#include <optional>
+
+#include "connectors/mysql/ddl/schema_catalog.h"
+
+namespace dohle::connect::debezium::mysql {
+
+// The first table or view that the statement writes to, or the stored function that it calls. Triggers and functions
+// may write to any other table as well. Nothing for a statement that changes no rows.
+[[nodiscard]] std::optional<TableName> written_by(const Statement& statement, bool is_mariadb);
+
+}  // namespace dohle::connect::debezium::mysql

@@ -1,0 +1,236 @@
+#include "connectors/mysql/ddl/schema_catalog.h"
+
+#include <utility>
+
+#include "connectors/mysql/ddl/table_edits.h"
+
+namespace dohle::connect::debezium::mysql {
+namespace {
+
+void skip_wait_option(SqlTokens& in) {
+  if (in.take("WAIT")) in.skip();
+  in.take("NOWAIT");
+}
+
+void note_parse_error(const SqlTokens& in, TableDefinition& table) {
+  if (!in.error().empty()) table.problem = "a statement that defines it cannot be parsed: " + in.error();
+}
+
+// SHOW CREATE TABLE passes labels through utf8mb3.
+void mark_lossy_labels(TableDefinition& table) {
+  for (ColumnDefinition& column : table.columns) {
+    const std::string& charset = column.charset;
+    const bool is_wide =
+        charset == "utf8mb4" || charset.starts_with("utf16") || charset == "utf32" || charset == "gb18030";
+    column.has_lossy_labels = is_wide && !column.labels.empty();
+  }
+}
+
+}  // namespace
+
+TableName SchemaCatalog::folded(TableName name) const {
+  if (folds_case_) return {to_lower(name.schema), to_lower(name.table)};
+  return name;
+}
+
+TableName SchemaCatalog::read_name(const Context& context) const {
+  return folded(context.in.table_name(context.statement.database));
+}
+
+std::shared_ptr<const TableDefinition> SchemaCatalog::find(const TableName& name) const {
+  const auto at = tables_.find(folded(name));
+  return at == tables_.end() ? nullptr : at->second;
+}
+
+std::string SchemaCatalog::charset_of(const std::string& database) const {
+  const auto at = database_charsets_.find(database);
+  return at == database_charsets_.end() ? server_charset_ : at->second;
+}
+
+std::vector<SchemaChange> SchemaCatalog::apply(const Statement& statement) {
+  SqlTokens in(statement.sql, {.is_mariadb = is_mariadb_, .sql_mode = statement.sql_mode});
+  std::vector<SchemaChange> out;
+  const Context context{in, statement, out};
+  if (in.take("SET STATEMENT")) {
+    while (!in.at_end() && !in.take("FOR")) in.skip();
+  }
+  if (in.take("WITH")) {
+    while (!in.at_end() && !in.at("UPDATE") && !in.at("DELETE")) in.skip();
+  }
+  if (in.take("CREATE")) {
+    on_create(context);
+  } else if (in.take("ALTER")) {
+    on_alter(context);
+  } else if (in.take("DROP")) {
+    on_drop(context);
+  } else if (in.take("RENAME TABLE") || in.take("RENAME TABLES")) {
+    on_rename(context);
+  } else if (in.take("TRUNCATE TABLE") || in.take("TRUNCATE")) {
+    out.push_back({SchemaChange::Type::kTruncate, read_name(context)});
+  } else if (in.take("INSERT") || in.take("REPLACE")) {
+    on_write(context, true);
+  } else if (in.take("LOAD")) {
+    while (!in.at_end() && !in.take("INTO TABLE")) in.skip();
+    on_write(context, true);
+  } else if (in.take("UPDATE") || in.take("DELETE")) {
+    on_write(context, false);
+  } else if (in.take("SET character_set_server =")) {
+    server_charset_ = to_lower(in.name());
+    out.push_back({});
+  } else if (in.take("USE")) {
+    out.push_back({.table = folded({in.name(), ""})});
+  }
+  return out;
+}
+
+void SchemaCatalog::on_write(const Context& context, bool has_one_target) const {
+  SqlTokens& in = context.in;
+  while (in.take("LOW_PRIORITY") || in.take("HIGH_PRIORITY") || in.take("DELAYED") || in.take("IGNORE") ||
+         in.take("INTO")) {
+  }
+  // UPDATE and DELETE may write to any table that they name before SET or WHERE.
+  while (!in.at_end() && !in.at("SET") && !in.at("WHERE")) {
+    if (in.peek().kind != SqlToken::Kind::kWord && in.peek().kind != SqlToken::Kind::kQuotedName) {
+      in.next();
+      continue;
+    }
+    TableName name{context.statement.database, in.name()};
+    if (in.take(".") && !in.at("*")) name = {name.table, in.name()};
+    if (find(name)) context.out.push_back({SchemaChange::Type::kRowsWritten, folded(std::move(name))});
+    if (has_one_target) return;
+  }
+}
+
+void SchemaCatalog::on_create(const Context& context) {
+  SqlTokens& in = context.in;
+  const bool replaces = in.take("OR REPLACE");
+  if (in.take("TABLE")) return create_table(context);
+  if (in.take("DATABASE") || in.take("SCHEMA")) return define_database(context, true, replaces);
+  if (in.take("SEQUENCE")) {
+    in.take("IF NOT EXISTS");
+    context.out.push_back({.table = {sequences_.insert(read_name(context)).first->schema, ""}});
+    return;
+  }
+  const bool is_unique = in.take("UNIQUE");
+  static_cast<void>(in.take("FULLTEXT") || in.take("SPATIAL") || in.take("VECTOR"));
+  if (!in.take("INDEX")) return;
+  in.take("IF NOT EXISTS");
+  const std::string index = in.name();
+  while (!in.at_end() && !in.take("ON")) in.skip();
+  const TableName name = read_name(context);
+  TableEdits edits;
+  if (replaces) edits.dropped_indexes.push_back(index);
+  if (is_unique) edits.keys.push_back({index, parse_key_columns(in)});
+  edit_table(context, name, edits);
+}
+
+void SchemaCatalog::create_table(const Context& context) {
+  SqlTokens& in = context.in;
+  const bool is_conditional = in.take("IF NOT EXISTS");
+  const TableName name = read_name(context);
+  if (is_conditional && tables_.contains(name)) return;
+  sequences_.erase(name);
+  TableDefinition table;
+  if (in.take("LIKE") || in.take("( LIKE")) {
+    const TableName model = read_name(context);
+    const auto known = find(model);
+    if (known) table = *known;
+    if (!known) table.problem = "it was created like " + model.text() + ", which the schema history does not have";
+  } else {
+    apply_edits(parse_table_body(in), charset_of(name.schema), table);
+    if (context.statement.is_from_snapshot) mark_lossy_labels(table);
+  }
+  note_parse_error(in, table);
+  tables_[name] = std::make_shared<const TableDefinition>(std::move(table));
+  context.out.push_back({SchemaChange::Type::kCreate, name, tables_[name]});
+}
+
+void SchemaCatalog::define_database(const Context& context, bool is_new, bool replaces) {
+  SqlTokens& in = context.in;
+  const bool is_conditional = in.take("IF NOT EXISTS");
+  const bool has_name = is_new || !(in.at("DEFAULT") || in.at("CHARACTER") || in.at("CHARSET") || in.at("COLLATE"));
+  const TableName name = folded({has_name ? in.name() : context.statement.database, ""});
+  context.out.push_back({.table = name});
+  if (is_conditional && database_charsets_.contains(name.schema)) return;
+  std::string charset;
+  while (!in.at_end()) {
+    if (!take_charset(in, charset)) in.skip();
+  }
+  if (replaces) drop_database(name.schema);
+  if (charset == "default" || (is_new && charset.empty())) {
+    charset = context.statement.server_charset.empty() ? server_charset_ : context.statement.server_charset;
+  }
+  if (!charset.empty()) database_charsets_[name.schema] = charset;
+}
+
+void SchemaCatalog::drop_database(const std::string& name) {
+  database_charsets_.erase(name);
+  std::erase_if(tables_, [&name](const auto& table) { return table.first.schema == name; });
+}
+
+void SchemaCatalog::on_alter(const Context& context) {
+  SqlTokens& in = context.in;
+  if (in.take("DATABASE") || in.take("SCHEMA")) return define_database(context, false, false);
+  while (in.take("ONLINE") || in.take("IGNORE")) {
+  }
+  if (!in.take("TABLE")) return;
+  in.take("IF EXISTS");
+  const TableName name = read_name(context);
+  edit_table(context, name, parse_alterations(in, context.statement.database));
+}
+
+void SchemaCatalog::edit_table(const Context& context, const TableName& name, const TableEdits& edits) {
+  const auto known = find(name);
+  if (!known && edits.new_name && sequences_.erase(name) > 0) {
+    context.out.push_back({.table = {sequences_.insert(folded(*edits.new_name)).first->schema, ""}});
+  }
+  if (!known) return;
+  TableDefinition table = *known;
+  apply_edits(edits, charset_of(name.schema), table);
+  note_parse_error(context.in, table);
+  SchemaChange change{SchemaChange::Type::kAlter, name, std::make_shared<const TableDefinition>(std::move(table))};
+  if (edits.new_name) {
+    change.table = folded(*edits.new_name);
+    change.old_name = name;
+  }
+  tables_.erase(name);
+  sequences_.erase(change.table);
+  tables_[change.table] = change.definition;
+  context.out.push_back(std::move(change));
+}
+
+void SchemaCatalog::on_drop(const Context& context) {
+  SqlTokens& in = context.in;
+  if (in.take("DATABASE") || in.take("SCHEMA")) {
+    in.take("IF EXISTS");
+    context.out.push_back({.table = folded({in.name(), ""})});
+    drop_database(context.out.back().table.schema);
+  } else if (in.take("TABLE") || in.take("TABLES")) {
+    in.take("IF EXISTS");
+    do {
+      context.out.push_back({SchemaChange::Type::kDrop, read_name(context)});
+      tables_.erase(context.out.back().table);
+    } while (in.take(","));
+  } else if (in.take("INDEX")) {
+    in.take("IF EXISTS");
+    TableEdits edits;
+    edits.dropped_indexes.push_back(in.name());
+    in.expect("ON");
+    edit_table(context, read_name(context), edits);
+  }
+}
+
+void SchemaCatalog::on_rename(const Context& context) {
+  SqlTokens& in = context.in;
+  in.take("IF EXISTS");
+  do {
+    const TableName from = read_name(context);
+    skip_wait_option(in);
+    in.expect("TO");
+    TableEdits edits;
+    edits.new_name = read_name(context);
+    edit_table(context, from, edits);
+  } while (in.take(","));
+}
+
+}  // namespace dohle::connect::debezium::mysql

@@ -1,0 +1,83 @@
+// SchemaCatalog: the tables of a server at one position of its binlog, built from the statements before it. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "connectors/mysql/ddl/sql_tokens.h"
+#include "connectors/mysql/ddl/table_definition.h"
+
+namespace dohle::connect::debezium::mysql {
+
+struct TableEdits;
+
+struct Statement {
+  std::string sql;            // UTF-8
+  std::string database = {};  // the default one
+  std::uint64_t sql_mode = 0;
+  std::string server_charset = {};  // empty: as in the last SET character_set_server
+  bool is_from_snapshot = false;    // of SHOW CREATE TABLE, not of the binlog
+};
+
+struct SchemaChange {
+  enum class Type : std::uint8_t {
+    kDatabase,  // the table's name is empty
+    kCreate,
+    kAlter,
+    kDrop,
+    kTruncate,
+    kRowsWritten,  // INSERT, UPDATE, DELETE or LOAD, logged as a statement
+  };
+  Type type = Type::kDatabase;
+  TableName table;
+  std::shared_ptr<const TableDefinition> definition = {};  // after kCreate and kAlter
+  std::optional<TableName> old_name = {};                  // after a rename
+};
+
+class SchemaCatalog {
+ public:
+  // `folds_case`: lower_case_table_names is not 0.
+  SchemaCatalog(bool is_mariadb, bool folds_case) : is_mariadb_(is_mariadb), folds_case_(folds_case) {}
+
+  // Returns nothing for statements that concern no table or database. A statement that cannot be parsed does not fail:
+  // it sets the `problem` of its table.
+  std::vector<SchemaChange> apply(const Statement& statement);
+  // Null for an unknown table. A definition is never changed, only replaced.
+  [[nodiscard]] std::shared_ptr<const TableDefinition> find(const TableName& name) const;
+
+  // MariaDB logs the use of a sequence as rows of a table.
+  [[nodiscard]] bool is_sequence(const TableName& name) const { return sequences_.contains(folded(name)); }
+
+ private:
+  struct Context {
+    SqlTokens& in;
+    const Statement& statement;
+    std::vector<SchemaChange>& out;
+  };
+  [[nodiscard]] TableName folded(TableName name) const;
+  [[nodiscard]] TableName read_name(const Context& context) const;
+  [[nodiscard]] std::string charset_of(const std::string& database) const;
+  void on_create(const Context& context);
+  void on_alter(const Context& context);
+  void on_drop(const Context& context);
+  void on_rename(const Context& context);
+  void on_write(const Context& context, bool has_one_target) const;
+  void create_table(const Context& context);
+  void define_database(const Context& context, bool is_new, bool replaces);
+  void drop_database(const std::string& name);
+  void edit_table(const Context& context, const TableName& name, const TableEdits& edits);
+
+  bool is_mariadb_;
+  bool folds_case_;
+  std::string server_charset_ = "utf8mb4";
+  std::map<std::string, std::string> database_charsets_;
+  std::set<TableName> sequences_;
+  std::map<TableName, std::shared_ptr<const TableDefinition>> tables_;
+};
+
+}  // namespace dohle::connect::debezium::mysql

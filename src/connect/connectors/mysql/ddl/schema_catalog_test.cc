@@ -1,0 +1,133 @@
+#include "connectors/mysql/ddl/schema_catalog.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "connectors/mysql/schema_history.h"
+
+namespace dohle::connect::debezium::mysql {
+namespace {
+
+// "a INT!, b TEXT latin1; key a", where ! is NOT NULL.
+std::string summary(const SchemaCatalog& catalog, const std::string& name = "t") {
+  const auto table = catalog.find({"shop", name});
+  if (!table) return "unknown";
+  if (!table->problem.empty()) return table->problem;
+  std::string out;
+  for (const ColumnDefinition& column : table->columns) {
+    out += (out.empty() ? "" : ", ") + column.name + " " + column.type_name + (column.is_nullable ? "" : "!");
+    if (!column.charset.empty()) out += " " + column.charset;
+    for (const std::string& label : column.labels) out += " <" + label + ">";
+    if (column.default_value) out += " =" + *column.default_value;
+  }
+  for (const std::string& column : table->key) out += (&column == &table->key.front() ? "; key " : " ") + column;
+  return out;
+}
+
+std::string after(std::initializer_list<const char*> statements, std::uint64_t sql_mode = 0) {
+  SchemaCatalog catalog(true, false);
+  for (const char* sql : statements) catalog.apply({.sql = sql, .database = "shop", .sql_mode = sql_mode});
+  return summary(catalog);
+}
+
+TEST(SchemaCatalog, ReadsColumnsPastCommentsAndConstraints) {
+  EXPECT_EQ(
+      after({"/* app */ CREATE TABLE IF NOT EXISTS shop.`t` ( -- note\n `a``b` int(11) unsigned COMMENT 'NOT NULL, x', "
+             "1st enum('it''s', 'a\\\\b ') /*!50100 NOT NULL */ DEFAULT 'it''s', # more\n"
+             "c int REFERENCES first (id) ON DELETE SET NULL, d int AS (c IS NOT NULL) STORED, "
+             "CONSTRAINT pk PRIMARY KEY USING BTREE (`A``B` DESC), KEY k (c), CHECK (c > 0)) "
+             "COLLATE=latin1_bin PARTITION BY KEY (c) (PARTITION p0, PARTITION p1)"}),
+      "a`b INT UNSIGNED!, 1st ENUM! latin1 <it's> <a\\b> =it's, c INT, d INT; key a`b");
+}
+
+TEST(SchemaCatalog, FollowsSqlMode) {
+  EXPECT_EQ(after({R"(create table "t" ("a\" set('x\')))"}, kAnsiQuotes | kNoBackslashEscapes),
+            R"(a\ SET utf8mb4 <x\>)");
+}
+
+TEST(SchemaCatalog, AlterRefersToOldNamesAndPlacesByNewOnes) {
+  EXPECT_EQ(
+      after({"create table t (a int primary key, b bigint, c date)",
+             "alter table t change a b int after a, change b a bigint, add d bit after b, drop c, add c time first"}),
+      "c TIME, a BIGINT, b INT!, d BIT; key b");
+  EXPECT_EQ(after({"create table t (a int)",
+                   "alter table t add if not exists a date, drop if exists x, "
+                   "modify if exists y int, rename column a to z, alter z set default -1"}),
+            "z INT =-1");
+}
+
+TEST(SchemaCatalog, ColumnsKeepTheCharsetOfTheirTime) {
+  const char* database = "create database shop charset latin1";
+  const char* table = "create table t (a text, b text charset ascii)";
+  EXPECT_EQ(after({database, table, "alter table t add c text, default charset = utf16"}),
+            "a TEXT latin1, b TEXT ascii, c TEXT utf16");
+  EXPECT_EQ(after({database, table, "alter table t convert to character set koi8r"}), "a TEXT koi8r, b TEXT koi8r");
+  EXPECT_EQ(after({database, "alter database collate cp1251_bin", table}), "a TEXT cp1251, b TEXT ascii");
+}
+
+TEST(SchemaCatalog, UniqueIndexIsTheKeyUntilItIsDropped) {
+  const char* table = "create table t (a int, b int not null, unique (a), unique key u (b))";
+  EXPECT_EQ(after({table}), "a INT, b INT!; key b");
+  EXPECT_EQ(after({table, "alter table t rename index u to v", "drop index v on t"}), "a INT, b INT!");
+  EXPECT_EQ(after({table, "alter table t add primary key (a)"}), "a INT!, b INT!; key a");
+}
+
+TEST(SchemaCatalog, FollowsAnOnlineSchemaChange) {
+  EXPECT_EQ(after({"create table t (a int)", "create table ghost like t", "alter table ghost add b int",
+                   "rename table t to old, ghost to t", "drop table old", "drop temporary table t"}),
+            "a INT, b INT");
+}
+
+TEST(SchemaCatalog, StatementsThatDoNotFitMarkTheTable) {
+  using testing::HasSubstr;
+  EXPECT_THAT(after({"create table t (a int"}), HasSubstr("cannot be parsed"));
+  EXPECT_THAT(after({"create table t (a int) select 1 as b"}), HasSubstr("cannot be parsed"));
+  EXPECT_THAT(after({"create table t (a int)", "alter table t modify x int"}), HasSubstr("names column x"));
+  EXPECT_THAT(after({"create table t (a int) with system versioning"}), HasSubstr("VERSIONING"));
+}
+
+TEST(SchemaCatalog, FindsTheTablesThatAStatementWrites) {
+  SchemaCatalog catalog(false, true);
+  catalog.apply({"create table T (a int)", "shop"});
+  EXPECT_EQ(catalog.apply({"insert ignore into SHOP.t values (1)"}).size(), 1U);
+  EXPECT_EQ(catalog.apply({"update x join t using (a) set t.a = 1", "shop"}).size(), 1U);
+  EXPECT_TRUE(catalog.apply({"replace into sums select count(*) from t", "shop"}).empty());
+  EXPECT_TRUE(catalog.apply({"create user t identified by 'secret'", "shop"}).empty());
+}
+
+TEST(SchemaHistory, ReplaysEachStatementBeforeTheOffsetOnce) {
+  for (const bool with_gtids : {false, true}) {
+    const auto at = [with_gtids](std::int64_t pos, int done, bool in_snapshot = false) {
+      BinlogPosition out{.file = "binlog.000001", .pos = pos, .in_snapshot = in_snapshot};
+      if (with_gtids) out.gtids = GtidSet::parse("0-1-" + std::to_string(done));
+      return out;
+    };
+    const std::string add_b = history_record("s", at(200, 1), {"alter table t add b int", "shop"}, 0);
+    const std::vector<std::string> records{history_record("s", at(100, 1, true), {"create table t (a int)", "shop"}, 0),
+                                           add_b, add_b,
+                                           history_record("other", at(100, 1, true), {"drop table t", "shop"}, 0),
+                                           history_record("s", at(300, 2), {"alter table t drop a", "shop"}, 0)};
+    for (const auto& [done, expected] : {std::pair(1, "a INT"), {2, "a INT, b INT"}, {3, "b INT"}}) {
+      SchemaCatalog catalog(true, false);
+      HistoryReplay replay("s", at(std::int64_t{100} * done, done), catalog);
+      for (const std::string& record : records) ASSERT_TRUE(replay.take(record));
+      EXPECT_EQ(summary(catalog), expected) << with_gtids;
+    }
+  }
+}
+
+TEST(GtidSets, MergeIntervalsAndCompare) {
+  const std::string uuid = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+  GtidSet set = GtidSet::parse("3E11FA47-71CA-11E1-9E33-C80AA9429562:1-5:7").value_or(GtidSet());
+  const GtidSet before = set;
+  set.add({uuid, 9});
+  set.add({uuid, 6});
+  EXPECT_EQ(set.text(), uuid + ":1-7:9-9");
+  EXPECT_TRUE(set.contains(before));
+  EXPECT_FALSE(before.contains(set));
+  EXPECT_EQ(GtidSet::parse("0-2-9,\n0-1-5,1-1-3").value_or(GtidSet()).text(), "0-2-9,1-1-3");
+  EXPECT_FALSE(GtidSet::parse(uuid + ":tag:1-3"));
+}
+
+}  // namespace
+}  // namespace dohle::connect::debezium::mysql

@@ -1,0 +1,310 @@
+#include "sql/dialects/column_fit.h"
+
+#include <algorithm>
+#include <cfloat>
+#include <charconv>
+#include <cmath>
+
+#include <base/trim.h>
+#include <fmt/format.h>
+
+#include "sql/types/column_types.h"
+
+namespace dohle::connect {
+namespace {
+
+using ColumnKind = ColumnType::Kind;
+using Fitted = Result<std::optional<Value>>;
+
+bool holds_numbers(const ColumnType& column) {
+  return column.kind >= ColumnKind::kInteger && column.kind <= ColumnKind::kYear;
+}
+bool holds_times(const ColumnType& column) { return column.kind >= ColumnKind::kDate; }
+
+// A number in a form that is the same for all its spellings: digits * 10^exponent.
+struct ExactNumber {
+  bool is_negative = false;
+  std::string digits;  // without leading and trailing zeros; empty for 0
+  std::int64_t exponent = 0;
+  friend bool operator==(const ExactNumber&, const ExactNumber&) = default;
+
+  static std::optional<ExactNumber> parse(std::string_view text) {
+    ExactNumber out{.is_negative = text.starts_with('-'), .digits = ""};
+    if (out.is_negative || text.starts_with('+')) text.remove_prefix(1);
+    if (const auto e = text.find_first_of("eE"); e != std::string_view::npos) {
+      const std::string_view power = text.substr(e + (text.substr(e + 1).starts_with('+') ? 2 : 1));
+      std::int32_t exponent = 0;
+      const auto [end, error] = std::from_chars(power.data(), power.data() + power.size(), exponent);
+      if (error != std::errc() || end != power.data() + power.size()) return std::nullopt;
+      out.exponent = exponent;
+      text = text.substr(0, e);
+    }
+    out.digits = text;
+    if (const auto point = text.find('.'); point != std::string_view::npos) {
+      out.digits.erase(point, 1);
+      out.exponent -= static_cast<std::int64_t>(text.size() - point - 1);
+    }
+    if (out.digits.empty() || out.digits.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
+    out.digits.erase(0, out.digits.find_first_not_of('0'));
+    for (; out.digits.ends_with('0'); ++out.exponent) out.digits.pop_back();
+    return out.digits.empty() ? ExactNumber{} : out;
+  }
+
+  // Nothing for a fraction, and for more digits than any integer column has.
+  [[nodiscard]] std::optional<std::string> integer_text() const {
+    if (exponent < 0 || static_cast<std::int64_t>(digits.size()) + exponent > 20) return std::nullopt;
+    if (digits.empty()) return "0";
+    return (is_negative ? "-" : "") + digits + std::string(static_cast<std::size_t>(exponent), '0');
+  }
+
+  // The nearest Float, if it equals this number or is printed as it.
+  template <typename Float>
+  [[nodiscard]] std::optional<Float> to_float() const {
+    const std::string text = fmt::format("{}0{}e{}", is_negative ? "-" : "", digits, exponent);
+    Float out = 0;
+    if (std::from_chars(text.data(), text.data() + text.size(), out).ec != std::errc()) return std::nullopt;
+    if (parse(fmt::format("{}", out)) == *this || parse(fmt::format("{:.120e}", out)) == *this) return out;
+    return std::nullopt;
+  }
+};
+
+std::optional<std::int64_t> to_int64(std::string_view text) {
+  std::int64_t out = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(out) : std::nullopt;
+}
+
+// For a column that holds numbers. Text that is not a number is left to the database.
+Fitted fit_number_text(std::string_view text, const ColumnType& column) {
+  const auto number = ExactNumber::parse(trimmed(text));
+  if (!number) return std::nullopt;
+  const bool is_whole = column.kind == ColumnKind::kInteger || column.kind == ColumnKind::kYear;
+  const auto scale = is_whole ? std::optional(0) : column.scale;
+  if (scale && !number->digits.empty() && -number->exponent > *scale) {
+    return does_not_fit(column, "the value has too many decimal places");
+  }
+  const auto whole_text = number->integer_text();
+  const auto whole = whole_text ? to_int64(*whole_text) : std::nullopt;
+  switch (column.kind) {
+    case ColumnKind::kYear:  // 1 to 99 would become years around 2000
+      if (!whole || (*whole > 0 && *whole < 100)) return does_not_fit(column, "the value is out of range");
+      return Value(*whole);
+    case ColumnKind::kInteger:
+      if (!whole_text) return does_not_fit(column, "the value is out of range");
+      return whole ? Value(*whole) : Value(*whole_text);
+    case ColumnKind::kFloat32:
+      if (const auto single = number->to_float<float>()) return Value(static_cast<double>(*single));
+      break;
+    case ColumnKind::kIntegerOrDouble:
+      if (whole) return Value(*whole);
+      [[fallthrough]];
+    case ColumnKind::kFloat64:
+      if (const auto nearest = number->to_float<double>()) return Value(*nearest);
+      break;
+    default:
+      return Value(text);
+  }
+  return does_not_fit(column, "the value has too many digits or is out of range");
+}
+
+Fitted fit_string_length(std::string_view text, const ColumnType& column) {
+  if (column.is_padded) text = text.substr(0, text.find_last_not_of(' ') + 1);
+  if (!column.length || text.size() <= *column.length) return std::nullopt;
+  const auto begins_character = [](char c) { return (static_cast<std::uint8_t>(c) & 0xC0U) != 0x80U; };
+  const auto length =
+      column.counts_bytes ? text.size() : static_cast<std::size_t>(std::ranges::count_if(text, begins_character));
+  if (length > *column.length) return does_not_fit(column, "the value is too long");
+  return std::nullopt;
+}
+
+Fitted fit_bytes(std::size_t size, const ColumnType& column) {
+  const bool converts = column.kind != ColumnKind::kIntegerOrDouble && (holds_numbers(column) || holds_times(column));
+  if (converts || !column.takes_bytes) return does_not_fit(column, "bytes are not a value");
+  if (column.kind == ColumnKind::kBytes && column.is_padded && column.length != size) {
+    return does_not_fit(column, "the value has the wrong length");
+  }
+  return std::nullopt;
+}
+
+Result<std::int64_t> fit_fraction(std::int64_t micros, const ColumnType& column, const TimeRules& rules) {
+  constexpr std::int64_t kMicrosOfSecond = 1'000'000;
+  const std::int64_t fraction = (micros % kMicrosOfSecond + kMicrosOfSecond) % kMicrosOfSecond;
+  if (rules.drops_fractions) return micros - fraction;
+  std::int64_t unit = 1;
+  for (std::int32_t digits = std::max(column.scale.value_or(6), 0); digits < 6; ++digits) unit *= 10;
+  if (fraction % unit != 0) return does_not_fit(column, "the value has too many fractional seconds");
+  return micros;
+}
+
+// "2026-12-23T01:02:03.5+02:00", or a part of that. Other spellings are left to the database.
+Fitted fit_time_text(std::string_view text, const ColumnType& column, const TimeRules& rules) {
+  const auto colon = text.find(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  const auto end = std::min(text.find_first_not_of("0123456789:.", colon), text.size());
+  const std::size_t begin = text.find_last_not_of("0123456789", colon - (colon > 0 ? 1 : 0)) + 1;
+  const std::string_view clock = begin < end ? text.substr(begin, end - begin) : std::string_view();
+  if (column.kind == ColumnKind::kDate) {
+    if (clock.find_first_not_of("0:.") == std::string_view::npos) return std::nullopt;
+    return does_not_fit(column, "a time of day is not a value");
+  }
+  if (const auto point = clock.find('.'); point != std::string_view::npos) {
+    const auto digits = static_cast<std::int64_t>(clock.find_last_not_of('0') - point);
+    if (digits > column.scale.value_or(6)) return does_not_fit(column, "the value has too many fractional seconds");
+  }
+  // A column without a zone would ignore the offset.
+  const auto offset = TimeZone::fixed_offset_seconds(trimmed(text.substr(end)));
+  const std::int64_t offset_micros = std::int64_t{offset.value_or(0)} * 1'000'000;
+  if (column.kind == ColumnKind::kTime) {
+    if (begin > 1) return does_not_fit(column, "a date is not a value");
+    if (offset && offset_micros != rules.zone.local_of(0))
+      return does_not_fit(column, "the value has the wrong offset");
+  }
+  if (column.kind != ColumnKind::kTimestamp || !offset) return std::nullopt;
+  std::string local(text.substr(0, end));
+  std::ranges::replace(local, 'T', ' ');
+  if (std::ranges::count(local, ':') == 1) local += ":00";
+  const auto micros = parse_timestamp(local);
+  if (!micros) return does_not_fit(column, "a time with an offset must be in ISO 8601 format");
+  return fit_instant(rules.read_date(*micros) - offset_micros, column, rules);
+}
+
+Fitted fit_string(std::string_view text, const ColumnType& column, const TimeRules& rules) {
+  if (column.kind == ColumnKind::kText) return fit_string_length(text, column);
+  if (holds_numbers(column)) return fit_number_text(text, column);
+  if (holds_times(column)) return fit_time_text(text, column, rules);
+  if (column.kind == ColumnKind::kBytes) {
+    DOHLE_TRY(fit_bytes(text.size(), column));
+    return Value(Value::Octets{std::string(text)});
+  }
+  // A number that is not a label would select a label by its position.
+  if (column.kind == ColumnKind::kEnum && to_int64(trimmed(text)) &&
+      column.declared.find(fmt::format("'{}'", text)) == std::string::npos) {
+    return does_not_fit(column, "the value is not a label");
+  }
+  return std::nullopt;
+}
+
+Fitted fit_number(std::string text, const ColumnType& column, const TimeRules& rules) {
+  if (holds_times(column)) return does_not_fit(column, "a number is not a value");
+  if (column.kind == ColumnKind::kOther) return std::nullopt;
+  // As text for a text column, which MariaDB would otherwise compare as a number.
+  DOHLE_ASSIGN(std::optional<Value> out, fit_string(text, column, rules));
+  return out ? std::move(*out) : Value(std::move(text));
+}
+
+Fitted fit_float(double number, bool is_single, const ColumnType& column, const TimeRules& rules) {
+  if (!std::isfinite(number)) {
+    if (std::isnan(number) ? column.takes_nan : column.takes_infinity) return std::nullopt;
+    return does_not_fit(column, std::isnan(number) ? "NaN is not a value" : "infinity is not a value");
+  }
+  is_single = is_single && std::abs(number) < 0x1.ffffffp127;  // rounds to a finite float
+  if (!column.scale && column.kind == ColumnKind::kFloat32 && is_single) {
+    return Value(static_cast<double>(static_cast<float>(std::clamp<double>(number, -FLT_MAX, FLT_MAX))));
+  }
+  if (!column.scale && column.kind == ColumnKind::kFloat64) return std::nullopt;
+  if (column.kind == ColumnKind::kIntegerOrDouble) return std::nullopt;
+  if (column.kind == ColumnKind::kInteger && number == std::trunc(number)) {
+    return fit_number_text(fmt::format("{:.0f}", number), column);
+  }
+  DOHLE_ASSIGN(const auto text, column_text(*schema_of(is_single ? Type::kFloat32 : Type::kFloat64), number));
+  return fit_number(text.value_or(""), column, rules);
+}
+
+Fitted fit_temporal(const Schema& schema, std::int64_t number, const ColumnType& column, const TimeRules& rules) {
+  if (column.stores_times_as_numbers || !is_in_calendar(number)) return std::nullopt;
+  if (schema.is(kTime)) {
+    if (!holds_times(column) && !holds_numbers(column)) return std::nullopt;
+    if (column.kind != ColumnKind::kTime && !column.takes_time_of_day)
+      return does_not_fit(column, "a time of day is not a value");
+    DOHLE_TRY(time_of_day_text(number * 1000));
+    DOHLE_ASSIGN(const std::int64_t micros, fit_fraction(rules.written_time(number * 1000), column, rules));
+    DOHLE_ASSIGN(std::string text, time_of_day_text(micros));
+    return Value(std::move(text));
+  }
+  if (!holds_times(column) && !holds_numbers(column)) return std::nullopt;
+  if (schema.is(kTimestamp)) return fit_instant(number * 1000, column, rules);
+  constexpr std::int64_t kMsPerDay = 86'400'000;
+  if (number < INT32_MIN || number > INT32_MAX || !is_in_calendar(number * kMsPerDay)) return std::nullopt;
+  const std::int64_t midnight = number * kMicrosOfDay;
+  const std::int64_t day = rules.dates_in_zone ? day_of(rules.zone.local_of(midnight)) : number;
+  return fit_instant(day * kMicrosOfDay, column, {.is_legacy_calendar = rules.is_legacy_calendar});
+}
+
+Fitted fit_scalar(const Schema& schema, const Value& value, const ColumnType& column, const TimeRules& rules) {
+  if (const auto* text = value.as<std::string>()) return fit_string(*text, column, rules);
+  if (const auto* number = value.as<std::int64_t>()) {
+    if (schema.name && (schema.is(kTimestamp) || schema.is(kDate) || schema.is(kTime))) {
+      return fit_temporal(schema, *number, column, rules);
+    }
+    if (column.kind == ColumnKind::kInteger || column.kind == ColumnKind::kIntegerOrDouble) return std::nullopt;
+    return fit_number(std::to_string(*number), column, rules);
+  }
+  if (const auto* number = value.as<double>()) return fit_float(*number, schema.type == Type::kFloat32, column, rules);
+  if (const auto* number = value.as<Decimal>()) {
+    if (column.kind == ColumnKind::kDecimal && number->scale() <= column.scale.value_or(INT32_MAX)) return std::nullopt;
+    return fit_number(number->to_plain_string(), column, rules);
+  }
+  if (const auto* octets = value.as<Value::Octets>()) return fit_bytes(octets->bytes.size(), column);
+  if (const auto* truth = value.as<bool>(); truth != nullptr && column.kind != ColumnKind::kText) {
+    return fit_number(*truth ? "1" : "0", column, rules);
+  }
+  return std::nullopt;
+}
+
+Fitted fit_elements(const Schema& schema, const Value::List& list, const ColumnType& column, const TimeRules& rules) {
+  if (!schema.values) return std::nullopt;
+  Value::List out;
+  out.reserve(list.size());
+  for (const Value& element : list) {
+    const auto* inner = element.as<Value::List>();
+    DOHLE_ASSIGN(std::optional<Value> fitted, inner != nullptr ? fit_elements(*schema.values, *inner, column, rules)
+                                                               : fit_scalar(*schema.values, element, column, rules));
+    out.push_back(std::move(fitted).value_or(element));
+  }
+  return Value(std::move(out));
+}
+
+}  // namespace
+
+std::unexpected<Error> does_not_fit(const ColumnType& column, std::string_view why) {
+  return fail(Errc::kMalformed, fmt::format("{} for the column's type {}", why, column.declared));
+}
+
+TypeArguments type_arguments(std::string_view declared) {
+  const auto open = declared.find('(');
+  if (open == std::string_view::npos) return {};
+  const std::string_view inside = declared.substr(open + 1, declared.find(')', open) - open - 1);
+  const auto number = [](std::string_view text) -> std::optional<std::int32_t> {
+    const auto out = to_int64(trimmed(text));
+    if (!out || *out < INT32_MIN || *out > INT32_MAX) return std::nullopt;
+    return static_cast<std::int32_t>(*out);
+  };
+  const auto comma = inside.find(',');
+  return {number(inside.substr(0, comma)),
+          comma == std::string_view::npos ? std::nullopt : number(inside.substr(comma + 1))};
+}
+
+Result<std::optional<Value>> fit_to_column(const Schema& schema, const Value& value, const ColumnType& column,
+                                           const TimeRules& rules) {
+  if (!column.is_array) return fit_scalar(schema, value, column, rules);
+  const auto* list = value.as<Value::List>();
+  if (list == nullptr) return std::nullopt;
+  return fit_elements(schema, *list, column, rules);
+}
+
+Result<Value> fit_instant(std::int64_t micros, const ColumnType& column, const TimeRules& rules) {
+  if (!is_in_calendar(ms_of(micros))) return does_not_fit(column, "the value is out of range");
+  if (column.stores_times_as_numbers) return micros % 1000 == 0 ? Value(micros / 1000) : Value(timestamp_text(micros));
+  const bool has_offset = column.kind == ColumnKind::kInstant;
+  DOHLE_ASSIGN(std::int64_t shown, rules.written_date(has_offset ? micros : rules.zone.local_of(micros)));
+  DOHLE_ASSIGN(shown, fit_fraction(shown, column, rules));
+  std::string text = sql_timestamp_text(shown, has_offset ? "+00" : "");
+  if (column.kind == ColumnKind::kYear && text.ends_with("-01-01 00:00:00.000000"))
+    return text.substr(0, text.find('-'));
+  if (column.kind == ColumnKind::kTime || holds_numbers(column)) return does_not_fit(column, "a date is not a value");
+  if (column.kind != ColumnKind::kDate) return text;
+  if (shown % kMicrosOfDay != 0) return does_not_fit(column, "a time of day is not a value");
+  return text.erase(text.find(' '), std::string_view(" 00:00:00.000000").size());
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,110 @@
+#include "sql/drivers/libpq.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include <base/shared_library.h>
+
+namespace dohle::connect {
+namespace {
+
+bool is_refusal(std::string_view why) {
+  constexpr std::array<std::string_view, 6> kRefusals{"authentication failed",
+                                                      "no password supplied",
+                                                      "does not exist",
+                                                      "no pg_hba.conf entry",
+                                                      "must be superuser or replication role",
+                                                      "permission denied"};
+  return std::ranges::any_of(kRefusals,
+                             [&](std::string_view each) { return why.find(each) != std::string_view::npos; });
+}
+
+}  // namespace
+
+const Libpq* libpq() {
+  static const std::unique_ptr<const Libpq> kLibrary = []() -> std::unique_ptr<const Libpq> {
+    SharedLibrary library("libpq.so.5");
+    auto out = std::make_unique<Libpq>();
+    library.find("PQconnectdbParams", out->connect);
+    library.find("PQstatus", out->status);
+    library.find("PQerrorMessage", out->error);
+    library.find("PQfinish", out->finish);
+    library.find("PQexecParams", out->run);
+    library.find("PQexec", out->run_plain);
+    library.find("PQgetResult", out->result);
+    library.find("PQresultStatus", out->result_status);
+    library.find("PQresultErrorField", out->error_field);
+    library.find("PQclear", out->clear);
+    library.find("PQntuples", out->rows);
+    library.find("PQnfields", out->columns);
+    library.find("PQfname", out->name);
+    library.find("PQftype", out->type);
+    library.find("PQfmod", out->modifier);
+    library.find("PQgetvalue", out->value);
+    library.find("PQgetlength", out->length);
+    library.find("PQgetisnull", out->is_null);
+    library.find("PQgetCopyData", out->get_copy);
+    library.find("PQputCopyData", out->put_copy);
+    library.find("PQflush", out->flush);
+    library.find("PQfreemem", out->free);
+    library.find("PQsocket", out->socket);
+    library.find("PQconsumeInput", out->consume);
+    library.find("PQsendQueryParams", out->send);
+    library.find("PQsendPrepare", out->send_prepare);
+    library.find("PQsendQueryPrepared", out->send_prepared);
+    library.find("PQsetSingleRowMode", out->single_row_mode);
+    library.find("PQisBusy", out->is_busy);
+    library.find("PQserverVersion", out->server_version);
+    if (!library.is_complete()) return nullptr;
+    library.find("PQenterPipelineMode", out->enter_pipeline);
+    library.find("PQpipelineSync", out->sync_pipeline);
+    library.find("PQexitPipelineMode", out->exit_pipeline);
+    return out;
+  }();
+  return kLibrary.get();
+}
+
+Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {
+  const Libpq* pq = libpq();
+  if (pq == nullptr) {
+    return fail(Errc::kUnsupported, "PostgreSQL's library libpq.so.5 is not on this machine (Debian: libpq5)");
+  }
+  if (const auto at =
+          std::ranges::find(settings, ConnectionSettings::value_type("target_session_attrs", kPreferPrimary));
+      at != settings.end()) {
+    ConnectionSettings attempt = settings;
+    std::string& wanted = attempt[static_cast<std::size_t>(at - settings.begin())].second;
+    wanted = "read-write";
+    if (auto primary = connect_libpq(attempt)) return primary;
+    wanted = "any";
+    return connect_libpq(attempt);
+  }
+  std::vector<const char*> names;
+  std::vector<const char*> values;
+  for (const auto& [name, value] : settings) {
+    names.push_back(name.c_str());
+    values.push_back(value.c_str());
+  }
+  names.push_back(nullptr);
+  values.push_back(nullptr);
+  PGconn* out = pq->connect(names.data(), values.data(), 0);
+  if (pq->status(out) == CONNECTION_OK) return out;
+  const std::string why = one_line(pq->error(out));
+  pq->finish(out);
+  return fail(is_refusal(why) ? Errc::kPermissionDenied : Errc::kClosed, why);
+}
+
+std::string one_line(std::string_view text) {
+  std::string out;
+  for (const char c : text) out += c == '\n' || c == '\r' || c == '\t' ? ' ' : c;
+  while (out.ends_with(' ')) out.pop_back();
+  return out;
+}
+
+bool passes(std::string_view state) {
+  return state.empty() || state.starts_with("08") || state.starts_with("53") || state.starts_with("57") ||
+         state.starts_with("40");
+}
+
+}  // namespace dohle::connect

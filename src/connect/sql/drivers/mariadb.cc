@@ -1,0 +1,415 @@
+#include "sql/drivers/mariadb.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "sql/drivers/mariadb_library.h"
+
+namespace dohle::connect {
+namespace {
+
+// Numbers of errors, as in the manuals of MariaDB and MySQL.
+constexpr unsigned kNotPreparable = 1295;
+constexpr unsigned kFirstOfClient = 2000;  // the library's own: no connection, or one that broke
+constexpr unsigned kLastOfClient = 2999;
+
+// Too many connections, a shutdown, locks, a lost connection, a full disk, or a primary that has become read-only.
+bool is_transient(unsigned number, std::string_view state) {
+  constexpr std::array<unsigned, 16> kTransient{1021, 1040, 1053, 1114, 1158, 1203, 1205, 1213,
+                                                1226, 1290, 1317, 1615, 1836, 1927, 1969, 3024};
+  return (number >= kFirstOfClient && number <= kLastOfClient) ||
+         std::ranges::find(kTransient, number) != kTransient.end() || state.starts_with("08") ||
+         state.starts_with("40");
+}
+
+// Values that a column rejects, constraints, missing partitions, and errors that a trigger signals.
+bool is_about_data(unsigned number, std::string_view state) {
+  constexpr std::array<unsigned, 20> kData{1118, 1153, 1172, 1265, 1292, 1300, 1301, 1364, 1366, 1369,
+                                           1411, 1423, 1526, 1643, 1644, 1977, 3819, 3854, 3988, 4025};
+  constexpr std::array<std::string_view, 6> kClasses{"01", "02", "21", "22", "23", "44"};
+  return std::ranges::find(kData, number) != kData.end() ||
+         std::ranges::find(kClasses, state.substr(0, 2)) != kClasses.end();
+}
+
+Error error_of(unsigned number, std::string_view state, std::string_view why) {
+  Errc code = is_about_data(number, state) ? Errc::kMalformed : Errc::kInvalidRequest;
+  if (is_transient(number, state)) code = Errc::kClosed;
+  if (state.starts_with("45")) code = Errc::kMalformed;  // SIGNAL, which may set any error number
+  constexpr unsigned kConnectionLost = 2013;
+  return {code, fmt::format("MariaDB says: {}{}", why,
+                            number == kConnectionLost ? " (or no response came within socketTimeout)" : "")};
+}
+
+SqlRows::Column column_of(const MYSQL_FIELD& field, const MariaDbTypeOptions& options) {
+  const bool is_unsigned = (field.flags & UNSIGNED_FLAG) != 0;
+  constexpr unsigned kBinary = 63;
+  SqlType type = field.charsetnr == kBinary ? SqlType::kBytes : SqlType::kText;
+  std::int32_t modifier = -1;
+  switch (field.type) {
+    case MYSQL_TYPE_TINY:
+      type = is_unsigned ? SqlType::kInt16 : SqlType::kInt8;
+      if (options.tiny_is_boolean && field.length == 1) type = SqlType::kBoolean;
+      break;
+    case MYSQL_TYPE_SHORT:
+      type = is_unsigned ? SqlType::kInt32 : SqlType::kInt16;
+      break;
+    case MYSQL_TYPE_INT24:
+      type = SqlType::kInt32;
+      break;
+    case MYSQL_TYPE_LONG:
+      type = is_unsigned ? SqlType::kInt64 : SqlType::kInt32;
+      break;
+    case MYSQL_TYPE_LONGLONG:
+      type = SqlType::kInt64;
+      break;
+    case MYSQL_TYPE_FLOAT:
+      type = SqlType::kFloat32;
+      break;
+    case MYSQL_TYPE_DOUBLE:
+      type = SqlType::kFloat64;
+      break;
+    case MYSQL_TYPE_DECIMAL:
+    case MYSQL_TYPE_NEWDECIMAL: {
+      type = SqlType::kDecimal;
+      const auto signs = (is_unsigned ? 0U : 1U) + (field.decimals > 0 ? 1U : 0U);
+      modifier =
+          numeric_modifier(static_cast<std::int32_t>(field.length - std::min<unsigned long>(signs, field.length)),
+                           static_cast<std::int32_t>(field.decimals));
+      break;
+    }
+    case MYSQL_TYPE_DATE:
+    case MYSQL_TYPE_NEWDATE:
+    case MYSQL_TYPE_YEAR:
+      type = field.type == MYSQL_TYPE_YEAR && !options.year_is_date ? SqlType::kInt16 : SqlType::kDate;
+      break;
+    case MYSQL_TYPE_TIME:
+      type = SqlType::kTime;
+      break;
+    case MYSQL_TYPE_DATETIME:
+    case MYSQL_TYPE_TIMESTAMP:
+      type = SqlType::kTimestamp;
+      break;
+    case MYSQL_TYPE_BIT:
+      type = field.length == 1 ? SqlType::kInt8 : SqlType::kBytes;
+      break;
+    case MYSQL_TYPE_JSON:
+      type = SqlType::kText;
+      break;
+    default:
+      break;
+  }
+  const bool is_local = field.type == MYSQL_TYPE_DATETIME || field.type == MYSQL_TYPE_TIME;
+  return {{field.name, field.name_length},
+          static_cast<std::uint32_t>(type),
+          modifier,
+          is_local,
+          field.type == MYSQL_TYPE_TIMESTAMP};
+}
+
+// Where the library puts a value of one column.
+struct Slot {
+  enum_field_types kind = MYSQL_TYPE_STRING;
+  bool is_unsigned = false;
+  bool is_bit = false;
+  std::int64_t integer = 0;
+  float single = 0;
+  double number = 0;
+  MYSQL_TIME time{};
+  unsigned long length = 0;
+  my_bool is_null = 0;
+
+  explicit Slot(const MYSQL_FIELD& field)
+      : is_unsigned((field.flags & UNSIGNED_FLAG) != 0), is_bit(field.type == MYSQL_TYPE_BIT && field.length == 1) {
+    switch (field.type) {
+      case MYSQL_TYPE_TINY:
+      case MYSQL_TYPE_SHORT:
+      case MYSQL_TYPE_INT24:
+      case MYSQL_TYPE_LONG:
+      case MYSQL_TYPE_LONGLONG:
+        kind = MYSQL_TYPE_LONGLONG;
+        break;
+      case MYSQL_TYPE_FLOAT:
+      case MYSQL_TYPE_DOUBLE:
+      case MYSQL_TYPE_YEAR:
+      case MYSQL_TYPE_TIME:
+        kind = field.type;
+        break;
+      case MYSQL_TYPE_DATE:
+      case MYSQL_TYPE_NEWDATE:
+        kind = MYSQL_TYPE_DATE;
+        break;
+      case MYSQL_TYPE_DATETIME:
+      case MYSQL_TYPE_TIMESTAMP:
+        kind = MYSQL_TYPE_DATETIME;
+        break;
+      default:
+        break;  // texts, and what is written as one
+    }
+  }
+
+  [[nodiscard]] MYSQL_BIND bind() {
+    MYSQL_BIND out{};
+    out.buffer_type = kind == MYSQL_TYPE_YEAR ? MYSQL_TYPE_LONGLONG : kind;
+    out.is_unsigned = is_unsigned ? 1 : 0;
+    out.length = &length;
+    out.is_null = &is_null;
+    if (kind == MYSQL_TYPE_LONGLONG || kind == MYSQL_TYPE_YEAR) out.buffer = &integer;
+    if (kind == MYSQL_TYPE_FLOAT) out.buffer = &single;
+    if (kind == MYSQL_TYPE_DOUBLE) out.buffer = &number;
+    if (kind == MYSQL_TYPE_DATE || kind == MYSQL_TYPE_DATETIME || kind == MYSQL_TYPE_TIME) out.buffer = &time;
+    return out;
+  }
+
+  // Nothing stands for NULL. A zero date is returned as it is for ZeroDate::kError, and fails to parse.
+  [[nodiscard]] std::optional<std::string> text(const MariaDbTypeOptions& options) const {
+    const bool is_date = kind == MYSQL_TYPE_DATE || kind == MYSQL_TYPE_DATETIME;
+    const bool is_zero = is_date ? time.year == 0 && time.month == 0 && time.day == 0
+                                 : kind == MYSQL_TYPE_YEAR && options.year_is_date && integer == 0;
+    if (is_zero && options.zero_date == MariaDbTypeOptions::ZeroDate::kNull) return std::nullopt;
+    if (is_zero) return options.zero_date == MariaDbTypeOptions::ZeroDate::kRound ? "0001-01-01" : "0000-00-00";
+    switch (kind) {
+      case MYSQL_TYPE_LONGLONG:
+        return is_unsigned ? std::to_string(static_cast<std::uint64_t>(integer)) : std::to_string(integer);
+      case MYSQL_TYPE_FLOAT:
+        return fmt::format("{}", single);
+      case MYSQL_TYPE_DOUBLE:
+        return fmt::format("{}", number);
+      case MYSQL_TYPE_YEAR:
+        return options.year_is_date ? fmt::format("{:04}-01-01", integer) : std::to_string(integer);
+      case MYSQL_TYPE_TIME:
+        return fmt::format("{}{:02}:{:02}:{:02}.{:06}", time.neg != 0 ? "-" : "", time.hour, time.minute, time.second,
+                           time.second_part);
+      case MYSQL_TYPE_DATE:
+        return fmt::format("{:04}-{:02}-{:02}", time.year, time.month, time.day);
+      default:
+        return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}.{:06}", time.year, time.month, time.day, time.hour,
+                           time.minute, time.second, time.second_part);
+    }
+  }
+};
+
+// A value to bind; it has to outlive that.
+MYSQL_BIND bound(const Value& value) {
+  MYSQL_BIND out{};
+  const auto set = [&](enum_field_types type, const void* data, std::size_t size) {
+    out.buffer_type = type;
+    out.buffer = const_cast<void*>(data);
+    out.buffer_length = size;
+  };
+  if (const auto* integer = value.as<std::int64_t>()) {
+    set(MYSQL_TYPE_LONGLONG, integer, sizeof *integer);
+  } else if (const auto* number = value.as<double>()) {
+    set(MYSQL_TYPE_DOUBLE, number, sizeof *number);
+  } else if (const auto* text = value.as<std::string>()) {
+    set(MYSQL_TYPE_STRING, text->data(), text->size());
+  } else if (const auto* octets = value.as<Value::Octets>()) {
+    set(MYSQL_TYPE_BLOB, octets->bytes.data(), octets->bytes.size());
+  } else {
+    out.buffer_type = MYSQL_TYPE_NULL;
+  }
+  return out;
+}
+
+}  // namespace
+
+class MariaDb::Statement {
+ public:
+  Statement(MYSQL* connection, std::string sql, MariaDbTypeOptions types)
+      : sql_(std::move(sql)), types_(types), statement_(mariadb_library()->stmt_init(connection)) {}
+  ~Statement() { mariadb_library()->stmt_close(statement_); }
+  Statement(const Statement&) = delete;
+  Statement& operator=(const Statement&) = delete;
+
+  [[nodiscard]] const std::string& sql() const { return sql_; }
+  [[nodiscard]] unsigned error_number() const { return mariadb_library()->stmt_number(statement_); }
+  [[nodiscard]] Error error() const {
+    const MariaDbLibrary& lib = *mariadb_library();
+    return error_of(lib.stmt_number(statement_), lib.stmt_state(statement_), lib.stmt_error(statement_));
+  }
+
+  [[nodiscard]] Result<> prepare() {
+    if (mariadb_library()->stmt_prepare(statement_, sql_.data(), sql_.size()) != 0) return fail(error());
+    return {};
+  }
+
+  [[nodiscard]] Result<> execute(const SqlParameters& parameters) {
+    const MariaDbLibrary& lib = *mariadb_library();
+    if (lib.stmt_parameters(statement_) != parameters.size()) {
+      return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
+                                                     lib.stmt_parameters(statement_), parameters.size()));
+    }
+    std::vector<MYSQL_BIND> binds;
+    binds.reserve(parameters.size());
+    for (const Value& parameter : parameters) binds.push_back(bound(parameter));
+    if (!binds.empty() && lib.stmt_bind(statement_, binds.data()) != 0) return fail(error());
+    if (lib.stmt_execute(statement_) != 0) return fail(error());
+    return bind_columns();
+  }
+
+  [[nodiscard]] Result<SqlPart> fetch(std::size_t max_rows, std::size_t max_bytes) {
+    const MariaDbLibrary& lib = *mariadb_library();
+    SqlRows::Cells cells;
+    bool is_last = columns_.empty();
+    for (std::size_t rows = 0, bytes = 0; rows < max_rows && bytes < max_bytes && !is_last; ++rows) {
+      const int status = lib.stmt_fetch(statement_);
+      is_last = status == MYSQL_NO_DATA;
+      if (is_last) break;
+      if (status != 0 && status != MYSQL_DATA_TRUNCATED) return fail(error());
+      for (std::size_t column = 0; column < slots_.size(); ++column) {
+        DOHLE_ASSIGN(std::optional<std::string> cell, cell_at(column));
+        bytes += cell ? cell->size() : 0;
+        cells.push_back(std::move(cell));
+      }
+    }
+    if (is_last) lib.stmt_free_result(statement_);
+    return SqlPart{SqlRows(columns_, std::move(cells)), is_last};
+  }
+
+ private:
+  Result<> bind_columns() {
+    const MariaDbLibrary& lib = *mariadb_library();
+    columns_.clear();
+    slots_.clear();
+    const unsigned count = lib.stmt_columns(statement_);
+    if (count == 0) return {};
+    const std::unique_ptr<MYSQL_RES, decltype(lib.free_result)> metadata(lib.stmt_metadata(statement_),
+                                                                         lib.free_result);
+    if (metadata == nullptr) return fail(error());
+    const std::span<const MYSQL_FIELD> fields(lib.fields(metadata.get()), count);
+    for (const MYSQL_FIELD& field : fields) {
+      columns_.push_back(column_of(field, types_));
+      slots_.emplace_back(field);
+    }
+    std::vector<MYSQL_BIND> binds;
+    for (Slot& slot : slots_) binds.push_back(slot.bind());
+    if (lib.stmt_bind_result(statement_, binds.data()) != 0) return fail(error());
+    return {};
+  }
+
+  Result<std::optional<std::string>> cell_at(std::size_t column) {
+    Slot& slot = slots_[column];
+    if (slot.is_null != 0) return std::nullopt;
+    if (slot.kind != MYSQL_TYPE_STRING) return slot.text(types_);
+    // Its length is known; the text is fetched into as much.
+    std::string out(slot.length, '\0');
+    unsigned long length = 0;
+    MYSQL_BIND bind{};
+    bind.buffer_type = MYSQL_TYPE_STRING;
+    bind.buffer = out.data();
+    bind.buffer_length = out.size();
+    bind.length = &length;
+    if (!out.empty() &&
+        mariadb_library()->stmt_fetch_column(statement_, &bind, static_cast<unsigned>(column), 0) != 0) {
+      return fail(error());
+    }
+    if (slot.is_bit) return std::string(out == "\1" ? "1" : "0");
+    return out;
+  }
+
+  std::string sql_;
+  MariaDbTypeOptions types_;
+  MYSQL_STMT* statement_;
+  std::vector<SqlRows::Column> columns_;
+  std::vector<Slot> slots_;
+};
+
+MariaDb::MariaDb(std::shared_ptr<void> connection) : connection_(std::move(connection)) {}
+
+MariaDb::~MariaDb() {
+  // Closing the statement would read the rest of its result first.
+  if (is_streaming_) mariadb_library()->cancel(static_cast<MYSQL*>(connection_.get()));
+}
+
+Result<std::unique_ptr<Database>> MariaDb::connect(const MariaDbOptions& options, CallLimits limits) {
+  DOHLE_ASSIGN(const std::shared_ptr<MYSQL> connection,
+               connect_mariadb(options, limits.with_timeout(options.socket_timeout_ms).timeout_ms));
+  std::unique_ptr<MariaDb> out(new MariaDb(connection));
+  out->types_ = options.types;
+  if (limits.cancellation != nullptr)
+    out->watch_ = limits.cancellation->watch(mariadb_library()->socket(connection.get()));
+  if (options.creates_database && !options.database.empty()) {
+    const std::string name = mariadb_dialect().quoted(options.database);
+    DOHLE_TRY(out->run_unprepared("CREATE DATABASE IF NOT EXISTS " + name));
+    DOHLE_TRY(out->run_unprepared("USE " + name));
+  }
+  // A streamed result stalls while the caller waits for brokers.
+  DOHLE_TRY(out->run_unprepared("SET net_write_timeout = GREATEST(@@net_write_timeout, 600)"));
+  for (const std::string& sql : options.session_statements) DOHLE_TRY(out->run_unprepared(sql));
+  // Last, so that nothing overrides it: a value that does not fit is an error, and a query sees the latest rows.
+  DOHLE_TRY(out->run_unprepared("SET autocommit = 1, sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')"));
+  auto limit = out->run("SELECT @@max_allowed_packet");
+  if (!limit) return fail(limit.error());
+  const std::string_view text = limit->size() == 0 ? "" : limit->at(0, 0).value_or("");
+  std::from_chars(text.data(), text.data() + text.size(), out->largest_packet_);
+  return out;
+}
+
+Result<> MariaDb::run_unprepared(const std::string& sql) {
+  auto* connection = static_cast<MYSQL*>(connection_.get());
+  if (mariadb_library()->query(connection, sql.data(), sql.size()) != 0) return fail(last_error());
+  mariadb_library()->free_result(mariadb_library()->store_result(connection));
+  return {};
+}
+
+Error MariaDb::last_error() const {
+  const MariaDbLibrary& lib = *mariadb_library();
+  auto* connection = static_cast<MYSQL*>(connection_.get());
+  return error_of(lib.number(connection), lib.state(connection), lib.error(connection));
+}
+
+Result<SqlRows> MariaDb::run(const std::string& sql, const SqlParameters& parameters) {
+  std::size_t size = sql.size();
+  for (const Value& parameter : parameters) {
+    const auto* text = parameter.as<std::string>();
+    const auto* octets = parameter.as<Value::Octets>();
+    size += 16 + (text != nullptr ? text->size() : 0) + (octets != nullptr ? octets->bytes.size() : 0);
+  }
+  // The server would end the connection, and nobody would know why.
+  if (size > largest_packet_) {
+    return fail(Errc::kMalformed,
+                fmt::format("{} bytes in one statement are more than the server accepts: its max_allowed_packet is {}",
+                            size, largest_packet_));
+  }
+  if (!statement_ || statement_->sql() != sql) {
+    auto* connection = static_cast<MYSQL*>(connection_.get());
+    statement_ = std::make_shared<Statement>(connection, sql, types_);
+    const Result<> prepared = statement_->prepare();
+    if (!prepared && statement_->error_number() != kNotPreparable) {
+      statement_.reset();
+      return fail(prepared.error());
+    }
+    if (!prepared) {  // BEGIN, in MySQL; it has no rows
+      statement_.reset();
+      DOHLE_TRY(run_unprepared(sql));
+      return SqlRows();
+    }
+  }
+  DOHLE_TRY(statement_->execute(parameters));
+  constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+  DOHLE_ASSIGN(SqlPart all, statement_->fetch(kUnlimited, kUnlimited));
+  return std::move(all.rows);
+}
+
+// The result is streamed. With a cursor, the library would buffer a fixed number of rows, however wide they are.
+Result<> MariaDb::open(const std::string& query, const SqlParameters& parameters) {
+  statement_ = std::make_shared<Statement>(static_cast<MYSQL*>(connection_.get()), query, types_);
+  DOHLE_TRY(statement_->prepare());
+  DOHLE_TRY(statement_->execute(parameters));
+  is_streaming_ = true;
+  return {};
+}
+
+Result<SqlPart> MariaDb::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
+  auto part = statement_->fetch(max_rows, max_bytes);
+  if (part && !part->is_last) return part;
+  statement_.reset();
+  is_streaming_ = false;
+  return part;
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,270 @@
+#include "sql/drivers/postgres.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <runtime/live/readable.h>
+
+#include "sql/drivers/libpq.h"
+
+namespace dohle::connect {
+namespace {
+
+// SQLSTATE classes that concern the statement, the session or the server. A row can cause any other error.
+bool is_about_statement(std::string_view state) {
+  constexpr std::array<std::string_view, 14> kClasses{"0A", "0L", "25", "26", "28", "2B", "34",
+                                                      "3D", "3F", "42", "55", "58", "F0", "XX"};
+  return std::ranges::find(kClasses, state.substr(0, 2)) != kClasses.end();
+}
+
+const PGresult* as_result(const std::shared_ptr<void>& held) { return static_cast<const PGresult*>(held.get()); }
+PGconn* as_connection(const std::shared_ptr<void>& held) { return static_cast<PGconn*>(held.get()); }
+
+std::vector<SqlRows::Column> columns_of_result(const PGresult* result) {
+  const Libpq& pq = *libpq();
+  constexpr std::uint32_t kTimeWithoutZone = 1083;
+  constexpr std::uint32_t kTimestampWithoutZone = 1114;
+  std::vector<SqlRows::Column> columns;
+  for (int i = 0; i < pq.columns(result); ++i) {
+    const std::uint32_t type = pq.type(result, i);
+    columns.push_back(
+        {pq.name(result, i), type, pq.modifier(result, i), type == kTimestampWithoutZone || type == kTimeWithoutZone});
+  }
+  return columns;
+}
+
+SqlRows rows_of(std::shared_ptr<void> response) {
+  const Libpq& pq = *libpq();
+  const PGresult* result = as_result(response);
+  const int width = pq.columns(result);
+  const int rows = pq.rows(result);
+  std::vector<std::optional<std::string_view>> cells;
+  cells.reserve(static_cast<std::size_t>(rows) * static_cast<std::size_t>(width));
+  for (int row = 0; row < rows; ++row) {
+    for (int i = 0; i < width; ++i) {
+      if (pq.is_null(result, row, i) != 0) {
+        cells.emplace_back();
+      } else {
+        cells.emplace_back(
+            std::string_view(pq.value(result, row, i), static_cast<std::size_t>(pq.length(result, row, i))));
+      }
+    }
+  }
+  return {columns_of_result(result), std::move(cells), std::move(response)};
+}
+
+// Collects single-row results, each of which occupies several kilobytes, in one buffer.
+class PostgresRowBuffer {
+ public:
+  void add(const PGresult* row) {
+    const Libpq& pq = *libpq();
+    const int width = pq.columns(row);
+    for (int i = 0; i < width; ++i) {
+      const int length = pq.length(row, 0, i);
+      lengths_.push_back(length == 0 && pq.is_null(row, 0, i) != 0 ? -1 : length);
+      data_.append(pq.value(row, 0, i), static_cast<std::size_t>(length));
+    }
+  }
+  [[nodiscard]] bool empty() const { return lengths_.empty(); }
+  [[nodiscard]] std::size_t bytes() const { return data_.size(); }
+
+  [[nodiscard]] SqlRows finish(const PGresult* any) && {
+    const auto data = std::make_shared<const std::string>(std::move(data_));
+    std::vector<std::optional<std::string_view>> cells(lengths_.size());
+    std::size_t at = 0;
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      if (lengths_[i] < 0) continue;
+      const auto length = static_cast<std::size_t>(lengths_[i]);
+      cells[i] = std::string_view(data->data() + at, length);
+      at += length;
+    }
+    return {columns_of_result(any), std::move(cells), data};
+  }
+
+ private:
+  std::string data_;
+  std::vector<int> lengths_;  // -1: NULL
+};
+
+// Parameters as C strings, which point into `parameters` and into this object.
+class PostgresParameters {
+ public:
+  explicit PostgresParameters(const SqlParameters& parameters) {
+    texts_.reserve(parameters.size());
+    for (const Value& parameter : parameters) {
+      const auto* text = parameter.as<std::string>();
+      if (text == nullptr && !parameter.is_null()) text = &texts_.emplace_back(to_text({{}, parameter}));
+      values_.push_back(text == nullptr ? nullptr : text->c_str());
+    }
+  }
+  [[nodiscard]] int count() const { return static_cast<int>(values_.size()); }
+  [[nodiscard]] const char* const* values() const { return values_.data(); }
+
+ private:
+  std::vector<std::string> texts_;
+  std::vector<const char*> values_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Postgres>> Postgres::connect(const ConnectionSettings& settings, CallLimits limits) {
+  DOHLE_ASSIGN(PGconn* const open, connect_libpq(settings));
+  std::shared_ptr<void> connection(open, [](void* held) { libpq()->finish(static_cast<PGconn*>(held)); });
+  std::unique_ptr<Postgres> out(new Postgres(std::move(connection)));
+  out->timeout_ms_ = limits.timeout_ms;
+  if (limits.cancellation != nullptr) out->watch_ = limits.cancellation->watch(libpq()->socket(open));
+  // Times are read and written in these forms.
+  DOHLE_TRY(
+      out->run("SELECT set_config('timezone', 'UTC', false), set_config('datestyle', 'ISO', false), "
+               "set_config('intervalstyle', 'postgres', false), set_config('extra_float_digits', '3', false), "
+               "set_config('bytea_output', 'hex', false)"));
+  // Makes the server abort a statement whose client is gone, and release its locks. Some platforms lack this.
+  constexpr int kFirstWithConnectionCheck = 140'000;
+  if (libpq()->server_version(open) >= kFirstWithConnectionCheck) {
+    const auto set = out->run("SET client_connection_check_interval = 2000");
+    if (!set && (set.error().code == Errc::kClosed || set.error().code == Errc::kTimedOut)) return fail(set.error());
+  }
+  return out;
+}
+
+Error Postgres::error_of(const void* failed) const {
+  const Libpq& pq = *libpq();
+  const auto field = [&](int code) {
+    const char* text = failed == nullptr ? nullptr : pq.error_field(static_cast<const PGresult*>(failed), code);
+    return std::string_view(text == nullptr ? "" : text);
+  };
+  const std::string_view state = field(PG_DIAG_SQLSTATE);
+  const std::string_view message = field(PG_DIAG_MESSAGE_PRIMARY);
+  std::string why = "PostgreSQL says: " + one_line(message.empty() ? pq.error(as_connection(connection_)) : message);
+  // A primary that has become a standby is left for the URL's other hosts; 55P03 is lock_timeout.
+  const bool is_retriable = passes(state) || (state == "25006" && !is_reading_) || state == "55P03";
+  if (is_retriable || pq.status(as_connection(connection_)) != CONNECTION_OK) return {Errc::kClosed, std::move(why)};
+  // A trigger may raise any state, and row-level security uses that of missing privileges.
+  const std::string_view origin = field(PG_DIAG_SOURCE_FUNCTION);
+  const bool is_about_row =
+      !is_about_statement(state) || origin == "exec_stmt_raise" || origin == "ExecWithCheckOptions";
+  return {is_about_row ? Errc::kMalformed : Errc::kInvalidRequest, std::move(why)};
+}
+
+Result<std::shared_ptr<void>> Postgres::next_result() {
+  const Libpq& pq = *libpq();
+  PGconn* connection = as_connection(connection_);
+  // Short waits, because the TLS library may hold input that the socket no longer shows.
+  constexpr std::int64_t kSliceMs = 100;
+  std::int64_t silent_ms = 0;
+  while (timeout_ms_ > 0 && pq.is_busy(connection) != 0) {
+    if (silent_ms >= timeout_ms_) {
+      return fail(Errc::kTimedOut,
+                  fmt::format("PostgreSQL has not responded for {} ms; socketTimeout in connection.url sets this limit",
+                              timeout_ms_));
+    }
+    const bool is_readable = runtime::wait_until_readable(pq.socket(connection), std::chrono::milliseconds(kSliceMs));
+    silent_ms = is_readable ? 0 : silent_ms + kSliceMs;
+    if (pq.consume(connection) == 0) return fail(error_of(nullptr));
+  }
+  PGresult* result = pq.result(connection);
+  if (result == nullptr) return nullptr;
+  return std::shared_ptr<void>(result, [](void* held) { libpq()->clear(static_cast<PGresult*>(held)); });
+}
+
+Result<std::shared_ptr<void>> Postgres::finish_command(std::shared_ptr<void> first) {
+  std::shared_ptr<void> last = std::move(first);
+  for (;;) {
+    const ExecStatusType status = last ? libpq()->result_status(as_result(last)) : PGRES_COMMAND_OK;
+    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) {
+      return fail(Errc::kInvalidRequest, "COPY is not supported here");
+    }
+    const bool is_ok = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
+    auto next = next_result();
+    if (next && *next) {
+      if (is_ok) last = std::move(*next);
+      continue;
+    }
+    if (!next && (is_ok || next.error().code == Errc::kTimedOut)) return next;
+    if (is_ok && last) return last;
+    return fail(error_of(last.get()));
+  }
+}
+
+Result<SqlRows> Postgres::run(const std::string& sql, const SqlParameters& parameters) {
+  const PostgresParameters bound(parameters);
+  if (libpq()->send(as_connection(connection_), sql.c_str(), bound.count(), nullptr, bound.values(), nullptr, nullptr,
+                    0) == 0) {
+    return fail(error_of(nullptr));
+  }
+  DOHLE_ASSIGN(std::shared_ptr<void> result, finish_command());
+  return rows_of(std::move(result));
+}
+
+// A pipeline: one parse and one round trip for all runs.
+Result<> Postgres::run_batch(const SqlBatch& batch) {
+  const Libpq& pq = *libpq();
+  if (batch.runs.size() < 2 || pq.enter_pipeline == nullptr) return Database::run_batch(batch);
+  PGconn* connection = as_connection(connection_);
+  bool is_sent =
+      pq.enter_pipeline(connection) != 0 && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
+  for (const SqlParameters& parameters : batch.runs) {
+    const PostgresParameters bound(parameters);
+    is_sent = is_sent && pq.send_prepared(connection, "", bound.count(), bound.values(), nullptr, nullptr, 0) != 0;
+  }
+  if (!is_sent || pq.sync_pipeline(connection) == 0) return fail(error_of(nullptr));
+  Result<> out;
+  for (;;) {
+    DOHLE_ASSIGN(const std::shared_ptr<void> result, next_result());
+    const ExecStatusType status = result ? pq.result_status(as_result(result)) : PGRES_COMMAND_OK;
+    if (status == PGRES_PIPELINE_SYNC) break;
+    if (status == PGRES_FATAL_ERROR && out) out = fail(error_of(result.get()));
+    if (pq.status(connection) != CONNECTION_OK) return fail(error_of(result.get()));
+  }
+  if (pq.exit_pipeline(connection) == 0) return fail(error_of(nullptr));
+  return out;
+}
+
+// A cursor, so that a table of any size is read in parts.
+Result<> Postgres::open(const std::string& query, const SqlParameters& parameters) {
+  DOHLE_TRY(run("BEGIN READ ONLY"));
+  is_reading_ = true;
+  DOHLE_TRY(run("DECLARE rows NO SCROLL CURSOR FOR " + query, parameters));
+  return {};
+}
+
+// Row by row, because libpq would otherwise hold the whole result, however wide its rows are.
+Result<> Postgres::start_fetch(std::size_t rows) {
+  const Libpq& pq = *libpq();
+  const std::string sql = fmt::format("FETCH FORWARD {} FROM rows", rows);
+  if (pq.send(as_connection(connection_), sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0 ||
+      pq.single_row_mode(as_connection(connection_)) == 0) {
+    return fail(error_of(nullptr));
+  }
+  fetched_ = 0;
+  return {};
+}
+
+Result<SqlPart> Postgres::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
+  if (!fetched_) DOHLE_TRY(start_fetch(max_rows));
+  PostgresRowBuffer buffer;
+  for (;;) {
+    DOHLE_ASSIGN(std::shared_ptr<void> result, next_result());
+    if (libpq()->result_status(as_result(result)) == PGRES_SINGLE_TUPLE) {
+      buffer.add(as_result(result));
+      fetched_ = fetched_.value_or(0) + 1;
+      if (buffer.bytes() >= max_bytes) return SqlPart{std::move(buffer).finish(as_result(result))};
+      continue;
+    }
+    const bool is_last = std::exchange(fetched_, std::nullopt) < max_rows;
+    DOHLE_ASSIGN(result, finish_command(std::move(result)));
+    if (is_last) {
+      is_reading_ = false;
+      DOHLE_TRY(run("COMMIT"));
+    } else {
+      DOHLE_TRY(start_fetch(max_rows));  // the server works while the caller does
+    }
+    if (is_last || !buffer.empty()) return SqlPart{std::move(buffer).finish(as_result(result)), is_last};
+  }
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,45 @@
+// Postgres: a connection to PostgreSQL by its own library, which is opened when one is first made. Blocks.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <base/result.h>
+
+#include "sql/drivers/database.h"
+#include "sql/url/jdbc_url.h"
+
+namespace dohle::connect {
+
+class Postgres final : public Database {
+ public:
+  // kClosed when nobody answers, or the server is starting; kPermissionDenied for a wrong user or password.
+  [[nodiscard]] static Result<std::unique_ptr<Postgres>> connect(const ConnectionSettings& settings,
+                                                                 CallLimits limits = {});
+
+  // Values are bound to $1, $2 ...
+  [[nodiscard]] Result<SqlRows> run(const std::string& sql, const SqlParameters& parameters = {}) override;
+  [[nodiscard]] Result<> run_batch(const SqlBatch& batch) override;
+  [[nodiscard]] Result<> open(const std::string& query, const SqlParameters& parameters) override;
+  [[nodiscard]] Result<SqlPart> fetch_part(std::size_t max_rows, std::size_t max_bytes) override;
+  [[nodiscard]] const Dialect& dialect() const override { return postgres_dialect(); }
+
+ private:
+  explicit Postgres(std::shared_ptr<void> connection) : connection_(std::move(connection)) {}
+  // The next PGresult of the commands that were sent; null after the last one of a command.
+  [[nodiscard]] Result<std::shared_ptr<void>> next_result();
+  // Reads the rest of a command. Returns its last result, or its first error.
+  [[nodiscard]] Result<std::shared_ptr<void>> finish_command(std::shared_ptr<void> first = nullptr);
+  [[nodiscard]] Result<> start_fetch(std::size_t rows);
+  [[nodiscard]] Error error_of(const void* result) const;
+
+  std::shared_ptr<void> connection_;
+  std::shared_ptr<void> watch_;
+  std::int64_t timeout_ms_ = 0;
+  bool is_reading_ = false;             // in the read-only transaction of open()
+  std::optional<std::size_t> fetched_;  // rows received of the FETCH in progress
+};
+
+}  // namespace dohle::connect

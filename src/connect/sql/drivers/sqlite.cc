@@ -1,0 +1,383 @@
+#include "sql/drivers/sqlite.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+
+#include <fmt/format.h>
+
+#include <base/shared_library.h>
+
+#include "sql/url/url_parameters.h"
+
+namespace dohle::connect {
+namespace {
+
+// The functions of the library that are used here.
+struct Library {
+  decltype(&sqlite3_open_v2) open = nullptr;
+  decltype(&sqlite3_close_v2) close = nullptr;
+  decltype(&sqlite3_db_config) config = nullptr;
+  decltype(&sqlite3_busy_timeout) busy_timeout = nullptr;
+  decltype(&sqlite3_progress_handler) progress_handler = nullptr;
+  decltype(&sqlite3_create_function_v2) create_function = nullptr;
+  decltype(&sqlite3_errcode) code = nullptr;
+  decltype(&sqlite3_errmsg) error = nullptr;
+  decltype(&sqlite3_prepare_v2) prepare = nullptr;
+  decltype(&sqlite3_finalize) finalize = nullptr;
+  decltype(&sqlite3_reset) reset = nullptr;
+  decltype(&sqlite3_bind_parameter_count) parameters = nullptr;
+  decltype(&sqlite3_bind_null) bind_null = nullptr;
+  decltype(&sqlite3_bind_int64) bind_integer = nullptr;
+  decltype(&sqlite3_bind_double) bind_number = nullptr;
+  decltype(&sqlite3_bind_text64) bind_text = nullptr;
+  decltype(&sqlite3_bind_blob64) bind_bytes = nullptr;
+  decltype(&sqlite3_step) step = nullptr;
+  decltype(&sqlite3_column_count) columns = nullptr;
+  decltype(&sqlite3_column_name) name = nullptr;
+  decltype(&sqlite3_column_decltype) declared_type = nullptr;
+  decltype(&sqlite3_column_type) type = nullptr;
+  decltype(&sqlite3_column_double) number = nullptr;
+  decltype(&sqlite3_column_blob) bytes = nullptr;
+  decltype(&sqlite3_column_bytes) size = nullptr;
+  decltype(&sqlite3_column_text) text = nullptr;
+  decltype(&sqlite3_value_type) value_type = nullptr;
+  decltype(&sqlite3_value_text) value_text = nullptr;
+  decltype(&sqlite3_value_bytes) value_size = nullptr;
+  decltype(&sqlite3_result_int64) result_integer = nullptr;
+  decltype(&sqlite3_result_null) result_null = nullptr;
+};
+
+// It stays open as long as the process lives. Null when there is none.
+const Library* library() {
+  static const std::unique_ptr<const Library> kLibrary = []() -> std::unique_ptr<const Library> {
+    SharedLibrary library("libsqlite3.so.0");
+    auto out = std::make_unique<Library>();
+    library.find("sqlite3_open_v2", out->open);
+    library.find("sqlite3_close_v2", out->close);
+    library.find("sqlite3_db_config", out->config);
+    library.find("sqlite3_busy_timeout", out->busy_timeout);
+    library.find("sqlite3_progress_handler", out->progress_handler);
+    library.find("sqlite3_create_function_v2", out->create_function);
+    library.find("sqlite3_errcode", out->code);
+    library.find("sqlite3_errmsg", out->error);
+    library.find("sqlite3_prepare_v2", out->prepare);
+    library.find("sqlite3_finalize", out->finalize);
+    library.find("sqlite3_reset", out->reset);
+    library.find("sqlite3_bind_parameter_count", out->parameters);
+    library.find("sqlite3_bind_null", out->bind_null);
+    library.find("sqlite3_bind_int64", out->bind_integer);
+    library.find("sqlite3_bind_double", out->bind_number);
+    library.find("sqlite3_bind_text64", out->bind_text);
+    library.find("sqlite3_bind_blob64", out->bind_bytes);
+    library.find("sqlite3_step", out->step);
+    library.find("sqlite3_column_count", out->columns);
+    library.find("sqlite3_column_name", out->name);
+    library.find("sqlite3_column_decltype", out->declared_type);
+    library.find("sqlite3_column_type", out->type);
+    library.find("sqlite3_column_double", out->number);
+    library.find("sqlite3_column_blob", out->bytes);
+    library.find("sqlite3_column_bytes", out->size);
+    library.find("sqlite3_column_text", out->text);
+    library.find("sqlite3_value_type", out->value_type);
+    library.find("sqlite3_value_text", out->value_text);
+    library.find("sqlite3_value_bytes", out->value_size);
+    library.find("sqlite3_result_int64", out->result_integer);
+    library.find("sqlite3_result_null", out->result_null);
+    return library.is_complete() ? std::move(out) : nullptr;
+  }();
+  return kLibrary.get();
+}
+
+sqlite3* handle(const std::shared_ptr<void>& file) { return static_cast<sqlite3*>(file.get()); }
+sqlite3_stmt* statement_of(const std::shared_ptr<void>& statement) {
+  return static_cast<sqlite3_stmt*>(statement.get());
+}
+
+Error error_of(int code, std::string_view why) {
+  Errc kind = Errc::kInvalidRequest;
+  switch (code) {
+    case SQLITE_BUSY:
+    case SQLITE_LOCKED:
+    case SQLITE_FULL:
+    case SQLITE_IOERR:
+    case SQLITE_INTERRUPT:
+      kind = Errc::kClosed;
+      break;
+    case SQLITE_CONSTRAINT:
+    case SQLITE_MISMATCH:
+    case SQLITE_TOOBIG:
+    case SQLITE_RANGE:
+      kind = Errc::kMalformed;
+      break;
+    default:
+      break;
+  }
+  return {kind, fmt::format("SQLite says: {}", why)};
+}
+
+// The same reading of a time that rows get, for queries to compare with; null for what is none.
+void connect_micros(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  const Library& lib = *library();
+  if (lib.value_type(*values) == SQLITE_NULL) return lib.result_null(context);
+  const auto* text = reinterpret_cast<const char*>(lib.value_text(*values));
+  const auto size = static_cast<std::size_t>(lib.value_size(*values));
+  const auto micros = sqlite_dialect().micros_of(text == nullptr ? "" : std::string_view(text, size));
+  return micros ? lib.result_integer(context, *micros) : lib.result_null(context);
+}
+
+// "DECIMAL(12, 2)" as numbers; -1 where it does not say them.
+std::pair<std::int32_t, std::int32_t> digits_of(std::string_view declared) {
+  const auto number_after = [&](char before) {
+    auto at = declared.find(before);
+    at = at == std::string_view::npos ? at : declared.find_first_not_of(' ', at + 1);
+    std::int32_t out = -1;
+    if (at != std::string_view::npos) std::from_chars(declared.data() + at, declared.data() + declared.size(), out);
+    return out;
+  };
+  return {number_after('('), number_after(',')};
+}
+
+// What a column was declared as. SQLite takes any word there, and has rules for what it means; those for times and
+// decimals are JDBC's. Nothing: it says nothing.
+std::optional<SqlRows::Column> declared_column(std::string_view declared) {
+  std::string type(declared);
+  for (char& c : type) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
+  constexpr std::array<std::pair<std::string_view, SqlType>, 14> kWords{{{"INT", SqlType::kInt64},
+                                                                         {"CHAR", SqlType::kText},
+                                                                         {"CLOB", SqlType::kText},
+                                                                         {"TEXT", SqlType::kText},
+                                                                         {"BLOB", SqlType::kBytes},
+                                                                         {"REAL", SqlType::kFloat64},
+                                                                         {"FLOA", SqlType::kFloat64},
+                                                                         {"DOUB", SqlType::kFloat64},
+                                                                         {"BOOL", SqlType::kBoolean},
+                                                                         {"DATETIME", SqlType::kTimestamp},
+                                                                         {"TIMESTAMP", SqlType::kTimestamp},
+                                                                         {"DATE", SqlType::kDate},
+                                                                         {"TIME", SqlType::kTime},
+                                                                         {"DEC", SqlType::kDecimal}}};
+  SqlRows::Column out;
+  if (type == kSqliteDecimalText)
+    return SqlRows::Column{.name = "", .type = static_cast<std::uint32_t>(SqlType::kDecimal)};
+  for (const auto& [word, kind] : kWords) {
+    if (type.find(word) == std::string::npos) continue;
+    out.type = static_cast<std::uint32_t>(kind);
+    if (kind != SqlType::kDecimal) return out;
+    break;
+  }
+  if (type.find("DEC") == std::string::npos && type.find("NUMERIC") == std::string::npos) return std::nullopt;
+  out.type = static_cast<std::uint32_t>(SqlType::kDecimal);
+  const auto [precision, scale] = digits_of(type);
+  if (precision > 0 && precision < 1000) out.modifier = numeric_modifier(precision, std::clamp(scale, 0, precision));
+  return out;
+}
+
+SqlType type_of_cell(int storage) {
+  if (storage == SQLITE_INTEGER) return SqlType::kInt64;
+  if (storage == SQLITE_FLOAT) return SqlType::kFloat64;
+  return storage == SQLITE_BLOB ? SqlType::kBytes : SqlType::kText;
+}
+
+constexpr std::uint32_t kUnknown = std::numeric_limits<std::uint32_t>::max();
+
+std::vector<SqlRows::Column> columns_of(sqlite3_stmt* statement) {
+  const Library& lib = *library();
+  std::vector<SqlRows::Column> out;
+  for (int i = 0; i < lib.columns(statement); ++i) {
+    const char* declared = lib.declared_type(statement, i);
+    SqlRows::Column column{.name = "", .type = kUnknown};
+    if (declared != nullptr) column = declared_column(declared).value_or(column);
+    column.name = lib.name(statement, i);
+    out.push_back(std::move(column));
+  }
+  return out;
+}
+
+std::optional<std::string> cell_at(sqlite3_stmt* statement, int column) {
+  const Library& lib = *library();
+  const int type = lib.type(statement, column);
+  if (type == SQLITE_NULL) return std::nullopt;
+  // SQLite's own text of a fraction has 15 digits.
+  if (type == SQLITE_FLOAT) return fmt::format("{}", lib.number(statement, column));
+  const void* data = type == SQLITE_BLOB ? lib.bytes(statement, column) : lib.text(statement, column);
+  const auto size = static_cast<std::size_t>(lib.size(statement, column));
+  return size == 0 ? std::string() : std::string(static_cast<const char*>(data), size);
+}
+
+}  // namespace
+
+Result<SqliteOptions> SqliteOptions::of(const JdbcUrl& url) {
+  constexpr auto kUnsupportedBySqlite = std::to_array<UrlParameters::Unsupported>(
+      {{"date_class", "integer"}, {"date_precision", "milliseconds"}, {"date_string_format"}, {"open_mode"}, {"key"}});
+  UrlParameters parameters(url);
+  SqliteOptions out;
+  out.busy_timeout_ms = static_cast<int>(parameters.number("busy_timeout").value_or(out.busy_timeout_ms));
+  const auto add = [&](std::string_view name, std::initializer_list<std::string_view> allowed) {
+    if (const auto value = parameters.word(name, allowed))
+      out.pragmas.push_back(fmt::format("PRAGMA {} = {}", name, *value));
+  };
+  for (const std::string_view name : {"foreign_keys", "recursive_triggers", "case_sensitive_like", "secure_delete"}) {
+    add(name, {"true", "false", "on", "off", "1", "0"});
+  }
+  add("journal_mode", {"delete", "truncate", "persist", "memory", "wal"});
+  add("synchronous", {"off", "normal", "full", "extra"});
+  parameters.reject_unsupported(kUnsupportedBySqlite);
+  DOHLE_ASSIGN(out.ignored, parameters.finish());
+  std::erase_if(out.ignored, [](const std::string& name) { return name == "user" || name == "password"; });
+  return out;
+}
+
+Result<std::unique_ptr<Database>> Sqlite::open(const JdbcUrl& url, bool makes_file, CallLimits limits) {
+  DOHLE_ASSIGN(const SqliteOptions options, SqliteOptions::of(url));
+  const Library* lib = library();
+  if (lib == nullptr) {
+    return fail(Errc::kUnsupported, "SQLite's library libsqlite3.so.0 is not on this machine (Debian: libsqlite3-0)");
+  }
+  // A database in memory would be empty for everyone else, and file: has options.
+  if (url.base.empty() || url.base.starts_with(':') || url.base.starts_with("file:")) {
+    return fail(Errc::kInvalidConfig, "connection.url names no file: expected jdbc:sqlite:/path/of/the/file");
+  }
+  sqlite3* opened = nullptr;
+  const int status =
+      lib->open(url.base.c_str(), &opened, SQLITE_OPEN_READWRITE | (makes_file ? SQLITE_OPEN_CREATE : 0), nullptr);
+  std::shared_ptr<void> file(opened, [lib](void* open) { lib->close(static_cast<sqlite3*>(open)); });
+  if (status != SQLITE_OK) {
+    const std::string why = opened == nullptr ? "out of memory" : lib->error(opened);
+    return fail(Errc::kInvalidConfig, fmt::format("SQLite says of {}: {}", url.base, why));
+  }
+  // The file may be anybody's: nothing in it gets to call what could do harm.
+  lib->config(opened, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
+  lib->config(opened, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
+  lib->busy_timeout(opened, options.busy_timeout_ms);
+  if (limits.cancellation != nullptr) {
+    constexpr int kInstructions = 100'000;
+    const auto is_cancelled = [](void* held) { return static_cast<Cancellation*>(held)->is_cancelled() ? 1 : 0; };
+    lib->progress_handler(opened, kInstructions, is_cancelled, limits.cancellation);
+  }
+  lib->create_function(opened, "connect_micros", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nullptr,
+                       connect_micros, nullptr, nullptr, nullptr);
+  std::unique_ptr<Sqlite> out(new Sqlite(std::move(file)));
+  DOHLE_TRY(out->run("SELECT count(*) FROM sqlite_master"));  // whether it is a database at all
+  for (const std::string& pragma : options.pragmas) DOHLE_TRY(out->run(pragma));
+  return out;
+}
+
+Error Sqlite::last_error() const { return error_of(library()->code(handle(file_)), library()->error(handle(file_))); }
+
+Result<Sqlite::Statement> Sqlite::prepare(const std::string& sql) const {
+  const Library* lib = library();
+  sqlite3_stmt* out = nullptr;
+  const char* rest = nullptr;
+  if (lib->prepare(handle(file_), sql.c_str(), static_cast<int>(sql.size()) + 1, &out, &rest) != SQLITE_OK) {
+    return fail(last_error());
+  }
+  Statement statement(out, [lib](void* made) { lib->finalize(static_cast<sqlite3_stmt*>(made)); });
+  if (std::string_view(rest).find_first_not_of(" \t\r\n;") != std::string_view::npos) {
+    return fail(Errc::kInvalidRequest, fmt::format("there is more than one statement in: {}", sql));
+  }
+  return statement;
+}
+
+Result<> Sqlite::bind(const Statement& statement, const SqlParameters& parameters) const {
+  const Library& lib = *library();
+  sqlite3_stmt* to = statement_of(statement);
+  if (static_cast<std::size_t>(lib.parameters(to)) != parameters.size()) {
+    return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
+                                                   lib.parameters(to), parameters.size()));
+  }
+  // The values outlive the statement's run.
+  int place = 0;
+  for (const Value& value : parameters) {
+    ++place;
+    int status = SQLITE_OK;
+    if (const auto* integer = value.as<std::int64_t>()) {
+      status = lib.bind_integer(to, place, *integer);
+    } else if (const auto* number = value.as<double>()) {
+      status = lib.bind_number(to, place, *number);
+    } else if (const auto* text = value.as<std::string>()) {
+      status = lib.bind_text(to, place, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
+    } else if (const auto* octets = value.as<Value::Octets>()) {
+      status = lib.bind_bytes(to, place, octets->bytes.data(), octets->bytes.size(), SQLITE_STATIC);
+    } else {
+      status = lib.bind_null(to, place);
+    }
+    if (status != SQLITE_OK) return fail(last_error());
+  }
+  return {};
+}
+
+// Columns that were not declared have the type of their first value.
+Result<SqlPart> Sqlite::step(const Statement& statement, std::vector<SqlRows::Column> columns, std::size_t max_rows,
+                             std::size_t max_bytes) const {
+  const Library& lib = *library();
+  sqlite3_stmt* from = statement_of(statement);
+  SqlRows::Cells cells;
+  bool is_last = false;
+  for (std::size_t row = 0, bytes = 0; row < max_rows && bytes < max_bytes; ++row) {
+    const int status = lib.step(from);
+    is_last = status == SQLITE_DONE;
+    if (is_last) break;
+    // The statement compiled, so a value has caused this: malformed JSON, an overflow.
+    if (status == SQLITE_ERROR && lib.parameters(from) > 0) return fail(Errc::kMalformed, last_error().message);
+    if (status != SQLITE_ROW) return fail(last_error());
+    for (std::size_t i = 0; i < columns.size(); ++i) {
+      const int column = static_cast<int>(i);
+      const int storage = lib.type(from, column);
+      if (columns[i].type == kUnknown && storage != SQLITE_NULL) {
+        columns[i].type = static_cast<std::uint32_t>(type_of_cell(storage));
+      }
+      const auto& cell = cells.emplace_back(cell_at(from, column));
+      bytes += cell ? cell->size() : 0;
+    }
+  }
+  for (SqlRows::Column& column : columns) {
+    if (column.type == kUnknown) column.type = static_cast<std::uint32_t>(SqlType::kText);
+  }
+  return SqlPart{SqlRows(std::move(columns), std::move(cells)), is_last};
+}
+
+Result<SqlRows> Sqlite::run(const std::string& sql, const SqlParameters& parameters) {
+  if (!statement_ || sql_ != sql) {
+    statement_.reset();
+    DOHLE_ASSIGN(statement_, prepare(sql));
+    sql_ = sql;
+  }
+  const auto bound = bind(statement_, parameters);
+  if (!bound) return fail(bound.error());
+  constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+  auto all = step(statement_, columns_of(statement_of(statement_)), kUnlimited, kUnlimited);
+  library()->reset(statement_of(statement_));
+  if (!all) return fail(all.error());
+  return std::move(all->rows);
+}
+
+// The rows are copied aside first: the file is locked for others as long as a query of it is open, and what reads it
+// may wait for brokers in between.
+Result<> Sqlite::open(const std::string& query, const SqlParameters& parameters) {
+  reading_.reset();
+  statement_.reset();
+  DOHLE_TRY(run("DROP TABLE IF EXISTS temp.connect_rows"));
+  // The copy loses the declared types. They are read after it, in the same transaction: SQLite notices a change of the
+  // schema only when a statement runs.
+  DOHLE_TRY(run("BEGIN"));
+  DOHLE_TRY(run("CREATE TEMP TABLE connect_rows AS " + query, parameters));
+  DOHLE_ASSIGN(const Statement original, prepare(query));
+  read_columns_ = columns_of(statement_of(original));
+  DOHLE_TRY(run("COMMIT"));
+  DOHLE_ASSIGN(reading_, prepare("SELECT * FROM temp.connect_rows ORDER BY rowid"));
+  return {};
+}
+
+Result<SqlPart> Sqlite::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
+  auto part = step(reading_, read_columns_, max_rows, max_bytes);
+  if (part && !part->is_last) return part;
+  reading_.reset();
+  if (part) DOHLE_TRY(run("DROP TABLE temp.connect_rows"));
+  return part;
+}
+
+}  // namespace dohle::connect
