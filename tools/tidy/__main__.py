@@ -10,13 +10,14 @@ import pathlib
 import sys
 import unittest
 
-from . import banned, dead, docs, includes, layers, linters, planted, python_sources, settings, size, words
+from . import banned, dead, docs, folders, includes, layers, linters, planted, python_sources, settings, size, words
 from .new_files import new_files
 from .repository import Finding, Repository
 
 CHECKS = {
     'banned calls': banned.check_source,
     'order of modules': layers.check,
+    'order of folders': folders.check,
     'includes': includes.check,
     'sizes': size.check,
     'words': words.check,

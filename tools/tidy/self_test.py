@@ -4,7 +4,7 @@ import subprocess
 import tempfile
 import unittest
 
-from . import banned, dead, docs, includes, layers, planted, python_sources, settings, size, words
+from . import banned, dead, docs, folders, includes, layers, planted, python_sources, settings, size, words
 from .repository import Repository, blank
 
 
@@ -98,6 +98,57 @@ class Layers(Sample):
     def test_upward_includes_pass(self):
         self.assertEqual(self.found('src/storage/log.cc', '#include <records/batch.h>\n#include <vector>\n#include "storage/x.h"'), [])
         self.assertEqual(self.found('src/client/x.cc', '#include <transport/client_connection.h>'), [])
+
+
+class Folders(Sample):
+    FILES = {'src/raft/README.md': '**Folder order**: `low/`, `low/inner/`,\n`high/`, `./`.\n\nSee `other/`.\n', 'src/raft/low/a.h': '',
+             'src/raft/low/inner/b.h': '', 'src/raft/high/c.h': '', 'src/raft/d.h': ''}
+
+    def found(self, files):
+        return [(finding.path, finding.rule) for finding in folders.check(self.of(self.FILES | files))]
+
+    def assert_rejected(self, path, text, others=None):
+        self.assertEqual(self.found({path: text} | (others or {})), [(path, 'folder order')], text)
+
+    def test_includes_of_earlier_folders_pass(self):
+        self.assertEqual(self.found({'src/raft/high/x.cc': '#include "c.h"\n#include "low/inner/b.h"\n#include <map>',
+                                     'src/raft/x.cc': '#include "high/c.h"\n#include "d.h"'}), [])
+
+    def test_includes_of_later_folders_are_rejected(self):
+        for text in ('#include "high/c.h"', '#include <high/c.h>', '#include "../high/c.h"', '#include "inner/b.h"', '#include "d.h"'):
+            self.assert_rejected('src/raft/low/x.cc', text)
+
+    def test_a_public_folder_is_the_private_folder_of_the_same_name(self):
+        self.assert_rejected('src/raft/low/x.cc', '#include <raft/high/e.h>', {'src/raft/include/raft/high/e.h': ''})
+        self.assert_rejected('src/raft/include/raft/low/x.h', '#include <raft/high/e.h>', {'src/raft/include/raft/high/e.h': ''})
+
+    def test_a_public_header_belongs_to_the_folder_of_its_source(self):
+        public = {'src/raft/include/raft/e.h': '', 'src/raft/high/e.cc': '#include <raft/e.h>'}
+        self.assert_rejected('src/raft/low/x.cc', '#include <raft/e.h>', public)
+        self.assert_rejected('src/raft/include/raft/x.h', '#include <raft/e.h>', public | {'src/raft/low/x.cc': '#include <raft/x.h>'})
+
+    def test_a_public_header_without_a_source_stands_for_its_includes(self):
+        public = {'src/raft/include/raft/high/e.h': '', 'src/raft/include/raft/f.h': '#include <raft/high/e.h>', 'src/raft/include/raft/g.h': ''}
+        self.assert_rejected('src/raft/low/x.cc', '#include <raft/f.h>', public)
+        self.assertEqual(self.found(public | {'src/raft/low/x.cc': '#include <raft/g.h>', 'src/raft/high/x.cc': '#include <raft/f.h>'}), [])
+
+    def test_tests_may_include_any_folder(self):
+        tests = ('low/x_test.cc', 'low/x_fuzz.cc', 'low/x_bench.cc', 'testing/x.h')
+        self.assertEqual(self.found({f'src/raft/{path}': '#include "high/c.h"' for path in tests}), [])
+
+    def test_the_order_lists_each_folder_once(self):
+        readme = 'src/raft/README.md'
+        for files in ({'src/raft/new/x.cc': ''}, {readme: '**Folder order**: `low/`, `low/inner/`, `gone/`, `high/`, `./`.'},
+                      {readme: '**Folder order**: `low/`, `low/inner/`, `high/`, `./`, `low/`.'}, {readme: '# raft'}):
+            self.assertEqual(self.found(files), [(readme, 'folder list')], files)
+
+    def test_flat_modules_and_the_broker_need_no_order(self):
+        self.assertEqual(self.found({'src/base/x.cc': '', 'src/base/include/base/y.h': '', 'src/broker/a/x.cc': '', 'src/broker/b/y.cc': ''}), [])
+
+    def test_apps_has_an_order(self):
+        apps = {'apps/README.md': '**Folder order**: `tools/cli/`, `tools/topics/`, `dohle/`.', 'apps/dohle/a.h': '', 'apps/tools/topics/b.h': ''}
+        self.assert_rejected('apps/tools/cli/x.cc', '#include "dohle/a.h"', apps)
+        self.assert_rejected('apps/tools/cli/x.cc', '#include "topics/b.h"', apps)
 
 
 class Includes(Sample):
