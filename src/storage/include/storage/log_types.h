@@ -10,6 +10,7 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <runtime/fragment.h>
+#include <storage/log_config.h>
 
 namespace dohle::storage {
 
