@@ -9,6 +9,7 @@
 #include <client/cluster.h>
 #include <connect/connector.h>
 #include <connect/mirror_maker.h>
+#include <connect/plugins.h>
 #include <fmt/format.h>
 #include <runtime/live/allocator.h>
 
@@ -16,7 +17,7 @@
 #include "dohle/mirror_progress.h"
 #include "dohle/server_process.h"
 #include "tools/cli/config_providers.h"
-#include "tools/tool.h"
+#include "tools/cli/tool.h"
 
 namespace dohle::app {
 namespace {

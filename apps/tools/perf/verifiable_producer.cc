@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 #include <protocol/json.h>
 
+#include "cli/tool.h"
 #include "perf/test_events.h"
-#include "tool.h"
 #include "tools.h"
 
 namespace dohle::app {

@@ -1,11 +1,12 @@
 // What people set: of a worker, and as the offset of a source.
 #include "config/worker_settings.h"
 
+#include <connect/plugins.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "config/source_offsets.h"
-#include "config/validation.h"
+#include "plugins/validation.h"
+#include "rest/source_offsets.h"
 
 namespace dohle::connect {
 namespace {

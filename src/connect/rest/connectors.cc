@@ -8,9 +8,10 @@
 #include <base/log.h>
 #include <base/log_text.h>
 #include <base/trim.h>
+#include <connect/plugins.h>
 #include <http/url.h>
 
-#include "config/validation.h"
+#include "plugins/validation.h"
 #include "rest/rest_face.h"
 
 namespace dohle::connect {

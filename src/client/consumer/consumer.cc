@@ -1,0 +1,697 @@
+#include <client/consumer.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <base/log.h>
+#include <fmt/core.h>
+#include <protocol/messages/offset_commit_request.h>
+#include <protocol/messages/offset_commit_response.h>
+#include <runtime/sync.h>
+
+#include "consumer/consumer_membership.h"
+#include "consumer/consumer_protocol.h"
+#include "consumer/fetcher.h"
+#include "consumer/group_membership.h"
+#include "core/alarm.h"
+
+namespace dohle::client {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+constexpr std::int16_t kLastOffsetCommitByName = 9;
+constexpr std::int16_t kFirstOffsetCommitByEpoch = 9;
+// How long a rebalance waits for the offsets of what is let go.
+constexpr std::int64_t kRevokeCommitMs = 5'000;
+
+std::vector<TopicPartition> without(std::vector<TopicPartition> all, const std::vector<TopicPartition>& some) {
+  std::erase_if(all, [&](const auto& partition) { return std::ranges::find(some, partition) != some.end(); });
+  return all;
+}
+
+Answer<std::vector<TopicPartition>> partitions_of(const GroupMembership::Outcome& joined) {
+  if (!joined) return std::unexpected(joined.error());
+  auto partitions = decode_assignment(*joined);
+  if (!partitions) return failure(ErrorCode::kUnknownServerError, partitions.error().message);
+  return std::move(*partitions);
+}
+
+}  // namespace
+
+class Consumer::Impl {
+ public:
+  Impl(Cluster& cluster, ConsumerConfig config)
+      : cluster_(cluster),
+        config_(std::move(config)),
+        admin_(cluster),
+        protocol_(cluster, config_),
+        fetcher_(cluster, config_, [this] { alarm_.ring(); }) {
+    const auto& strategies = config_.partition_assignment_strategy;
+    cooperative_ = std::ranges::all_of(strategies, is_cooperative);
+    if (config_.group_id && config_.uses_consumer_protocol) {
+      member_.emplace(cluster, config_, [this] { alarm_.ring(); });
+    } else if (config_.group_id) {
+      group_.emplace(cluster, config_.group(), protocol_, [this] { alarm_.ring(); });
+    }
+  }
+
+  void subscribe(std::vector<std::string> topics, RebalanceListener listener);
+  void subscribe_matching(std::function<bool(std::string_view)> matches, RebalanceListener listener);
+  void subscribe_pattern(std::string pattern, RebalanceListener listener);
+  void assign(std::vector<TopicPartition> partitions);
+  Task<void> unsubscribe();
+  Task<Answer<ConsumerRecords>> poll(std::int64_t timeout_ms);
+  Task<Answer<std::int64_t>> position(TopicPartition partition, std::int64_t timeout_ms);
+  Task<Answer<>> commit(Offsets offsets, std::int64_t timeout_ms);
+  [[nodiscard]] Offsets positions() const;
+  Task<void> close();
+
+  void enforce_rebalance(std::string reason) {
+    if (in_group() && group_) group_->request_join(std::move(reason));
+    if (member_) log::warn("client", "With group.protocol=consumer only the coordinator triggers rebalances");
+  }
+  [[nodiscard]] Fetcher& fetcher() { return fetcher_; }
+  [[nodiscard]] Admin& admin() { return admin_; }
+  [[nodiscard]] const ConsumerConfig& config() const { return config_; }
+  [[nodiscard]] Cluster& cluster() { return cluster_; }
+  void wakeup() {
+    woken_ = true;
+    alarm_.ring();
+  }
+  [[nodiscard]] Metrics metrics() const;
+  [[nodiscard]] GroupIdentity membership() const;
+  [[nodiscard]] GroupMetadata group_metadata() const {
+    const GroupIdentity as = member_ && subscribed_ ? membership() : assigned_as_;
+    return {config_.group_id.value_or(""), as.generation, as.member_id, config_.group_instance_id};
+  }
+
+ private:
+  [[nodiscard]] bool in_group() const { return (group_ || member_) && subscribed_; }
+  void replace_subscription(std::vector<std::string> topics, RebalanceListener listener);
+  void tell_subscription(std::string reason);
+  void note_error(ErrorCode code);
+  Task<void> leave_group(std::string reason);
+  Task<Answer<>> work_for_classic_group();
+  Task<Answer<>> follow_coordinator();
+  [[nodiscard]] std::optional<std::vector<TopicPartition>> find_partitions(const MemberState::Partitions& by_id);
+  Task<void> reconcile(const MemberState::Partitions& target);
+  [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
+  Task<Answer<>> work_for_group();
+  [[nodiscard]] bool is_committed_before_join();
+  Task<void> commit_before_join();
+  Task<void> prepare_join();
+  Task<Answer<>> finish_join(GroupMembership::Outcome outcome);
+  Task<void> let_go(std::vector<TopicPartition> partitions);
+  void lose_everything();
+  void watch_topics();
+  void keep_metadata();
+  void look_for_topics();
+  Task<void> refresh_topics();
+  Task<Answer<>> find_topics();
+  void auto_commit_now_and_then();
+  Task<void> auto_commit();
+  Task<Answer<>> commit_once(const Offsets& offsets);
+
+  Cluster& cluster_;
+  ConsumerConfig config_;
+  Admin admin_;
+  ConsumerProtocol protocol_;
+  Alarm alarm_;
+  Fetcher fetcher_;
+  std::optional<GroupMembership> group_;      // of the classic protocol
+  std::optional<ConsumerMembership> member_;  // of that of KIP-848
+  // Who the partitions were given to. Once the group has gone on without that member, it takes no offsets from it; the
+  // membership itself is forgotten then, and would look like nobody's in particular.
+  GroupIdentity assigned_as_;
+  bool cooperative_ = false;
+  bool subscribed_ = false;
+  std::vector<std::string> topics_;
+  std::function<bool(std::string_view)> matches_;
+  std::optional<std::string> pattern_;  // that the coordinator looks after
+  RebalanceListener listener_;
+  std::vector<TopicPartition> owned_before_;  // for sticky eager assignors, which let go before they join
+  std::optional<runtime::MonotonicTime> topics_found_at_;
+  runtime::MonotonicTime ids_not_before_{};  // that no name is known for may be asked about
+  bool refreshing_topics_ = false;
+  std::optional<KafkaError> search_error_;  // of the search for topics that match
+  enum class BeforeJoin : std::uint8_t { kNothing, kCommitting, kCommitted };
+  BeforeJoin before_join_ = BeforeJoin::kNothing;
+  std::uint64_t seen_metadata_ = 0;  // ClusterMetadata::updates
+  std::int64_t next_auto_commit_ms_ = 0;
+  bool auto_committing_ = false;
+  Average commit_ms_;
+  std::uint64_t rebalances_ = 0;
+  runtime::MonotonicTime last_poll_{};
+  bool woken_ = false;
+  bool closed_ = false;
+  runtime::Gate gate_;
+};
+
+// --- subscription
+
+void Consumer::Impl::replace_subscription(std::vector<std::string> topics, RebalanceListener listener) {
+  DOHLE_CHECK(group_ || member_);
+  std::ranges::sort(topics);
+  topics_ = std::move(topics);
+  matches_ = {};
+  pattern_.reset();
+  listener_ = std::move(listener);
+  subscribed_ = true;
+  if (before_join_ == BeforeJoin::kCommitted) before_join_ = BeforeJoin::kNothing;
+}
+
+void Consumer::Impl::tell_subscription(std::string reason) {
+  if (member_) {
+    keep_metadata();  // to know the names of what the coordinator will assign
+    return member_->subscribe({topics_.begin(), topics_.end()}, pattern_);
+  }
+  group_->request_join(std::move(reason));
+}
+
+void Consumer::Impl::subscribe(std::vector<std::string> topics, RebalanceListener listener) {
+  replace_subscription(std::move(topics), std::move(listener));
+  tell_subscription("the subscription has changed");
+}
+
+void Consumer::Impl::subscribe_pattern(std::string pattern, RebalanceListener listener) {
+  DOHLE_CHECK(member_.has_value());
+  replace_subscription({}, std::move(listener));
+  pattern_ = std::move(pattern);
+  tell_subscription("the subscription has changed");
+}
+
+void Consumer::Impl::subscribe_matching(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
+  replace_subscription({}, std::move(listener));
+  matches_ = std::move(matches);
+  topics_found_at_.reset();
+  search_error_.reset();
+  if (group_) tell_subscription("the subscription has changed");  // the other protocol joins once there are topics
+}
+
+void Consumer::Impl::assign(std::vector<TopicPartition> partitions) {
+  subscribed_ = false;
+  assigned_as_ = {};
+  fetcher_.watch_topics({}, true);
+  fetcher_.set_partitions(partitions);
+  alarm_.ring();
+}
+
+Task<void> Consumer::Impl::unsubscribe() {
+  const auto pass = gate_.enter();
+  const auto owned = fetcher_.partitions();
+  if (in_group()) {
+    if (config_.enable_auto_commit) (void)co_await commit(positions(), kRevokeCommitMs);
+    co_await let_go(owned);
+    co_await leave_group("the consumer unsubscribed from all topics");
+  }
+  subscribed_ = false;
+  assigned_as_ = {};
+  topics_.clear();
+  matches_ = {};
+  pattern_.reset();
+  fetcher_.watch_topics({}, true);
+  fetcher_.set_partitions({});
+}
+
+// The topics a pattern stands for now.
+Task<Answer<>> Consumer::Impl::find_topics() {
+  auto refreshed = co_await cluster_.refresh_metadata(std::nullopt);
+  if (!refreshed || !matches_) co_return refreshed;  // another subscription may have taken its place
+  std::vector<std::string> found;
+  for (const auto& [name, topic] : cluster_.metadata().topics) {
+    if (topic.error == ErrorCode::kNone && matches_(name)) found.push_back(name);
+  }
+  const bool is_first = !std::exchange(topics_found_at_, cluster_.now());
+  if (found == topics_ && !(is_first && member_)) co_return Answer<>{};
+  topics_ = std::move(found);
+  tell_subscription("the topics that match the pattern have changed");
+  co_return Answer<>{};
+}
+
+// New topics for a pattern; for a leader, new topics and partitions of any member: either asks for a rebalance.
+void Consumer::Impl::watch_topics() {
+  const std::uint64_t updates = cluster_.metadata().updates;
+  const bool settled = group_ && !group_->needs_join() && !group_->is_joining();
+  if (settled && std::exchange(seen_metadata_, updates) != updates && protocol_.led_topics_changed()) {
+    group_->request_join("the topics of the group or their partitions have changed");
+  }
+  const bool pattern_is_old =
+      matches_ && topics_found_at_ &&
+      cluster_.now() - *topics_found_at_ > std::chrono::milliseconds(cluster_.config().metadata_max_age_ms);
+  if (pattern_is_old) look_for_topics();
+}
+
+void Consumer::Impl::look_for_topics() {
+  if (!std::exchange(refreshing_topics_, true)) runtime::spawn(refresh_topics());
+}
+
+Task<void> Consumer::Impl::refresh_topics() {
+  const auto pass = gate_.enter();
+  const auto found = co_await find_topics();
+  refreshing_topics_ = false;
+  if (!found && found.error().is_retriable()) co_return;  // poll() looks again after a while
+  if (!found) search_error_ = found.error();
+  alarm_.ring();
+}
+
+// The metadata of what this member wants, and of what it leads.
+void Consumer::Impl::keep_metadata() {
+  std::set<std::string> topics(topics_.begin(), topics_.end());
+  topics.insert(protocol_.led_topics().begin(), protocol_.led_topics().end());
+  for (const auto& partition : fetcher_.partitions()) topics.insert(partition.topic);
+  fetcher_.watch_topics(std::move(topics), !matches_ && !pattern_);
+}
+
+// --- the group's side of poll()
+
+void Consumer::Impl::lose_everything() {
+  const auto owned = fetcher_.partitions();
+  fetcher_.set_partitions({});
+  owned_before_.clear();
+  if (!owned.empty()) listener_.lost(owned);
+}
+
+Task<Answer<>> Consumer::Impl::work_for_group() { return member_ ? follow_coordinator() : work_for_classic_group(); }
+
+Task<Answer<>> Consumer::Impl::work_for_classic_group() {
+  group_->heard();
+  if (group_->take_expelled()) lose_everything();
+  if (auto outcome = group_->take_outcome()) {
+    auto finished = co_await finish_join(std::move(*outcome));
+    if (!finished) co_return finished;
+  }
+  if (matches_ && !topics_found_at_) {
+    if (auto error = std::exchange(search_error_, std::nullopt)) co_return std::unexpected(std::move(*error));
+    look_for_topics();
+    co_return Answer<>{};
+  }
+  watch_topics();
+  if (group_->needs_join() && !group_->is_joining()) {
+    if (is_committed_before_join()) co_await prepare_join();
+    co_return Answer<>{};
+  }
+  auto_commit_now_and_then();
+  co_return Answer<>{};
+}
+
+// With auto commit, whether the positions are. That goes on in the background, for a poll() may be over before it is
+// done; no records are given meanwhile.
+bool Consumer::Impl::is_committed_before_join() {
+  if (!config_.enable_auto_commit) return true;
+  if (before_join_ == BeforeJoin::kNothing) {
+    before_join_ = BeforeJoin::kCommitting;
+    runtime::spawn(commit_before_join());
+  }
+  if (before_join_ != BeforeJoin::kCommitted) return false;
+  before_join_ = BeforeJoin::kNothing;
+  return true;
+}
+
+Task<void> Consumer::Impl::commit_before_join() {
+  const auto pass = gate_.enter();
+  const auto committed = co_await commit(positions(), kRevokeCommitMs);
+  if (!committed) {
+    log::warn("client", "Group {}: offsets were not committed before the rebalance: {}", *config_.group_id,
+              committed.error().message);
+  }
+  before_join_ = BeforeJoin::kCommitted;
+  alarm_.ring();
+}
+
+// Eager members let go of everything before they join; cooperative ones only of topics they no longer want.
+Task<void> Consumer::Impl::prepare_join() {
+  const auto owned = fetcher_.partitions();
+  std::vector<TopicPartition> dropped = owned;
+  if (cooperative_) {
+    std::erase_if(dropped, [this](const auto& partition) {
+      return std::ranges::find(topics_, partition.topic) != topics_.end();
+    });
+  }
+  if (!dropped.empty()) {
+    co_await let_go(dropped);
+    fetcher_.set_partitions(without(owned, dropped));
+  }
+  if (!owned.empty()) owned_before_ = owned;
+  protocol_.subscribe(topics_, cooperative_ ? fetcher_.partitions() : owned_before_);
+  group_->start_join();
+}
+
+// Tells that these are about to go, and commits what the listener says.
+Task<void> Consumer::Impl::let_go(std::vector<TopicPartition> partitions) {
+  if (partitions.empty()) co_return;
+  if (listener_.done_so_far) {
+    const auto committed = co_await commit(listener_.done_so_far(partitions), kRevokeCommitMs);
+    if (!committed) {
+      log::warn("client", "Group {}: offsets of revoked partitions were not committed: {}", *config_.group_id,
+                committed.error().message);
+    }
+  }
+  listener_.revoked(partitions);
+}
+
+Task<Answer<>> Consumer::Impl::finish_join(GroupMembership::Outcome joined) {
+  auto outcome = partitions_of(joined);
+  if (!outcome) {
+    lose_everything();
+    group_->request_join("the last attempt failed");
+    co_return std::unexpected(std::move(outcome).error());
+  }
+  const GroupIdentity member = group_->identity();
+  const auto before = fetcher_.partitions();
+  const auto revoked = without(before, *outcome);
+  const auto added = without(*outcome, before);
+  co_await let_go(revoked);
+  fetcher_.set_partitions(*outcome);
+  keep_metadata();
+  owned_before_ = *outcome;
+  assigned_as_ = member;
+  ++rebalances_;
+  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
+  listener_.assigned(added);
+  // Others wait for what this member has just let go.
+  if (!revoked.empty()) group_->request_join("need to revoke partitions and re-join");
+  co_return Answer<>{};
+}
+
+// --- the same by the protocol of KIP-848
+
+Task<Answer<>> Consumer::Impl::follow_coordinator() {
+  MemberState& state = member_->state();
+  member_->heard();
+  if (state.take_lost()) {
+    lose_everything();
+    member_->rejoin();
+  }
+  if (auto error = state.take_error()) co_return std::unexpected(std::move(*error));
+  if (matches_ && !topics_found_at_) {
+    if (auto error = std::exchange(search_error_, std::nullopt)) co_return std::unexpected(std::move(*error));
+    look_for_topics();
+    co_return Answer<>{};
+  }
+  watch_topics();
+  if (const auto* target = state.target()) {
+    co_await reconcile(*target);
+  } else {
+    auto_commit_now_and_then();
+  }
+  co_return Answer<>{};
+}
+
+// By their names; nothing while the metadata has not all of the topics, which is asked for then.
+std::optional<std::vector<TopicPartition>> Consumer::Impl::find_partitions(const MemberState::Partitions& by_id) {
+  std::vector<TopicPartition> out;
+  for (const auto& [id, partitions] : by_id) {
+    const TopicInfo* topic = cluster_.metadata().topic(id);
+    if (topic == nullptr) {
+      if (cluster_.now() < ids_not_before_) return std::nullopt;
+      ids_not_before_ = cluster_.now() + std::chrono::milliseconds(cluster_.config().retry_backoff_ms);
+      look_for_topics();
+      return std::nullopt;
+    }
+    for (const std::int32_t partition : partitions) out.push_back({topic->name, partition});
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+// Lets go what others are to have, takes what is new, and has the coordinator told.
+Task<void> Consumer::Impl::reconcile(const MemberState::Partitions& target) {
+  const MemberState::Partitions wanted = target;  // another one may arrive meanwhile
+  const auto partitions = find_partitions(wanted);
+  if (!partitions) co_return;
+  const auto before = fetcher_.partitions();
+  const auto revoked = without(before, *partitions);
+  const auto added = without(*partitions, before);
+  if (!revoked.empty() && !is_committed_before_join()) co_return;
+  before_join_ = BeforeJoin::kNothing;
+  const std::uint64_t life = member_->state().life();
+  co_await let_go(revoked);
+  if (member_->state().life() != life) co_return;  // the group went on meanwhile: all is lost
+  fetcher_.set_partitions(*partitions);
+  keep_metadata();
+  ++rebalances_;
+  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
+  listener_.assigned(added);
+  member_->reconciled(wanted);
+}
+
+GroupIdentity Consumer::Impl::membership() const {
+  if (group_) return group_->identity();
+  if (!member_ || member_->state().epoch() < 0) return {};
+  return {member_->state().member_id(), member_->state().epoch(), "", false};
+}
+
+void Consumer::Impl::note_error(ErrorCode code) {
+  if (member_) return member_->note_error(code);
+  group_->note_error(code);
+}
+
+Task<void> Consumer::Impl::leave_group(std::string reason) {
+  return member_ ? member_->leave() : group_->leave(std::move(reason));
+}
+
+// --- poll
+
+Task<Answer<ConsumerRecords>> Consumer::Impl::poll(std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  last_poll_ = cluster_.now();
+  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  for (;;) {
+    if (in_group()) {
+      auto worked = co_await work_for_group();
+      if (!worked) co_return std::unexpected(std::move(worked).error());
+    }
+    if (auto error = fetcher_.take_error()) co_return std::unexpected(std::move(*error));
+    ConsumerRecords out;
+    if (before_join_ != BeforeJoin::kCommitting) {
+      const auto taken = fetcher_.take(config_.max_poll_records, out);
+      if (!taken) co_return std::unexpected(taken.error());
+    }
+    fetcher_.work();
+    if (!out.empty()) co_return out;
+    const std::int64_t left_ms = deadline_ms - now_ms();
+    if (left_ms <= 0 || std::exchange(woken_, false) || closed_) co_return out;
+    // What backs off has nobody to ring for it.
+    const std::int64_t nap_ms = std::min(left_ms, std::max<std::int64_t>(cluster_.config().retry_backoff_ms, 1));
+    co_await alarm_.wait(cluster_.shard().executor(), std::chrono::milliseconds(nap_ms));
+  }
+}
+
+Task<Answer<std::int64_t>> Consumer::Impl::position(TopicPartition partition, std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  for (;;) {
+    if (!fetcher_.has(partition))
+      co_return failure(ErrorCode::kUnknownTopicOrPartition, "The partition is not assigned");
+    if (const auto position = fetcher_.position(partition)) co_return position->offset;
+    if (auto error = fetcher_.take_error()) co_return std::unexpected(std::move(*error));
+    fetcher_.work();
+    const std::int64_t left_ms = deadline_ms - now_ms();
+    if (left_ms <= 0) co_return failure(ErrorCode::kRequestTimedOut);
+    co_await alarm_.wait(cluster_.shard().executor(), std::chrono::milliseconds(std::min<std::int64_t>(left_ms, 100)));
+  }
+}
+
+// --- offsets
+
+Offsets Consumer::Impl::positions() const {
+  Offsets out;
+  for (const auto& partition : fetcher_.partitions()) {
+    const auto position = fetcher_.position(partition);
+    if (position) out[partition] = {position->offset, position->leader_epoch, ""};
+  }
+  return out;
+}
+
+void Consumer::Impl::auto_commit_now_and_then() {
+  if (!config_.enable_auto_commit || auto_committing_ || now_ms() < next_auto_commit_ms_) return;
+  if (membership().generation < 0 || (group_ && group_->is_joining())) return;
+  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
+  auto_committing_ = true;
+  runtime::spawn(auto_commit());
+}
+
+Task<void> Consumer::Impl::auto_commit() {
+  const auto pass = gate_.enter();
+  const auto committed = co_await commit_once(positions());
+  auto_committing_ = false;
+  if (committed) co_return;
+  log::warn("client", "Group {}: offsets were not committed: {}", *config_.group_id, committed.error().message);
+  if (committed.error().is_retriable()) next_auto_commit_ms_ = now_ms() + cluster_.config().retry_backoff_ms;
+}
+
+Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  if (!config_.group_id) co_return failure(ErrorCode::kInvalidGroupId, "To commit offsets, group.id must be set");
+  if (offsets.empty()) co_return Answer<>{};
+  co_return co_await cluster_.retry(timeout_ms, [&] { return commit_once(offsets); });
+}
+
+Task<Answer<>> Consumer::Impl::commit_once(const Offsets& offsets) {
+  if (offsets.empty()) co_return Answer<>{};
+  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id);
+  if (!coordinator) co_return std::unexpected(coordinator.error());
+  protocol::OffsetCommitRequest request;
+  request.group_id = Text(*config_.group_id);
+  // Who only assigns commits as nobody's member; who was put out of the group must not look like that.
+  const GroupIdentity as = subscribed_ ? membership() : GroupIdentity{};
+  if (subscribed_ && as.generation < 0) {
+    co_return failure(ErrorCode::kUnknownMemberId, "This member is no longer part of the group");
+  }
+  if (subscribed_) {
+    request.generation_id_or_member_epoch = as.generation;
+    request.member_id = Text(as.member_id);
+    if (config_.group_instance_id) request.group_instance_id = Text(*config_.group_instance_id);
+  }
+  for (const auto& [partition, offset] : offsets) {
+    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
+      request.topics.emplace_back().name = Text(partition.topic);
+    }
+    auto& committed = request.topics.back().partitions.emplace_back();
+    committed.partition_index = partition.partition;
+    committed.committed_offset = offset.offset;
+    committed.committed_leader_epoch = offset.leader_epoch;
+    committed.committed_metadata = Text(offset.metadata);
+  }
+  const runtime::MonotonicTime sent = cluster_.now();
+  CallOptions options{.max_version = kLastOffsetCommitByName};
+  if (member_) options.min_version = kFirstOffsetCommitByEpoch;
+  const auto reply = co_await cluster_.send(*coordinator, std::move(request), options);
+  if (reply) commit_ms_.add(std::chrono::duration<double, std::milli>(cluster_.now() - sent).count());
+  if (!reply) {
+    cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
+    co_return std::unexpected(reply.error());
+  }
+  for (const auto& topic : reply->body.topics) {
+    for (const auto& partition : topic.partitions) {
+      const ErrorCode code = protocol::error_code_from(partition.error_code);
+      if (code == ErrorCode::kNone) continue;
+      if (code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
+          code == ErrorCode::kRequestTimedOut) {
+        cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
+      }
+      if (subscribed_) note_error(code);
+      // The member is one still; a heartbeat is about to bring the epoch that it has by now.
+      if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {
+        co_return failure(ErrorCode::kCoordinatorLoadInProgress, "The member's epoch has changed");
+      }
+      co_return failure(code);
+    }
+  }
+  co_return Answer<>{};
+}
+
+Task<void> Consumer::Impl::close() {
+  {
+    const auto pass = gate_.enter();
+    closed_ = true;
+    alarm_.ring();
+    const auto owned = fetcher_.partitions();
+    if (in_group()) {
+      const bool member = membership().generation >= 0 && !(group_ && group_->is_joining());
+      if (config_.enable_auto_commit && member) {
+        const auto committed = co_await commit(positions(), kRevokeCommitMs);
+        if (!committed) log::warn("client", "Offsets were not committed at close: {}", committed.error().message);
+      }
+      co_await let_go(owned);
+      co_await leave_group("the consumer is being closed");
+    }
+    co_await fetcher_.stop();
+    if (group_) co_await group_->stop();
+    if (member_) co_await member_->stop();
+  }
+  co_await gate_.wait_empty();
+}
+
+Metrics Consumer::Impl::metrics() const {
+  const Fetcher::Counts& counts = fetcher_.counts();
+  const auto number = [](auto value) { return static_cast<double>(value); };
+  std::int64_t lag = 0;
+  const auto partitions = fetcher_.partitions();
+  for (const auto& partition : partitions) lag = std::max(lag, fetcher_.lag(partition).value_or(0));
+  return {{"records-consumed-total", number(counts.records)},
+          {"bytes-consumed-total", number(counts.bytes)},
+          {"records-lag-max", number(lag)},
+          {"fetch-total", counts.latency_ms.count()},
+          {"fetch-latency-avg", counts.latency_ms.average()},
+          {"fetch-latency-max", counts.latency_ms.max()},
+          {"fetch-size-avg", counts.fetch_bytes.average()},
+          {"fetch-size-max", counts.fetch_bytes.max()},
+          {"assigned-partitions", number(partitions.size())},
+          {"commit-total", commit_ms_.count()},
+          {"commit-latency-avg", commit_ms_.average()},
+          {"commit-latency-max", commit_ms_.max()},
+          {"rebalance-total", number(rebalances_)},
+          {"last-poll-seconds-ago", std::chrono::duration<double>(cluster_.now() - last_poll_).count()}};
+}
+
+// --- the public face
+
+Consumer::Consumer(Cluster& cluster, ConsumerConfig config)
+    : impl_(std::make_unique<Impl>(cluster, std::move(config))) {}
+Consumer::~Consumer() = default;
+
+void Consumer::subscribe(std::vector<std::string> topics, RebalanceListener listener) {
+  impl_->subscribe(std::move(topics), std::move(listener));
+}
+void Consumer::subscribe(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
+  impl_->subscribe_matching(std::move(matches), std::move(listener));
+}
+void Consumer::subscribe_pattern(std::string pattern, RebalanceListener listener) {
+  impl_->subscribe_pattern(std::move(pattern), std::move(listener));
+}
+void Consumer::assign(std::vector<TopicPartition> partitions) { impl_->assign(std::move(partitions)); }
+Task<void> Consumer::unsubscribe() { return impl_->unsubscribe(); }
+std::vector<TopicPartition> Consumer::assignment() const { return impl_->fetcher().partitions(); }
+
+void Consumer::enforce_rebalance(std::string reason) { impl_->enforce_rebalance(std::move(reason)); }
+Task<Answer<ConsumerRecords>> Consumer::poll(std::int64_t timeout_ms) { return impl_->poll(timeout_ms); }
+void Consumer::wakeup() { impl_->wakeup(); }
+
+void Consumer::seek(const TopicPartition& partition, std::int64_t offset) { impl_->fetcher().seek(partition, offset); }
+void Consumer::seek_to_beginning(const std::vector<TopicPartition>& partitions) {
+  for (const auto& one : partitions.empty() ? assignment() : partitions)
+    impl_->fetcher().seek_by(one, kEarliestTimestamp);
+}
+void Consumer::seek_to_end(const std::vector<TopicPartition>& partitions) {
+  for (const auto& one : partitions.empty() ? assignment() : partitions)
+    impl_->fetcher().seek_by(one, kLatestTimestamp);
+}
+void Consumer::rewind() { impl_->fetcher().rewind(); }
+Task<Answer<std::int64_t>> Consumer::position(TopicPartition partition, std::int64_t timeout_ms) {
+  return impl_->position(std::move(partition), timeout_ms);
+}
+void Consumer::pause(const std::vector<TopicPartition>& partitions) {
+  for (const auto& partition : partitions) impl_->fetcher().set_paused(partition, true);
+}
+void Consumer::resume(const std::vector<TopicPartition>& partitions) {
+  for (const auto& partition : partitions) impl_->fetcher().set_paused(partition, false);
+}
+std::vector<TopicPartition> Consumer::paused() const { return impl_->fetcher().paused(); }
+std::optional<std::int64_t> Consumer::lag(const TopicPartition& partition) const {
+  return impl_->fetcher().lag(partition);
+}
+
+Offsets Consumer::positions() const { return impl_->positions(); }
+Task<Answer<>> Consumer::commit() {
+  return impl_->commit(impl_->positions(), impl_->cluster().config().default_api_timeout_ms);
+}
+Task<Answer<>> Consumer::commit(Offsets offsets) {
+  return impl_->commit(std::move(offsets), impl_->cluster().config().default_api_timeout_ms);
+}
+Task<Answer<PerPartition<CommittedOffset>>> Consumer::committed(std::vector<TopicPartition> partitions) {
+  return impl_->admin().list_group_offsets(impl_->config().group_id.value_or(""), std::move(partitions), true);
+}
+Task<PerPartition<ListedOffset>> Consumer::offsets_for(std::map<TopicPartition, std::int64_t> timestamps) {
+  return impl_->admin().list_offsets(std::move(timestamps), impl_->config().isolation_level);
+}
+GroupIdentity Consumer::membership() const { return impl_->membership(); }
+GroupMetadata Consumer::group_metadata() const { return impl_->group_metadata(); }
+Metrics Consumer::metrics() const { return impl_->metrics(); }
+Task<void> Consumer::close() { return impl_->close(); }
+
+}  // namespace dohle::client

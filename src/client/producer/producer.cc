@@ -1,0 +1,206 @@
+#include <client/producer.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+#include <runtime/sync.h>
+
+#include "producer/producer_impl.h"
+
+namespace dohle::client {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+// What is wrong with a record, whatever the cluster says.
+Answer<> Producer::Impl::check(const ProducerRecord& record) const {
+  const std::size_t bytes = Accumulator::charge_of(record) + records::kBatchHeaderBytes;
+  if (bytes > config_.max_request_size) {
+    return failure(ErrorCode::kMessageTooLarge,
+                   fmt::format("The message is {} bytes when serialized which is larger than {}, the value of the "
+                               "max.request.size configuration",
+                               bytes, config_.max_request_size));
+  }
+  if (record.partition.value_or(0) < 0) {
+    return failure(ErrorCode::kUnknownTopicOrPartition,
+                   fmt::format("Invalid partition {}: it must not be negative", *record.partition));
+  }
+  return {};
+}
+
+std::optional<Answer<>> Producer::Impl::send_now(const ProducerRecord& record, Callback& callback) {
+  if (closing_) return failure(ErrorCode::kUnknownServerError, "The producer is closed");
+  if (transactions_) {
+    if (auto open = transactions_->manager().check_open(); !open) return open;
+  }
+  if (auto checked = check(record); !checked) return lose_record(std::move(checked).error());
+  const std::size_t charge = Accumulator::charge_of(record);
+  const TopicInfo* topic = topic_of(record);
+  if (topic == nullptr || !accumulator_.has_room(charge)) return std::nullopt;
+  const Choice choice = choose_partition(*topic, record);
+  if (!choice.exists) {
+    return lose_record({ErrorCode::kUnknownTopicOrPartition,
+                        fmt::format("The partitioner chose partition {}, which topic {} does not have",
+                                    choice.partition, record.topic)});
+  }
+  const TopicPartition to{std::string(record.topic), choice.partition};
+  const std::int64_t timestamp_ms = record.timestamp_ms ? *record.timestamp_ms : cluster_.shard().clock().wall_ms();
+  const bool closed_one = accumulator_.append(to, record, timestamp_ms, now_ms(), std::move(callback));
+  if (transactions_) transactions_->manager().add(to);
+  if (choice.sticky != nullptr) choice.sticky->count(charge, closed_one);
+  if (closed_one || config_.linger_ms == 0 || flushing_ > 0 || !armed_) alarm_->ring();
+  return Answer<>{};
+}
+
+Task<Answer<>> Producer::Impl::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  if (topic_of(record) == nullptr) {
+    const auto found =
+        co_await cluster_.topic(std::string(record.topic), timeout_ms, true, record.partition.value_or(0));
+    if (!found) co_return lose_record(found.error());
+  }
+  co_return co_await wait_for_room(record, std::max<std::int64_t>(deadline_ms - now_ms(), 0));
+}
+
+Task<Answer<>> Producer::Impl::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
+  const auto pass = gate_.enter();
+  const std::size_t charge = Accumulator::charge_of(record);
+  if (!accumulator_.has_room(charge) && !co_await wait_for_bytes(charge, now_ms() + timeout_ms)) {
+    co_return lose_record(
+        {ErrorCode::kRequestTimedOut, "No room for the record within max.block.ms: buffer.memory is exhausted"});
+  }
+  co_return Answer<>{};
+}
+
+Task<Answer<>> Producer::Impl::send(ProducerRecord record, Callback callback) {
+  const auto pass = gate_.enter();
+  const std::int64_t deadline_ms = now_ms() + config_.max_block_ms;
+  for (;;) {
+    if (auto sent = send_now(record, callback)) co_return std::move(*sent);
+    auto may_go = co_await wait_to_send(record, std::max<std::int64_t>(deadline_ms - now_ms(), 0));
+    if (!may_go) co_return may_go;
+  }
+}
+
+Task<bool> Producer::Impl::wait_for_bytes(std::size_t bytes, std::int64_t deadline_ms) {
+  while (!accumulator_.has_room(bytes) && !closing_) {
+    const std::int64_t left_ms = deadline_ms - now_ms();
+    if (left_ms <= 0) co_return false;
+    alarm_->ring();
+    runtime::Promise<runtime::Unit> promise;
+    auto future = promise.future();
+    room_waiters_.push_back(&promise);
+    const auto timer =
+        cluster_.shard().executor().start_timer(std::chrono::milliseconds(left_ms), [&promise] { promise.try_set(); });
+    co_await future;
+    cluster_.shard().executor().cancel_timer(timer);
+    std::erase(room_waiters_, &promise);
+  }
+  co_return true;
+}
+
+void Producer::Impl::announce_room() {
+  for (auto* waiter : std::exchange(room_waiters_, {})) waiter->try_set();
+  settled_.set();
+  settled_.reset();
+  alarm_->ring();
+}
+
+Task<void> Producer::Impl::flush() {
+  const auto pass = gate_.enter();
+  ++flushing_;
+  alarm_->ring();
+  while (accumulator_.unsettled() > 0 && !stopped_) co_await settled_.wait();
+  --flushing_;
+}
+
+Task<void> Producer::Impl::close(std::int64_t timeout_ms) {
+  const KafkaError closed{ErrorCode::kUnknownServerError, "The producer was closed before the record was sent"};
+  {
+    const auto pass = gate_.enter();
+    closing_ = true;
+    ++flushing_;
+    alarm_->ring();
+    const std::int64_t deadline_ms = timeout_ms == INT64_MAX ? INT64_MAX : now_ms() + timeout_ms;
+    if (transactions_) co_await leave_transaction(std::min(timeout_ms, config_.max_block_ms));
+    co_await wait_while([this] { return accumulator_.unsettled() > 0; }, deadline_ms);
+    stopped_ = true;
+    if (transactions_) transactions_->stop();
+    accumulator_.fail_all_waiting(closed);
+    announce_room();
+  }
+  co_await gate_.wait_empty();
+  accumulator_.fail_all_waiting(closed);  // what came back meanwhile
+}
+
+Metrics Producer::Impl::metrics() const {
+  const Accumulator::Counts& counts = accumulator_.counts();
+  const double uncompressed = counts.uncompressed_bytes;
+  const auto number = [](auto value) { return static_cast<double>(value); };
+  std::int32_t in_flight = 0;
+  for (const auto& [node, requests] : in_flight_) in_flight += requests;
+  return {{"record-send-total", number(counts.sent)},
+          {"record-error-total", number(counts.failed)},
+          {"record-retry-total", number(counts.retried)},
+          {"batch-split-total", number(counts.split)},
+          {"batch-size-avg", counts.batch_bytes.average()},
+          {"batch-size-max", counts.batch_bytes.max()},
+          {"records-per-batch-avg", counts.batch_records.average()},
+          {"compression-rate-avg", uncompressed > 0 ? counts.batch_bytes.sum() / uncompressed : 1},
+          {"request-total", latency_ms_.count()},
+          {"request-latency-avg", latency_ms_.average()},
+          {"request-latency-max", latency_ms_.max()},
+          {"requests-in-flight", in_flight},
+          {"buffer-total-bytes", number(config_.buffer_memory)},
+          {"buffer-available-bytes",
+           number(config_.buffer_memory - std::min(accumulator_.held_bytes(), config_.buffer_memory))},
+          {"waiting-threads", number(room_waiters_.size())}};
+}
+
+Producer::Producer(Cluster& cluster, ProducerConfig config)
+    : impl_(std::make_unique<Impl>(cluster, std::move(config))) {}
+Producer::~Producer() = default;
+
+Task<Answer<>> Producer::send(ProducerRecord record, Callback callback) {
+  return impl_->send(record, std::move(callback));
+}
+
+std::optional<Answer<>> Producer::send_now(const ProducerRecord& record, Callback& callback) {
+  return impl_->send_now(record, callback);
+}
+Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
+  return impl_->wait_to_send(record, timeout_ms);
+}
+bool Producer::has_room(const ProducerRecord& record) const {
+  return impl_->accumulator().has_room(Accumulator::charge_of(record));
+}
+Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
+  return impl_->wait_for_room(record, timeout_ms);
+}
+void Producer::set_partitioner(Partitioner partitioner) { impl_->set_partitioner(std::move(partitioner)); }
+
+Task<Answer<RecordMetadata>> Producer::send_and_wait(ProducerRecord record) {
+  runtime::Promise<Answer<RecordMetadata>> promise;
+  auto fate = promise.future();
+  auto taken =
+      co_await impl_->send(record, [promise = std::move(promise)](const auto& answer) mutable { promise.set(answer); });
+  if (!taken) co_return std::unexpected(std::move(taken).error());
+  co_return co_await fate;
+}
+
+Task<void> Producer::flush() { return impl_->flush(); }
+Task<void> Producer::close(std::int64_t timeout_ms) { return impl_->close(timeout_ms); }
+Task<Answer<>> Producer::init_transactions() { return impl_->init_transactions(); }
+Answer<> Producer::begin_transaction() { return impl_->begin_transaction(); }
+Task<Answer<>> Producer::send_offsets(Offsets offsets, GroupMetadata group) {
+  return impl_->send_offsets(std::move(offsets), std::move(group));
+}
+Task<Answer<>> Producer::commit_transaction() { return impl_->end_transaction(true, impl_->config().max_block_ms); }
+Task<Answer<>> Producer::abort_transaction() { return impl_->end_transaction(false, impl_->config().max_block_ms); }
+Metrics Producer::metrics() const { return impl_->metrics(); }
+std::size_t Producer::unsettled() const { return impl_->accumulator().unsettled(); }
+std::size_t Producer::buffered_bytes() const { return impl_->accumulator().held_bytes(); }
+
+}  // namespace dohle::client

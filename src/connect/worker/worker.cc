@@ -1,0 +1,257 @@
+#include <connect/worker.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <base/log.h>
+#include <connect/plugins.h>
+#include <http/server.h>
+#include <runtime/live/live_shards.h>
+#include <runtime/live/system.h>
+#include <runtime/start_all.h>
+#include <security/rest_security.h>
+
+#include "config/worker_settings.h"
+#include "plugins/validation.h"
+#include "rest/rest_face.h"
+#include "runtime/herder.h"
+#include "runtime/task_reports.h"
+#include "state/file_offsets.h"
+#include "state/topic_log.h"
+#include "worker/listeners.h"
+#include "worker/worker_group.h"
+
+namespace dohle::connect {
+namespace {
+
+// An abandoned task may use these after its worker is gone.
+runtime::FileSystem& process_files() {
+  static const auto kFiles = runtime::make_system_files();
+  return *kFiles;
+}
+runtime::Clock& process_clock() {
+  static const auto kClock = runtime::make_system_clock();
+  return *kClock;
+}
+
+class Worker {
+ public:
+  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners)
+      : options_(std::move(options)),
+        herder_({.worker = options_.settings,
+                 .worker_id = listeners.advertised,
+                 .files = process_files(),
+                 .clock = process_clock(),
+                 .make_thread = [&shards](std::string name) { return shards.make_io_thread(std::move(name)); },
+                 .look_up = options_.look_up}),
+        rest_(herder_) {}
+
+  // Both block until the brokers have answered.
+  Result<> open() { return options_.is_distributed ? open_topics() : open_file(); }
+  Result<> start() {
+    if (options_.is_distributed) {
+      DOHLE_ASSIGN(group_, join_workers(herder_));
+    }
+    for (const auto& [file, config] : options_.connectors) {
+      if (const auto added = add(config); !added) return fail(added.error().code, file + ": " + added.error().message);
+    }
+    // Last, or it would start tasks that belong to other workers, or with the settings of the previous run.
+    herder_.start(*configs_, *statuses_, *offsets_);
+    return {};
+  }
+  void stop() {
+    herder_.stop();
+    group_.reset();
+    configs_.reset();
+    statuses_.reset();
+    offsets_.reset();
+  }
+  [[nodiscard]] const Herder& herder() const { return herder_; }
+  [[nodiscard]] RestFace& rest() { return rest_; }
+
+ private:
+  Result<> open_file() {
+    configs_ = std::make_unique<MemoryLog>(herder_.config_listener());
+    statuses_ = std::make_unique<MemoryLog>(herder_.status_listener());
+    DOHLE_ASSIGN(offsets_, FileOffsets::open(process_files(), options_.settings["offset.storage.file.filename"],
+                                             herder_.offset_listener()));
+    return {};
+  }
+
+  Result<> open_topics() {
+    DOHLE_ASSIGN(configs_, open_topic("config", 1, herder_.config_listener()));
+    DOHLE_ASSIGN(statuses_, open_topic("status", 5, herder_.status_listener()));
+    DOHLE_ASSIGN(offsets_, open_topic("offset", 25, herder_.offset_listener()));
+    return {};
+  }
+  Result<std::unique_ptr<TopicLog>> open_topic(const std::string& what, std::int32_t partitions,
+                                               const StateLog::Listener& listener) {
+    const Config config(worker_keys(true), options_.settings);
+    if (what != "config") partitions = static_cast<std::int32_t>(config.number(what + ".storage.partitions"));
+    const LogTopic topic{
+        .name = config.text(what + ".storage.topic"),
+        .partitions = partitions,
+        .replication_factor = static_cast<std::int16_t>(config.number(what + ".storage.replication.factor")),
+        .configs = settings_of_topic(options_.settings, what)};
+    for (;;) {
+      auto out = TopicLog::open(options_.settings, topic, herder_.options().make_thread("connect-" + what), listener);
+      if (out || !is_worth_another_try(out.error())) return out;
+      log::warn("connect", "The worker is waiting for Kafka: {}", out.error().message);
+    }
+  }
+
+  // Of the command line. Its database may be away; its task waits for that.
+  Result<> add(const PropertyMap& config) {
+    const auto name = config.find("name");
+    const auto class_name = config.find("connector.class");
+    if (name == config.end()) return fail(Errc::kInvalidConfig, "name is missing");
+    const Plugin* plugin = class_name == config.end() ? nullptr : find_plugin(class_name->second);
+    if (plugin == nullptr) {
+      return fail(Errc::kInvalidConfig, class_name == config.end() ? "connector.class is missing"
+                                                                   : "there is no connector " + class_name->second);
+    }
+    const ResolvedConfig resolved(config, options_.look_up);
+    const ConfigErrors errors =
+        resolved.errors().empty() ? check_settings(*plugin, resolved.values()) : resolved.errors();
+    if (!errors.empty()) return fail(Errc::kInvalidConfig, resolved.concealed(sentence(errors)));
+    for (const std::string& key : without_effect(*plugin, config)) {
+      log::warn("connect", "{}: {} has no effect", name->second, key);
+    }
+    return configs_->write({ConfigState::config_record(name->second, config)});
+  }
+
+  WorkerOptions options_;
+  Herder herder_;
+  RestFace rest_;
+  std::unique_ptr<StateLog> configs_;
+  std::unique_ptr<StateLog> statuses_;
+  std::unique_ptr<StateLog> offsets_;
+  std::shared_ptr<kafka::GroupMember> group_;
+};
+
+int complain(const Error& error) {
+  std::fprintf(stderr, "dohle: %s\n", error.message.c_str());
+  return 1;
+}
+
+using Servers = std::vector<std::unique_ptr<http::Server>>;
+
+Result<std::vector<std::uint16_t>> listen(runtime::Shard& shard, Worker& worker, const RestListeners& listeners,
+                                          const PropertyMap& settings, Servers& out) {
+  std::vector<std::uint16_t> ports;
+  http::ServerOptions options = listeners.options;
+  const bool has_https = std::ranges::any_of(listeners.urls, &http::Url::is_https);
+  DOHLE_ASSIGN(options.security, security::connect_rest_security({settings, has_https, shard.files()}));
+  for (const http::Url& url : listeners.urls) {
+    const runtime::Endpoint endpoint = url.endpoint();
+    out.push_back(std::make_unique<http::Server>(shard, worker.rest().routes(), options));
+    const auto port = out.back()->listen(endpoint, url.is_https);
+    if (!port)
+      return fail(port.error().code, fmt::format("listeners: {}: {}", endpoint.to_string(), port.error().message));
+    log::info("connect", "REST API on {}://{}{}", url.is_https ? "https" : "http",
+              runtime::Endpoint{endpoint.host, *port}.to_string(),
+              listeners.is_local_only ? ", local connections only; set `listeners` to change that" : "");
+    ports.push_back(*port);
+  }
+  return ports;
+}
+
+Result<> check_worker(WorkerOptions& options) {
+  if (const ConfigErrors errors = check(worker_keys(options.is_distributed), options.settings); !errors.empty()) {
+    return fail(Errc::kInvalidConfig, sentence(errors));
+  }
+  if (!options.is_distributed && options.settings.erase("exactly.once.source.support") > 0) {
+    log::warn("connect",
+              "exactly.once.source.support has no effect on a standalone worker, which stores offsets in a file");
+  }
+  for (const ConfigError& error : check_converters(options.settings)) {
+    log::warn("connect", "Connectors without a converter of their own will fail: {}", error.why);
+  }
+  for (const std::string& key : worker_settings_without_effect(options.settings)) {
+    log::warn("connect", "{} has no effect here", key);
+  }
+  return {};
+}
+
+}  // namespace
+
+runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
+  runtime::Shard& shard = shards.at(0);
+  if (const auto checked = check_worker(options); !checked) co_return complain(checked.error());
+  auto listeners = rest_listeners(options.settings, shard.network().canonical_host_name());
+  if (!listeners) co_return complain(listeners.error());
+  if (!options.has_rest_api) {
+    listeners->urls.clear();
+    listeners->advertised = fmt::format("{}:{}", shard.network().canonical_host_name(), shard.random().below(INT32_MAX));
+  }
+  const auto on_ready = options.on_ready;
+  const auto on_progress = options.on_progress;
+  const auto before_tasks = options.before_tasks;
+  const auto thread = shards.make_io_thread("connect-start");
+  const PropertyMap settings = options.settings;
+  Worker worker(shards, std::move(options), *listeners);
+  Servers servers;
+  const auto ports = listen(shard, worker, *listeners, settings, servers);
+  Result<> started = ports ? Result<>() : fail(ports.error());
+  if (started) started = co_await runtime::run_on(*thread, [&] { return worker.open(); });
+  if (started && before_tasks) started = co_await before_tasks(shard);
+  if (started) started = co_await runtime::run_on(*thread, [&] { return worker.start(); });
+  worker.rest().set_started(started.has_value());
+  if (started) {
+    log::info("connect", "Kafka Connect started");
+    if (on_ready) on_ready(*ports);
+    while (on_progress && co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
+      on_progress(task_reports(worker.herder()));
+    }
+    runtime::Event end;
+    stopped.on_stop([&end] { end.set(); });
+    co_await end.wait();
+  } else {
+    complain(started.error());
+  }
+  worker.rest().stop_validations();
+  for (const auto& server : servers) co_await server->stop();
+  co_await runtime::run_on(*thread, [&] {
+    worker.stop();
+    return 0;
+  });
+  co_return started ? 0 : 1;
+}
+
+int run_worker(WorkerOptions options) { return run_workers({std::move(options)}); }
+
+namespace {
+
+runtime::Task<int> serve_or_stop_all(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
+  const int status = co_await serve_worker(shards, std::move(options), stopped);
+  stopped.stop();
+  co_return status;
+}
+
+runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers, runtime::StopSource& stopped) {
+  std::vector<runtime::Task<int>> served;
+  served.reserve(workers.size());
+  for (WorkerOptions& options : workers) served.push_back(serve_or_stop_all(shards, std::move(options), stopped));
+  co_return std::ranges::max(co_await runtime::start_all(std::move(served)));
+}
+
+}  // namespace
+
+int run_workers(std::vector<WorkerOptions> workers) {
+  // A start waits for brokers, and has nothing yet to stop cleanly.
+  std::size_t starting = workers.size();
+  for (WorkerOptions& options : workers) options.on_ready = [&starting](const auto& /*ports*/) { --starting; };
+  runtime::StopSource stopped;
+  runtime::LiveShards shards({.on_signal = [&](int) {
+    if (starting > 0) std::_Exit(0);
+    stopped.stop();
+  }});
+  return shards.run([&] { return serve_workers(shards, std::move(workers), stopped); });
+}
+
+}  // namespace dohle::connect
