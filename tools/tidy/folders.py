@@ -12,8 +12,6 @@ from .repository import Finding, Repository, is_test, line_of, module_of
 ORDER = re.compile(r'^\*\*Folder order\*\*:(.+(?:\n.+)*)', re.MULTILINE)
 FOLDER = re.compile(r'`([^`]+)/`')
 ROOT = '.'
-# Its folders still include each other.
-UNORDERED = 'src/broker'
 
 
 class Module:
@@ -70,7 +68,7 @@ def _modules(repository: Repository) -> list[Module]:
         name = module_of(path)
         if not is_test(path) and (name or path.startswith('apps/')):
             paths[f'src/{name}' if name else 'apps'].append(path)
-    return [Module(repository, root, files) for root, files in paths.items() if root != UNORDERED]
+    return [Module(repository, root, files) for root, files in paths.items()]
 
 
 def _check_list(readme: str, line: int, order: list[str], folders: set[str]) -> list[Finding]:

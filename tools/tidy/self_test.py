@@ -143,7 +143,7 @@ class Folders(Sample):
             self.assertEqual(self.found(files), [(readme, 'folder list')], files)
 
     def test_flat_modules_and_the_broker_need_no_order(self):
-        self.assertEqual(self.found({'src/base/x.cc': '', 'src/base/include/base/y.h': '', 'src/broker/a/x.cc': '', 'src/broker/b/y.cc': ''}), [])
+        self.assertEqual(self.found({'src/base/x.cc': '', 'src/base/include/base/y.h': ''}), [])
 
     def test_apps_has_an_order(self):
         apps = {'apps/README.md': '**Folder order**: `tools/cli/`, `tools/topics/`, `dohle/`.', 'apps/dohle/a.h': '', 'apps/tools/topics/b.h': ''}
