@@ -18,6 +18,7 @@ set(DOHLE_SANITIZE "" CACHE STRING "Sanitizers: address, thread or empty")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(CompilerSettings)
+include(SystemFiles)
 include(Dependencies)
 include(DohleModule)
 

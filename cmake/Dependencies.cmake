@@ -34,7 +34,7 @@ set(CMAKE_FIND_LIBRARY_SUFFIXES ${shared_first})
 find_library(SNAPPY_LIBRARY NAMES libsnappy.a REQUIRED)
 # Debian's was compiled so that it calls memmove for each 64 bytes. src/records/snappy_codec.cc has one for that size.
 set(DOHLE_SNAPPY ${CMAKE_BINARY_DIR}/libdohle_snappy.a)
-add_custom_command(OUTPUT ${DOHLE_SNAPPY} DEPENDS ${SNAPPY_LIBRARY}
+add_custom_command(OUTPUT ${DOHLE_SNAPPY} DEPENDS ${SNAPPY_LIBRARY} ${DOHLE_SYSTEM_STAMP}
                    COMMAND ${CMAKE_OBJCOPY} --redefine-sym memmove=dohle_snappy_memmove ${SNAPPY_LIBRARY} ${DOHLE_SNAPPY})
 add_custom_target(dohle_snappy_archive DEPENDS ${DOHLE_SNAPPY})
 add_library(dohle_snappy INTERFACE)
