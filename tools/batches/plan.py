@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Groups the sources of one target into batches, each compiled as one translation unit: see docs/decisions/011-unity-batches.md.
 
-    plan.py --root CHECKOUT --folder FOLDER --out OUT --size FILES [--by-folder] [--mix-planted] SOURCE... [--planted SOURCE...]
+    plan.py --root CHECKOUT --folder FOLDER --out OUT --size FILES [--by-folder] SOURCE... [--planted SOURCE...]
 
 Writes OUT/<n>/batch.cc and prints one line for each translation unit: its path, with `planted ` before it if it holds planted bugs.
 A source that shares a batch with no other is printed itself.
@@ -130,14 +130,12 @@ def main() -> None:
     parser.add_argument('--out', type=pathlib.Path, required=True)
     parser.add_argument('--size', type=int, required=True)
     parser.add_argument('--by-folder', action='store_true', help='never mix sources of two folders')
-    parser.add_argument('--mix-planted', action='store_true', help='do not keep sources with planted bugs apart')
     parser.add_argument('--planted', type=pathlib.Path, nargs='*', default=[], help='the sources that have planted bugs')
     parser.add_argument('sources', type=pathlib.Path, nargs='*')
     options = parser.parse_args()
     texts = {path: path.read_text(encoding='utf-8') for path in sorted(options.sources)}
     headers = Headers(options.folder)
-    planted = set() if options.mix_planted else set(options.planted)
-    sources = [Source(path, text, scan(text), headers.included_by(text), path in planted) for path, text in texts.items()]
+    sources = [Source(path, text, scan(text), headers.included_by(text), path in options.planted) for path, text in texts.items()]
     alias_conventions(sources)
     for number, batch in enumerate(plan(sources, options.size, options.by_folder)):
         unit = batch[0].path

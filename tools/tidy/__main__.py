@@ -1,7 +1,7 @@
-"""The repository lint: python3 -m tools.tidy [--self-test] [--build BUILD] [--objects BUILD] [--format]
+"""The repository lint: python3 -m tools.tidy [--self-test] [--build BUILD] | --objects BUILD | --format
 
 Prints findings as path:line: rule: message, then a count of checks. --self-test also proves that each check still finds what it is
-there to find; --objects looks into the object files of a build as well. --build runs clang-tidy, with the compile commands of a build.
+there to find. --build runs clang-tidy, with the compile commands of a build. --objects checks only the object files of a build.
 --format formats the C++ files that the lint checks, writes the configuration reference, and does nothing else.
 """
 import argparse
@@ -44,7 +44,7 @@ def run_linters(repository, build):
     return results
 
 
-def run_checks(repository, build, commands):
+def run_checks(repository, commands):
     """Prints findings; returns the names of the checks that passed, failed and were skipped."""
     passed, failed, skipped = [], [], []
     for name, check in CHECKS.items():
@@ -56,14 +56,16 @@ def run_checks(repository, build, commands):
         for finding in findings or []:
             print(finding)
         (skipped if findings is None else failed if findings else passed).append(name)
-    if build:
-        findings = banned.check_objects(repository, build)
-        for finding in findings or []:
-            print(finding)
-        (skipped if findings is None else failed if findings else passed).append('object files')
-        if findings is None:
-            print(f'SKIPPED: object files: no nm, or nothing built in {build}')
     return passed, failed, skipped
+
+
+def check_objects(repository, build):
+    findings = banned.check_objects(repository, build)
+    if findings is None:
+        print(f'The object files cannot be checked: there is no nm, or nothing is built in {build}')
+        return 1
+    print(*findings, sep='\n')
+    return 1 if findings else 0
 
 
 def self_test():
@@ -84,7 +86,9 @@ def main():
     if options.format:
         (repository.root / docs.REFERENCE).write_text(docs.configuration_reference(repository), encoding='utf-8')
         return linters.reformat(repository, new_files(repository) or [])
-    passed, failed, skipped = run_checks(repository, options.objects, options.build)
+    if options.objects:
+        return check_objects(repository, options.objects)
+    passed, failed, skipped = run_checks(repository, options.build)
     if failed:
         print('failed: ' + ', '.join(failed))
     good, bad = self_test() if options.self_test else (0, 0)

@@ -16,6 +16,7 @@ class TranslationUnit:
     output: pathlib.Path
     # Without the compiler, the input, the output and the precompiled header.
     flags: list[str]
+    precompiled: pathlib.Path | None = None
 
 
 def _flags(command: str) -> list[str]:
@@ -35,5 +36,7 @@ def translation_units(root: pathlib.Path, build: pathlib.Path) -> list[Translati
             sources = [str(file.relative_to(root))]
         else:
             sources = _SOURCE.findall(file.read_text()) if file.name == 'batch.cc' else []
-        units.append(TranslationUnit(output[2], sources, pathlib.Path(entry['directory'], output[1]), _flags(entry['command'])))
+        precompiled = re.search(r' -Xclang -include-pch -Xclang (\S+)', entry['command'])
+        units.append(TranslationUnit(output[2], sources, pathlib.Path(entry['directory'], output[1]), _flags(entry['command']),
+                                     pathlib.Path(precompiled[1]) if precompiled else None))
     return units

@@ -42,7 +42,7 @@ def _scripts(repository):
 
 def _sources(repository):
     """dohle_module finds sources by name, so a .cc below src/ is built if its module is; elsewhere a CMakeLists.txt must name it."""
-    lists = [path for path in repository.paths if path.endswith(('CMakeLists.txt', '.cmake'))]
+    lists = [path for path in repository.paths if path.endswith(('CMakeLists.txt', '.cmake', 'tools/tidy/linters.py'))]
     findings = []
     for path in repository.cpp:
         if not path.endswith('.cc'):

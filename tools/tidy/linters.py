@@ -1,11 +1,13 @@
 """clang-format, clang-tidy and shellcheck, on the given files."""
 import concurrent.futures
+import functools
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 from .compile_commands import TranslationUnit, translation_units
 from .includes import Headers
@@ -14,14 +16,19 @@ from .repository import Finding, Repository
 CLANG_FORMAT = 'clang-format-19'
 CLANG_TIDY = 'clang-tidy-19'
 PLANNER = pathlib.Path(__file__).resolve().parents[1] / 'batches' / 'plan.py'
+SCOPE_PLUGIN = pathlib.Path(__file__).with_name('scope_plugin.cc')
+PLUGIN_FLAGS = ['-std=c++20', '-isystem', '/usr/lib/llvm-19/include']
+# The flags that decide how a source is parsed. A precompiled header is rejected without its optimization level.
+_PARSER_FLAGS = ('-D', '-I', '-i', '/', '-std', '-msse', '-pthread', '-O')
 _DIAGNOSTIC = re.compile(r'^([^:\n]+):(\d+):\d+: (?:warning|error|note(?=.*\[SC)): (.*)', re.MULTILINE)
 _SHELL = re.compile(r'#!\s*/(?:usr/)?bin/(?:env +)?(?:ba)?sh\b')
 
 
-def _run(repository: Repository, rule: str, command: list[str]) -> list[Finding]:
+def _run(repository: Repository, rule: str, command: list[str], environment: dict[str, str] | None = None) -> list[Finding]:
     if shutil.which(command[0]) is None:
-        return [Finding('tools/dev/debian-packages-test.txt', 1, rule, f'{command[0]} is not installed; `make test-packages` installs it')]
-    ran = subprocess.run(command, cwd=repository.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace', check=False)
+        return [Finding('tools/dev/debian-packages-lint.txt', 1, rule, f'{command[0]} is not installed; `make lint-packages` installs it')]
+    ran = subprocess.run(command, cwd=repository.root, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace',
+                         check=False)
     if ran.returncode == 0:
         return []
     found = [Finding(os.path.relpath(repository.root / path, repository.root), int(line), rule, message)
@@ -62,12 +69,26 @@ def _sources_to_compile(repository: Repository, paths: list[str], built: set[str
 
 
 def _batches(repository: Repository, sources: list[str], out: pathlib.Path) -> list[str]:
-    """Most of clang-tidy's time goes into the standard library's headers, so it reads the sources of a target together."""
+    """Most of clang-tidy's time goes into parsing headers, so it reads the sources of a target together."""
     root = repository.root.resolve()
     folder = root.joinpath(*pathlib.PurePath(sources[0]).parts[:-1][:2])
     planned = subprocess.run([sys.executable, str(PLANNER), '--root', str(root), '--folder', str(folder), '--out', str(out), '--size', '40',
-                              '--mix-planted', *(str(root / source) for source in sources)], capture_output=True, text=True, check=True)
+                              *(str(root / source) for source in sources)], capture_output=True, text=True, check=True)
     return planned.stdout.splitlines()
+
+
+@functools.cache
+def _scope_plugin() -> tuple[tempfile.TemporaryDirectory[str], str]:
+    """The built plugin, and the directory that holds it until the process ends."""
+    folder = tempfile.TemporaryDirectory()
+    library = f'{folder.name}/scope_plugin.so'
+    subprocess.run(['clang++-19', *PLUGIN_FLAGS, '-shared', '-fPIC', str(SCOPE_PLUGIN), '-o', library], check=True)
+    return folder, library
+
+
+def _parser_flags(unit: TranslationUnit) -> tuple[str, ...]:
+    precompiled = ['-Xclang', '-include-pch', '-Xclang', str(unit.precompiled)] if unit.precompiled and unit.precompiled.exists() else []
+    return (*(flag for flag in unit.flags if flag.startswith(_PARSER_FLAGS)), *precompiled)
 
 
 def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) -> list[Finding]:
@@ -80,19 +101,22 @@ def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) ->
         if path.endswith('.cc') and path.startswith(('examples/', 'tests/compat/')):
             flags = ['-std=c++20', f'-I{repository.root.resolve()}/include', f'-I{repository.root.resolve()}/examples/streams']
             unit_of.setdefault(path, TranslationUnit('', [path], build, flags))
+    if repository.exists(plugin := 'tools/tidy/scope_plugin.cc'):
+        unit_of[plugin] = TranslationUnit('', [plugin], build, PLUGIN_FLAGS)
     chosen, unreached = _sources_to_compile(repository, paths, set(unit_of))
     groups: dict[tuple[tuple[str, ...], str], list[str]] = {}
     for source in sorted(chosen):
-        flags = [flag for flag in unit_of[source].flags if flag.startswith(('-D', '-I', '-i', '/', '-std', '-msse', '-pthread'))]
         # Each fuzz target, like each program, defines the same entry point.
-        groups.setdefault((tuple(flags), source if source.endswith('_fuzz.cc') or not unit_of[source].target else ''), []).append(source)
+        groups.setdefault((_parser_flags(unit_of[source]), source if source.endswith('_fuzz.cc') or not unit_of[source].target else ''), []).append(source)
     only_these = '(^|/)(' + '|'.join(path.replace('.', r'\.') for path in paths) + ')$'
     root = repository.root.resolve()
-    commands = [[CLANG_TIDY, '--quiet', f'--config-file={root}/.clang-tidy', f'--header-filter={only_these}', batch, '--', f'-iquote{root}', *flags]
+    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config-file={root}/.clang-tidy', f'--header-filter={only_these}']
+    environment = dict(os.environ, DOHLE_LINT_FILES=only_these)
+    commands = [[*tidy, batch, '--', f'-iquote{root}', *flags]
                 for number, ((flags, _), sources) in enumerate(groups.items())
                 for batch in _batches(repository, sources, build.resolve() / 'lint' / str(number))]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as workers:
-        results = list(workers.map(lambda command: _run(repository, 'clang-tidy', command), commands))
+        results = list(workers.map(lambda command: _run(repository, 'clang-tidy', command, environment), commands))
     # An exempt source that is only read for its header has no findings of its own, unless it does not compile.
     findings = {finding for found in results for finding in found if finding.path not in chosen - set(paths) or 'clang-diagnostic-error' in finding.message}
     return sorted(findings, key=str) + [Finding(path, 1, 'clang-tidy', 'the build compiles no source that holds or includes it') for path in unreached]

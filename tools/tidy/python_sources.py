@@ -14,7 +14,7 @@ def _findings(repository: Repository, rule: str, command: list[str], paths: list
     if not paths:
         return []
     if shutil.which(command[0]) is None:
-        return [Finding(paths[0], 1, rule, f'{command[0]} is not installed; `make test-packages` installs it')]
+        return [Finding(paths[0], 1, rule, f'{command[0]} is not installed; `make lint-packages` installs it')]
     ran = subprocess.run(command + paths, cwd=repository.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if ran.returncode == 0:
         return []
