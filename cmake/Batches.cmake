@@ -26,9 +26,7 @@ endfunction()
 
 # Optimizing the cases of a unit test takes longer than running them unoptimized. The code under test keeps its flags.
 function(dohle_skip_optimization target)
-  if(NOT DOHLE_SANITIZE)
-    target_compile_options(${target} PRIVATE -O0 -fno-profile-use)
-  endif()
+  target_compile_options(${target} PRIVATE -O0 -fno-profile-use)
 endfunction()
 
 function(dohle_precompile target kind)
@@ -47,7 +45,7 @@ endif()
 # For sources of the current folder that no record passes through: without inlining they compile in less than half the time.
 function(dohle_optimize_for_size)
   file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  if((CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION) AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Attributes in place of -Oz, which would need a precompiled header of its own.
     set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS
                                 "-fno-profile-use;-fno-profile-generate;-mllvm;-force-attribute=minsize;-mllvm;-force-attribute=optsize")
@@ -66,7 +64,7 @@ function(dohle_batch target)
     dohle_skip_optimization(${target})
   else()
     # Small batches keep a rebuild short; large ones repeat less work.
-    if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    if(CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE)
       set(arguments --size 40)
     else()
       set(arguments --size 12)
