@@ -1,7 +1,10 @@
 # The commands a person needs. `make` alone lists them.
 BUILD  := build/release
-JOBS   ?= $(shell nproc)
 PREFIX ?= /usr/local
+# JOBS=n sets the number of compilers; by default it follows the cores and the memory.
+export JOBS
+# The Debian packages of a command: $(call install,test lint) installs those of the build and of two more lists.
+install = tools/dev/packages.sh tools/dev/debian-packages.txt $(1:%=tools/dev/debian-packages-%.txt)
 
 .PHONY: help
 help:
@@ -11,38 +14,40 @@ help:
 	@echo 'make connect-demo   a growing table from one PostgreSQL to another, by a Connect worker'
 	@echo 'make mirror-demo    two clusters and a mirror; the first is killed, and a consumer group continues on the second'
 	@echo 'make streams-demo   two instances of a word count; one is killed, and the counts stay exact'
-	@echo 'make test       build, then lint, unit tests, simulation and a short end-to-end run of every component'
+	@echo 'make test       build, then unit tests, simulation and a short end-to-end run of every component'
 	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, packages, faults on real nodes"
 	@echo 'make build      build the release binary; bin/ works with it'
 	@echo 'make bench      the full benchmarks (most of an hour; small ones are part of make test-interop)'
 	@echo 'make sim        simulated scenarios: SEEDS=n, FIRST=s, SCENARIO=x, SEED=s, BRIEF=1'
 	@echo 'make mutants    plant bugs, one at a time, and check that the scenarios catch each'
-	@echo 'make lint       the lint alone, with clang-tidy'
+	@echo 'make lint       the lint, with clang-tidy'
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
-	@echo 'make test-long  TIER=sanitizers, mutants, seeds, fuzz, crash, librdkafka, releases, connectors, upgrade, arm64 or soak; hours'
+	@echo 'make test-long  TIER=shards, sanitizers, mutants, seeds, fuzz, crash, librdkafka, releases, connectors, upgrade, arm64 or soak; hours'
 	@echo 'make format     clang-format over the sources that the lint checks; writes docs/CONFIGURATION.md'
 	@echo 'make install    install below PREFIX ($(PREFIX))'
 	@echo 'make package    Debian packages of the node and of the client library, in build/packages'
 	@echo 'make image      a container image called dohle (IMAGE=name), by docker or podman'
-	@echo 'make packages   install the Debian packages alone'
+	@echo 'make packages   install the Debian packages of the build; test-packages, lint-packages, interop-packages: also those of that command'
 	@echo 'make clean      remove build/; ./data stays'
 
-.PHONY: packages
+.PHONY: packages test-packages lint-packages interop-packages
 packages:
-	@tools/dev/packages.sh tools/dev/debian-packages.txt
-
-.PHONY: test-packages
-test-packages: packages
-	@tools/dev/packages.sh tools/dev/debian-packages-test.txt
+	@$(call install)
+test-packages:
+	@$(call install,test)
+lint-packages:
+	@$(call install,lint)
+interop-packages:
+	@$(call install,test servers sanitize interop)
 
 .PHONY: configure
 configure: packages
 	@test -f $(BUILD)/build.ninja || cmake --preset release
 
 .PHONY: build
-build: configure
-	cmake --build $(BUILD) -j $(JOBS) --target dohle
+build: packages
+	@tools/dev/build.py dohle
 
 .PHONY: run
 run: build
@@ -69,54 +74,57 @@ test: test-packages
 	@python3 tools/dev/test.py --suite test
 
 .PHONY: test-interop
-test-interop: test-packages
-	@tools/dev/interop_packages.sh
+test-interop: interop-packages
+	@tools/dev/fetch_jars.sh
 	@python3 tools/dev/test.py --suite interop
 
 SEEDS ?= 400
 .PHONY: sim
-sim: test-packages configure
-	cmake --build $(BUILD) -j $(JOBS) --target dohle_simulator
+sim: packages
+	@tools/dev/build.py dohle_simulator
 	@python3 tests/scenarios/simulate.py --seeds $(SEEDS) $(if $(FIRST),--first $(FIRST)) $(if $(BRIEF),--brief) \
 	  $(if $(SCENARIO),--scenario $(SCENARIO)) $(if $(SEED),--seed $(SEED))
 
 TRIES ?= 500
 .PHONY: mutants
-mutants: test-packages
+mutants: packages
 	cmake --preset release
-	cmake --build $(BUILD) -j $(JOBS) --target dohle_simulator dohle_planted dohle
+	@tools/dev/build.py dohle_simulator dohle_planted dohle
 	@python3 tests/scenarios/mutants.py --tries $(TRIES) $(if $(MUTANT),--mutant $(MUTANT))
 
 .PHONY: bench
 bench: build
 	@python3 tools/dev/test.py --bench
 
+# In a build directory of its own, so that it can run beside the tests.
 .PHONY: lint
-lint: test-packages configure
-	@cmake --build $(BUILD) --target dohle_generated
-	@python3 -m tools.tidy --build $(BUILD)
+lint: lint-packages
+	@cmake --preset release -B build/lint --log-level=warning >/dev/null
+	@cmake --build build/lint --target dohle_generated dohle_precompiled_product dohle_precompiled_tests >/dev/null
+	@python3 -m tools.tidy --self-test --build build/lint
 
 .PHONY: sanitize
-sanitize: test-packages
-	@python3 tools/dev/test.py --preset asan && python3 tools/dev/test.py --preset tsan
+sanitize:
+	@$(call install,test servers sanitize)
+	@python3 tools/dev/test.py --preset asan; status=$$?; python3 tools/dev/test.py --preset tsan && exit $$status
 
 .PHONY: fuzz
-fuzz: test-packages
+fuzz:
+	@$(call install,sanitize)
 	@tools/dev/fuzz.py --seconds $(or $(SECONDS),60) $(addprefix --target ,$(TARGET))
 
-# What the tiers run on is built by `make test`.
 .PHONY: test-long
-test-long: test-packages
+test-long: interop-packages
 	@tools/dev/test_long.py $(TIER)
 
 .PHONY: format
-format:
+format: lint-packages
 	@python3 -m tools.tidy --format
 
 # The node with its tools, and the client library.
 .PHONY: all
 all: build
-	cmake --build $(BUILD) -j $(JOBS) --target dohle_library dohle_streams_library
+	@tools/dev/build.py dohle_library dohle_streams_library
 
 .PHONY: install
 install: all

@@ -2,6 +2,15 @@
 add_test(NAME lint COMMAND ${Python3_EXECUTABLE} -m tools.tidy --self-test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(lint PROPERTIES TIMEOUT 120 LABELS lint)
 
+if(NOT DOHLE_SANITIZE)
+  add_test(NAME object_files COMMAND ${Python3_EXECUTABLE} -m tools.tidy --objects ${CMAKE_BINARY_DIR} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(object_files PROPERTIES TIMEOUT 300 LABELS unit)
+endif()
+
+# What most tiers run. tools/dev/suites.py names the other targets that a tier needs.
+add_custom_target(tier_programs)
+add_dependencies(tier_programs dohle)
+
 # The load generator of tests/bench, and the floor it is driven against.
 file(GLOB load CONFIGURE_DEPENDS bench/load/*.cc)
 add_executable(dohle_load ${load})
@@ -25,6 +34,7 @@ find_library(RDKAFKA_LIBRARY rdkafka)
 find_path(RDKAFKA_HEADERS librdkafka/rdkafka.h)
 if(RDKAFKA_LIBRARY AND RDKAFKA_HEADERS)
   add_executable(crash_workload crash/workload.cc)
+  add_dependencies(tier_programs crash_workload)
   target_link_libraries(crash_workload PRIVATE ${RDKAFKA_LIBRARY} Threads::Threads)
   # Of what it calls nothing is instrumented.
   target_compile_options(crash_workload PRIVATE -fno-sanitize=all)
@@ -32,6 +42,7 @@ if(RDKAFKA_LIBRARY AND RDKAFKA_HEADERS)
 endif()
 # The loads of tests/bench/clients, as programs that use the library.
 if(DOHLE_LIBRARY)
+  add_dependencies(tier_programs dohle_library)
   add_executable(dohle_client_load bench/clients/own.cc)
   add_dependencies(dohle_client_load dohle_library)
   target_include_directories(dohle_client_load PRIVATE ${CMAKE_SOURCE_DIR}/include)
@@ -69,5 +80,5 @@ add_test(NAME bench_tables COMMAND ${Python3_EXECUTABLE} -m unittest tests.bench
 set_tests_properties(bench_tables PROPERTIES TIMEOUT 60 LABELS unit)
 add_test(NAME batches COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/batches -p plan_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(batches PROPERTIES TIMEOUT 60 LABELS unit)
-add_test(NAME runner COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/dev -p runner_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(runner PROPERTIES TIMEOUT 60 LABELS unit)
+add_test(NAME runner COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/dev -p *_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(runner PROPERTIES TIMEOUT 300 LABELS unit)

@@ -13,6 +13,7 @@ import os
 import pathlib
 import re
 import resource
+import signal
 import subprocess
 import sys
 
@@ -114,10 +115,11 @@ def execute(program, scenario, seed, without=(), mutant=None):
     scenario = drawn(scenario, seed, without)
     command = command_of(program, '/dev/stdin', seed, False) if scenario.text else command_of(program, scenario.path, seed, scenario.brief, without)
     environment = dict(os.environ, DOHLE_MUTANT=mutant) if mutant else None
-    try:
-        done = subprocess.run(command, input=scenario.text, capture_output=True, text=True, timeout=scenario.time_limit_s, errors='replace', env=environment)
-    except subprocess.TimeoutExpired:
-        return '', 'invariant broken: it ran for %d s of this machine' % scenario.time_limit_s, -1
+    # The limit is on CPU time, because seeds run at a low priority beside other tests.
+    done = subprocess.run(['prlimit', f'--cpu={scenario.time_limit_s}:{scenario.time_limit_s + 1}', *command], input=scenario.text,
+                          capture_output=True, text=True, errors='replace', env=environment)
+    if done.returncode == -signal.SIGXCPU:
+        return '', f'invariant broken: it used {scenario.time_limit_s} s of CPU', -1
     return done.stdout, done.stderr, done.returncode
 
 

@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 postgres=$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | tail -n 1)
 if [ ! -x "$postgres/initdb" ]; then
-  echo "PostgreSQL is missing: apt install postgresql, or make test-packages." >&2
+  echo "PostgreSQL is missing: apt install postgresql." >&2
   exit 1
 fi
 work=$(mktemp -d)

@@ -1,22 +1,115 @@
-"""Which tiers belong to `make test` and which to `make test-interop`, and which skips CI tolerates."""
-import re
+"""Which tiers each command runs, with how many shards, in what order and with which limits: see docs/TESTING.md.
 
-# With the lint and the unit tests: the simulation, and a short end-to-end run of each component that needs only Debian packages.
-TEST = ['scenarios', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev', 'node/compatibility', 'node/connect_demo', 'oracle/tools',
-        'compat/kcat', 'compat/library', 'compat/connect_rest', 'compat/connect_schemas', 'crash/kill', 'cluster/kill', 'node/getting_started', 'console/api', 'compat/mirror', 'node/secure_cluster']
-# They test a worker against an external system, and the broker only stores the records. The suites run them with one shard, `make test-long` with four.
+A tier is named `kind/name`. In the lists below, a kind stands for all of its tiers.
+"""
+import dataclasses
+import re
+from collections.abc import Iterable
+
+# Tiers that ctest runs, with their labels.
+CTEST_LABELS = {'unit': 'unit|fuzz', 'microbenchmarks': 'bench'}
+
+# `make test`: unit tests, simulation, and a short end-to-end run of each component without another project's server. The rest is `make test-interop`.
+TEST = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'scenarios/speed', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev',
+        'node/compatibility', 'oracle/tools', 'compat/kcat', 'compat/library', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started',
+        'console/api', 'compat/mirror', 'node/secure_cluster']
+# From a fresh clone, the build included.
+TARGET_MINUTES = {'test': 25, 'interop': 35}
+
+# They test a worker against an external system, and the broker only stores the records.
 CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databases', 'elasticsearch', 'mysql', 'odbc', 'property', 's3', 'search',
                                                     'snapshots', 'tables', 'values')]
-# What no package can give a machine.
+# They start no node, or choose its shards themselves.
+WITHOUT_SHARDS = [*CTEST_LABELS, 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/kafka_broker', 'compat/console_kafka',
+                  'node/compatibility', 'node/package']
+# A tier runs with one shard and with four. These lists say which of the two runs is left to `make test-long TIER=shards`.
+# The subject is a program beside the node.
+ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
+                  'compat/mirror', 'compat/mirror_takeover', 'compat/mirror_kafka', 'compat/mirror_migration', 'compat/mirror_secured', 'bench/mirror',
+                  'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/kerberos', 'compat/security', 'bench/share',
+                  'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
+                  'node/connect_demo', 'node/streams_demo', 'bench/clients', 'bench/streams']
+# They are expensive. With four shards, requests both stay on a shard and cross to another.
+ONLY_FOUR_SHARDS: list[str] = []
+
+# Nothing in them depends on real time. They run one after the other, on the CPU that the other tiers leave.
+BACKGROUND = ['scenarios/seeds', 'scenarios/swarm', 'scenarios/mutants', 'builds']
+# They measure time or memory.
+ALONE = ['bench', 'scenarios/speed', 'node/overload', 'node/hostile']
+# All other tiers run side by side, these first.
+LONGEST: list[str] = []
+AT_ONCE = 6
+
+# The CMake targets that a tier runs, in addition to `tier_programs`.
+TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['all'], 'bench': ['all'], 'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_planted'],
+           'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
+           'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library']}
+# Seconds for one run with one number of shards, by kind.
+LIMITS_S = {'unit': 600, 'microbenchmarks': 300, 'compat': 720, 'oracle': 480, 'bench': 240, 'node': 480, 'scenarios': 600, 'crash': 800, 'cluster': 640,
+            'console': 640}
+DEFAULT_LIMIT_S = 320
+
+# What `make sanitize` runs. A tier that measures memory or speed would measure the sanitizer.
+SANITIZED = ['unit', 'scenarios/seeds', 'node/start', 'node/fetch', 'node/tools', 'node/hostile', 'compat/kcat', 'crash/kill', 'crash/disk',
+             'compat/transactions', 'compat/consumer_protocol', 'compat/compaction', 'compat/registry',
+             *(f'compat/connect_{name}' for name in ('changes', 'databases', 'exactly_once', 'plugins', 'rest', 'schemas', 'search', 'tables', 'worker',
+                                                     'values', 'property', 'binlog', 'snapshots', 's3'))]
+# The thread sanitizer finds nothing in one thread, and is too slow for the time limits of node/hostile.
+NOT_FOR_THREADS = ['scenarios/seeds', 'node/hostile']
+SANITIZED_AT_ONCE = 4
+
+# Reasons for a skip that no package can remove.
 MACHINE_LIMITS = re.compile(r'neither docker nor podman has an engine|runs no container here|connections: a process may have|needs root|only root may|'
                             r'networks of its own|images of disks: (?!no mkfs)|the instructions were counted with')
-# From a fresh clone, the build included; CI runs both.
-TARGET_MINUTES = {'test': 25, 'interop': 40}
 
 
-def suite_of(tier: str) -> str:
-    """`tier` is kind/name. A new tier is part of `make test-interop` until it is listed here."""
-    return 'test' if tier in TEST or tier.partition('/')[0] in TEST else 'interop'
+def is_in(tier: str, names: Iterable[str]) -> bool:
+    return tier in names or tier.partition('/')[0] in names
+
+
+def shard_counts(tier: str, suite: str | None) -> list[int]:
+    if is_in(tier, WITHOUT_SHARDS):
+        return [] if suite == 'shards' else [1]
+    usual = [1] if is_in(tier, ONLY_ONE_SHARD) else [4] if is_in(tier, ONLY_FOUR_SHARDS) else [1, 4]
+    return [count for count in (1, 4) if count not in usual] if suite == 'shards' else usual
+
+
+def belongs_to(tier: str, suite: str) -> bool:
+    if suite == 'shards':
+        return bool(shard_counts(tier, suite))
+    return is_in(tier, TEST) == (suite == 'test')
+
+
+def sanitized(preset: str) -> list[str]:
+    return [tier for tier in SANITIZED if preset != 'tsan' or tier not in NOT_FOR_THREADS]
+
+
+def limit_s(tier: str) -> int:
+    return LIMITS_S.get(tier.partition('/')[0], DEFAULT_LIMIT_S)
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    # Built before anything runs.
+    first_targets: list[str]
+    side_by_side: list[str]
+    # Built meanwhile, and followed by the tiers of `after_build`.
+    later_targets: list[str]
+    after_build: list[str]
+    alone: list[str]
+
+
+def _targets(tiers: list[str]) -> set[str]:
+    return {target for name, targets in TARGETS.items() for target in targets if any(is_in(tier, [name]) for tier in tiers)}
+
+
+def plan(tiers: list[str]) -> Plan:
+    alone = [tier for tier in tiers if is_in(tier, ALONE)]
+    after_build = [tier for tier in tiers if is_in(tier, [*CTEST_LABELS, *BACKGROUND])]
+    rank = {tier: at for at, tier in enumerate(LONGEST)}
+    side_by_side = sorted((tier for tier in tiers if tier not in alone + after_build), key=lambda tier: rank.get(tier, len(rank)))
+    first = {'tier_programs'} | _targets(side_by_side)
+    return Plan(sorted(first), side_by_side, sorted(_targets(after_build + alone) - first), after_build, alone)
 
 
 def avoidable_skips(output: str, is_skipped: bool) -> list[str]:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Runs one of the long tiers: `make test-long TIER=x`.
 
+    shards       each tier of a node with the number of shards that `make test` and `make test-interop` leave out
     sanitizers   unit tests, seeds and real nodes under ASan with UBSan, then TSan
     mutants      all planted bugs
     seeds        DOHLE_SEEDS brief simulated lives (default 100000), each scenario's from seed DOHLE_FIRST_SEED on
@@ -10,11 +11,10 @@
     librdkafka   all of librdkafka's own tests that pass on Apache Kafka, for both protocols of consumer groups
     releases     directories of every release of Apache Kafka from 3.9 to 4.4, taken over and given back
     connectors   the tiers of the database, search and S3 connectors, against a broker with four shards
-    upgrade      a running cluster of commit 4775288 is upgraded node by node under load; DOHLE_OLD may name its binary
+    upgrade      running clusters of commits 4775288 and 9bcd7c80, or of those in FROM, are upgraded node by node under load
     arm64        cross-compiles for aarch64, and runs unit tests and a produce and consume under qemu-user
 
-Runs on what is built, but for sanitizers, mutants, seeds, fuzz, upgrade and arm64, which build what they need. The last line says what came out; the exit status is that
-of the tier.
+The last line is a summary, and the exit status is that of the tier.
 """
 import argparse
 import collections
@@ -32,9 +32,13 @@ BINARY = ROOT / 'build' / 'release' / 'dohle'
 COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
 PLANTED = re.compile(r'^\d+ planted, \d+ caught$', re.MULTILINE)
 FUZZ_TARGET_S = 15 * 60
+# The others build what they need.
+NEEDS_THE_BINARY = ['crash', 'soak', 'librdkafka', 'releases', 'upgrade']
 
 
 def commands(tier):
+    if tier == 'shards':
+        return [['tools/dev/test.py', '--suite', 'shards']]
     if tier == 'sanitizers':
         return [['make', 'sanitize']]
     if tier == 'mutants':
@@ -51,9 +55,9 @@ def commands(tier):
     if tier == 'releases':
         return [['tests/compat/takeover_releases/run', 'all']]
     if tier == 'connectors':
-        return [['tools/dev/test.py', '--no-build', '--shards', '4', *(f'--tier={name}' for name in suites.CONNECTORS)]]
+        return [['tools/dev/test.py', '--shards', '4', *(f'--tier={name}' for name in suites.CONNECTORS)]]
     if tier == 'upgrade':
-        return [['tests/upgrade/run']]
+        return [['tests/upgrade/run', *os.environ.get('FROM', '').split()]]
     if tier == 'arm64':
         return [['tests/arm64/run']]
     return [['tests/soak/run']]
@@ -85,10 +89,12 @@ def outcome(results):
 
 def main():
     parser = argparse.ArgumentParser(description='Runs one of the long tiers.')
-    parser.add_argument('tier', choices=['sanitizers', 'mutants', 'seeds', 'fuzz', 'crash', 'soak', 'librdkafka', 'releases', 'connectors', 'upgrade', 'arm64'])
+    parser.add_argument('tier', choices=['shards', 'sanitizers', 'mutants', 'seeds', 'fuzz', 'crash', 'soak', 'librdkafka', 'releases', 'connectors', 'upgrade', 'arm64'])
     tier = parser.parse_args().tier
     environment = dict({'DOHLE_CRASH_SECONDS': '3600', 'DOHLE_SHARDS': '2', 'DOHLE': str(BINARY)}, **os.environ)
     started = time.monotonic()
+    if tier in NEEDS_THE_BINARY and 'DOHLE' not in os.environ and subprocess.run([ROOT / 'tools/dev/build.py', 'tier_programs'], check=False).returncode:
+        return 1
     results = [run(command, environment) for command in commands(tier)]
     print(f'{tier}, {time.monotonic() - started:.0f} s: {outcome(results)}')
     # 77: skipped.

@@ -1,0 +1,32 @@
+import pathlib
+import tempfile
+import unittest
+
+import build
+
+GIB = 1 << 30
+
+
+class Memory(unittest.TestCase):
+    def available(self, **limits):
+        with tempfile.TemporaryDirectory() as folder:
+            files = {'proc/meminfo': f'MemTotal: {16 << 20} kB\nMemAvailable:    {6 << 20} kB\nSwapFree:   {2 << 20} kB\n'}
+            files.update({f'sys/fs/cgroup/{name}': f'{limit}\n' for name, limit in limits.items()})
+            for name, text in files.items():
+                pathlib.Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+                pathlib.Path(folder, name).write_text(text)
+            return build.available_memory(pathlib.Path(folder))
+
+    def test_lower_limit_of_a_container_counts(self):
+        self.assertEqual(self.available(), 8 * GIB)
+        self.assertEqual(self.available(**{'memory.max': 'max'}), 8 * GIB)
+        self.assertEqual(self.available(**{'memory.max': GIB}), GIB)
+        self.assertEqual(self.available(**{'memory/memory.limit_in_bytes': 2 * GIB}), 2 * GIB)
+
+    def test_compilers_fit_the_cores_and_the_memory(self):
+        self.assertEqual(build.jobs_for(2, 24 * GIB), 2)
+        self.assertEqual(build.jobs_for(64, 3 * build.MEMORY_PER_JOB + 1), 3)
+
+    def test_too_little_memory_gets_one_sentence(self):
+        with self.assertRaisesRegex(SystemExit, r'^[^.\n]*only 512 MiB[^.\n]*add memory[^.\n]*\.$'):
+            build.jobs_for(2, GIB // 2)

@@ -1,0 +1,84 @@
+"""packages.sh against a mock of Debian's tools, in which installing a package starts its service unless policy-rc.d forbids it."""
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+MOCKS = {
+    'id': 'echo "${USER_ID:-0}"',
+    'dpkg-query': '[ "$1" = -W ] && exec cat "$DOHLE_SYSTEM_ROOT/installed"; printf "%s\\n" "/lib/systemd/system/$2.service" "/usr/bin/$2"',
+    'systemctl': 'echo "$*" >>"$DOHLE_SYSTEM_ROOT/systemctl"',
+    'apt-get': '''
+        cd "$DOHLE_SYSTEM_ROOT"
+        case "$*" in *" install "*) ;; *) exit 0 ;; esac
+        for package in $(echo "$*" | sed 's/.*--no-install-recommends//'); do
+          [ "$package" != unknown ] || { echo "E: Unable to locate package $package"; exit 100; }
+          [ "$package" != unreachable ] || { echo "E: Failed to fetch $package"; exit 100; }
+          echo "installed $package" >>installed
+          if [ ! -x usr/sbin/policy-rc.d ] || usr/sbin/policy-rc.d "$package" start; then echo "$package" >>started; fi
+        done''',
+}
+
+
+class Packages(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = pathlib.Path(folder.name)
+        for name in ('bin', 'usr/sbin'):
+            (self.root / name).mkdir(parents=True)
+        for name in ('cat', 'chmod', 'cut', 'env', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tee', 'xargs', 'echo'):
+            (self.root / 'bin' / name).symlink_to(shutil.which(name))
+        for name, text in MOCKS.items():
+            self.program(f'bin/{name}', text)
+        (self.root / 'installed').write_text('installed own-server\nconfig-files removed\n')
+
+    def program(self, name, text):
+        (self.root / name).write_text(f'#!/bin/sh\n{text}\n')
+        (self.root / name).chmod(0o755)
+
+    def install(self, *packages, user_id=0):
+        (self.root / 'list').write_text(''.join(f'{line}\n' for line in ('# a comment', *packages)))
+        return subprocess.run([HERE / 'packages.sh', self.root / 'list'], capture_output=True, text=True, check=False,
+                              env={'PATH': f'{self.root}/bin', 'DOHLE_SYSTEM_ROOT': str(self.root), 'USER_ID': str(user_id), 'TMPDIR': str(self.root)})
+
+    def assert_fails_with_one_line(self, ran, text):
+        self.assertEqual((ran.returncode, len(ran.stderr.splitlines())), (1, 1), ran.stderr)
+        self.assertIn(text, ran.stderr)
+
+    def test_new_services_are_neither_started_nor_enabled(self):
+        ran = self.install('own-server', 'server', 'removed', 'sed:not-needed', 'absent:needed')
+        self.assertEqual((ran.returncode, ran.stdout), (0, 'Installing Debian packages: needed removed server\n'), ran.stderr)
+        self.assertFalse((self.root / 'started').exists())
+        self.assertEqual((self.root / 'systemctl').read_text().split('\n'), ['disable needed.service', 'disable removed.service', 'disable server.service', ''])
+        self.assertFalse((self.root / 'usr/sbin/policy-rc.d').exists())
+
+    def test_policy_of_the_administrator_stays(self):
+        self.program('usr/sbin/policy-rc.d', 'exit 0')
+        self.assertEqual(self.install('server').returncode, 0)
+        self.assertEqual((self.root / 'started').read_text(), 'server\n')
+        self.assertIn('exit 0', (self.root / 'usr/sbin/policy-rc.d').read_text())
+
+    def test_installed_packages_need_no_root(self):
+        self.assertEqual(self.install('own-server', user_id=1000).returncode, 0)
+
+    def test_machine_without_root_gets_one_sentence(self):
+        self.assert_fails_with_one_line(self.install('server', user_id=1000), 'apt-get install --no-install-recommends server')
+        self.program('bin/sudo', 'exit 1')
+        self.assert_fails_with_one_line(self.install('server', user_id=1000), 'ask an administrator')
+
+    def test_machine_without_a_package_gets_one_sentence(self):
+        self.assert_fails_with_one_line(self.install('unknown'), 'lack unknown')
+        self.assert_fails_with_one_line(self.install('unreachable'), 'Failed to fetch unreachable')
+        self.assertFalse((self.root / 'usr/sbin/policy-rc.d').exists())
+        (self.root / 'bin/apt-get').unlink()
+        self.assert_fails_with_one_line(self.install('server'), 'build on Debian 12')
+
+    def test_make_test_installs_no_server(self):
+        planned = subprocess.run(['make', '--dry-run', 'test'], cwd=HERE.parents[1], capture_output=True, text=True, check=True).stdout
+        lists = [HERE.parents[1] / word for word in planned.split() if word.endswith('.txt')]
+        packages = {package for path in lists for package in path.read_text().splitlines()}
+        self.assertIn('kcat', packages)
+        self.assertFalse(packages & {'postgresql', 'mariadb-server-core', 'krb5-kdc', 'prometheus', 'chromium', 'clang-tidy-19', 'libclang-rt-19-dev'})
