@@ -30,14 +30,21 @@ ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'clus
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
                   'node/connect_demo', 'node/streams_demo', 'bench/clients', 'bench/streams']
 # They are expensive. With four shards, requests both stay on a shard and cross to another.
-ONLY_FOUR_SHARDS: list[str] = []
+ONLY_FOUR_SHARDS = ['compat/connect', 'compat/connect_schemas', 'compat/connect_takeover', 'compat/connect_worker', 'compat/consumer_protocol',
+                    'compat/dump_log', 'compat/kafka_python', 'compat/librdkafka', 'compat/streams', 'compat/takeover', 'compat/takeover_releases',
+                    'compat/takeover_transactions', 'cluster/clients', 'cluster/takeover', 'cluster/transactions_mixed', 'cluster/voters', 'bench/connect',
+                    'bench/security']
 
 # Nothing in them depends on real time. They run one after the other, on the CPU that the other tiers leave.
-BACKGROUND = ['scenarios/seeds', 'scenarios/swarm', 'scenarios/mutants', 'builds']
-# They measure time or memory.
+BACKGROUND = ['scenarios/seeds', 'scenarios/swarm', 'scenarios/mutants', 'builds', 'bench/instructions']
+# They measure time or memory, unless they are in the list above.
 ALONE = ['bench', 'scenarios/speed', 'node/overload', 'node/hostile']
 # All other tiers run side by side, these first.
-LONGEST: list[str] = []
+LONGEST = ['compat/librdkafka', 'node/package', 'crash/disk', 'compat/streams_library', 'console/browser', 'compat/library', 'compat/connect_changes',
+           'compat/transactions', 'cluster/transactions', 'compat/connect_mysql', 'cluster/takeover', 'node/metrics', 'compat/takeover_releases',
+           'crash/rot', 'console/web_lint', 'compat/mirror_migration', 'compat/console_kafka', 'oracle/share_groups', 'compat/connect_property',
+           'cluster/transactions_mixed', 'crash/kill', 'crash/clock', 'compat/connect', 'compat/connect_exactly_once', 'compat/consumer_protocol',
+           'cluster/kill', 'cluster/takeover_secured', 'crash/power', 'compat/security', 'cluster/kubernetes', 'compat/streams']
 AT_ONCE = 6
 
 # The CMake targets that a tier runs, in addition to `tier_programs`.
@@ -104,8 +111,8 @@ def _targets(tiers: list[str]) -> set[str]:
 
 
 def plan(tiers: list[str]) -> Plan:
-    alone = [tier for tier in tiers if is_in(tier, ALONE)]
     after_build = [tier for tier in tiers if is_in(tier, [*CTEST_LABELS, *BACKGROUND])]
+    alone = [tier for tier in tiers if is_in(tier, ALONE) and tier not in after_build]
     rank = {tier: at for at, tier in enumerate(LONGEST)}
     side_by_side = sorted((tier for tier in tiers if tier not in alone + after_build), key=lambda tier: rank.get(tier, len(rank)))
     first = {'tier_programs'} | _targets(side_by_side)
