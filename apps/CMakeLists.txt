@@ -9,7 +9,7 @@ add_library(dohle_tools STATIC ${tools})
 target_include_directories(dohle_tools PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/tools)
 target_link_libraries(dohle_tools PUBLIC dohle_client dohle_broker)
 dohle_batch(dohle_tools)
-dohle_optimize_for_size(tools/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
+dohle_optimize_for_size(tools/cli/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
                         tools/storage/*.cc tools/topics/*.cc tools/cli/options.cc tools/cli/subcommands.cc tools/cli/config_providers.cc tools/cli/json_file.cc
                         tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc)
 
@@ -35,6 +35,7 @@ if(DOHLE_TESTS)
   target_include_directories(tools_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/tools)
   target_link_libraries(tools_test PRIVATE dohle_tools dohle_connect GTest::gtest GTest::gmock GTest::gtest_main)
   dohle_batch(tools_test TESTS)
+  add_dependencies(unit_tests tools_test)
   add_test(NAME tools COMMAND tools_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(tools PROPERTIES TIMEOUT 300 LABELS unit)
   foreach(fuzz ${tool_fuzzers})

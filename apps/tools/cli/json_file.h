@@ -10,7 +10,7 @@
 
 #include <base/json.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 
 namespace dohle::app {
 

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "tool.h"
+#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {

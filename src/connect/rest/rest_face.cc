@@ -5,7 +5,9 @@
 #include <chrono>
 #include <utility>
 
-#include "config/validation.h"
+#include <connect/plugins.h>
+
+#include "plugins/validation.h"
 
 #include "runtime/task_reports.h"
 

@@ -7,10 +7,10 @@
 
 #include "durability/look_until_warm.h"
 #include "files/log_files.h"
+#include "log/log_loader.h"
 #include "log/log_reader.h"
 #include "log/log_state.h"
 #include "producers/producer_history.h"
-#include "recovery/log_loader.h"
 
 namespace dohle::storage {
 
@@ -81,6 +81,12 @@ Result<ReadInfo> Log::State::tell_damage(Result<ReadInfo> read) {
     log::error("storage", "a read of {} fails: {}", path, told_damage);
   }
   return read;
+}
+
+void Log::State::collect_damage() {
+  for (auto& [base, segment] : segments) {
+    if (segment->take_skipped_damage()) suspects.add(base, true);
+  }
 }
 
 Result<> Log::State::read_end_once() {

@@ -1,0 +1,312 @@
+#include "cli/tool.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+
+#include <base/log.h>
+#include <base/properties.h>
+#include <fmt/core.h>
+#include <runtime/live/live_shards.h>
+#include <runtime/live/system.h>
+
+#include "cli/closing.h"
+#include "cli/config_providers.h"
+#include "cli/name_matcher.h"
+
+namespace dohle::app {
+
+using runtime::Task;
+
+namespace {
+
+constexpr const char* kKafkaVersion = "4.4.0";
+
+void print_complaint(const Complaint& complaint, const OptionParser& parser) {
+  const std::string text =
+      complaint.with_usage ? parser.usage_error(complaint.message) : fmt::format("{}\n", complaint.message);
+  std::fputs(text.c_str(), stderr);
+}
+
+// What was taken away with ZooKeeper and the old clients, and what took its place.
+std::optional<std::string> replacement(const Arguments& arguments) {
+  for (const std::string& argument : arguments) {
+    const std::string_view name = std::string_view(argument).substr(0, argument.find('='));
+    if (name == "--zookeeper") {
+      return "there is no ZooKeeper any more, use --bootstrap-server with the address of a broker";
+    }
+  }
+  return std::nullopt;
+}
+
+// Many instructions still have the older name.
+Arguments with_new_names(const OptionParser& parser, Arguments arguments) {
+  constexpr std::string_view kOld = "--broker-list";
+  constexpr std::string_view kNew = "--bootstrap-server";
+  const auto takes = [&parser](std::string_view option) {
+    return parser.parse({std::string(option) + "=a:1"}).has_value();
+  };
+  if (takes(kOld) || !takes(kNew)) return arguments;
+  for (std::string& argument : arguments) {
+    if (argument != kOld && !argument.starts_with(std::string(kOld) + "=")) continue;
+    argument.replace(0, kOld.size(), kNew);
+    fmt::print(stderr, "{} is called {} now.\n", kOld, kNew);
+  }
+  return arguments;
+}
+
+[[noreturn]] void leave(int exit_code) {
+  std::fflush(stdout);
+  std::_Exit(exit_code);
+}
+
+// Of a name that nobody knows no retry makes an address. Some may be missing, as in Kafka's clients.
+Checked<> check_servers(const client::ClientConfig& config) {
+  std::vector<std::string> unknown;
+  for (const auto& server : config.bootstrap_servers) {
+    if (auto found = runtime::look_up_host(server.host); !found) unknown.push_back(found.error().message);
+  }
+  if (unknown.size() == config.bootstrap_servers.size()) {
+    return complain("No resolvable bootstrap urls given in bootstrap.servers: " + join(unknown, "; "));
+  }
+  for (const std::string& why : unknown) fmt::print(stderr, "Ignoring a bootstrap server: {}\n", why);
+  return {};
+}
+
+constexpr auto kLongestClosing = std::chrono::seconds(5);
+constexpr auto kSilence = std::chrono::seconds(3);
+
+// Whoever waits for a broker that is not there wants to know it.
+Task<void> tell_silence(client::Cluster* cluster) {
+  const auto limit_s = cluster->config().default_api_timeout_ms / 1000;
+  const auto node = co_await cluster->controller();
+  if (node || cluster->closed()) co_return;
+  fmt::print(stderr, "{}; trying for {} s (default.api.timeout.ms).\n", node.error().message, limit_s);
+}
+
+constexpr int kSignalExit = 128;
+
+// Values of the form ${provider:key} come from elsewhere, as in every client of Kafka.
+Checked<client::Properties> with_variables(client::Properties properties) {
+  auto resolved = resolve_variables(std::move(properties));
+  if (!resolved) return complain(resolved.error());
+  return std::move(*resolved);
+}
+
+Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
+                          const std::function<Task<int>(Session)>& work) {
+  client::Cluster cluster(shards.at(0), std::move(config));
+  const int code = co_await work({shards, cluster});
+  end_within(kLongestClosing, code);
+  co_await cluster.close();
+  co_return code;
+}
+
+}  // namespace
+
+std::unexpected<Complaint> complain(std::string message) { return std::unexpected(Complaint{std::move(message)}); }
+std::unexpected<Complaint> complain_with_usage(std::string message) {
+  return std::unexpected(Complaint{std::move(message), true});
+}
+std::unexpected<Complaint> complain(const Error& error) { return complain(error.message); }
+
+int run_tool(const OptionParser& parser, const Arguments& given,
+             const std::function<Checked<int>(const ParsedOptions&)>& body) {
+  log::configure(log::Level::kError, log::Format::kText);
+  const Arguments arguments = with_new_names(parser, given);
+  const auto parsed = parser.parse(arguments);
+  if (!parsed) {
+    std::string message = parsed.error();
+    if (const auto hint = replacement(arguments); hint && message.ends_with("is not a recognized option")) {
+      message += ": " + *hint;
+    }
+    print_complaint({message, true}, parser);
+    return 1;
+  }
+  if (arguments.empty() || parsed->has("help")) {
+    // Somebody who asks for argparse's help gets it as the answer, not as a complaint.
+    fmt::print(parser.is_argparse() ? stdout : stderr, "{}\n{}", parser.about(), parser.usage());
+    return parser.is_argparse() ? 0 : 1;
+  }
+  if (parsed->has("version")) {
+    std::puts(kKafkaVersion);
+    return 0;
+  }
+  const auto code = body(*parsed);
+  if (std::fflush(stdout) != 0) return 1;
+  if (code) return *code;
+  print_complaint(code.error(), parser);
+  return 1;
+}
+
+Checked<> require(const ParsedOptions& options, const std::vector<std::string_view>& names) {
+  for (const auto name : names) {
+    if (!options.has(name)) return complain_with_usage(fmt::format("Missing required argument \"[{}]\"", name));
+  }
+  return {};
+}
+
+Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
+  if (options.count(names) == 1) return {};
+  std::vector<std::string> shown;
+  for (const auto name : names) shown.push_back(fmt::format("[{}]", name));
+  return complain_with_usage("Exactly one of the following arguments is required: " + join(shown, ", "));
+}
+
+Checked<> forbid(const ParsedOptions& options, std::string_view name, const std::vector<std::string_view>& others) {
+  if (!options.has(name)) return {};
+  for (const auto other : others) {
+    if (!options.has(other)) continue;
+    return complain_with_usage(fmt::format("Option \"[{}]\" can't be used with option \"[{}]\"", name, other));
+  }
+  return {};
+}
+
+Checked<std::string_view> spelling(const ParsedOptions& options, std::string_view name, std::string_view old_name,
+                                   std::string_view warning) {
+  if (!options.has(old_name)) return name;
+  if (options.has(name)) {
+    return complain_with_usage(fmt::format("Options --{} and --{} cannot be specified together.", name, old_name));
+  }
+  fmt::print("{}\n", warning);
+  return old_name;
+}
+
+client::Properties key_values(const std::vector<std::string>& texts) {
+  client::Properties out;
+  for (const std::string& text : texts) {
+    const auto equals = text.find('=');
+    out[text.substr(0, equals)] = equals == std::string::npos ? "" : text.substr(equals + 1);
+  }
+  return out;
+}
+
+Checked<std::string> load_text(const std::string& path) {
+  const auto files = runtime::make_system_files();
+  auto text = runtime::read_file(*files, path);
+  if (!text) return complain(text.error());
+  return std::move(*text);
+}
+
+Checked<client::Properties> load_properties(const std::string& path) {
+  const auto text = load_text(path);
+  if (!text) return std::unexpected(text.error());
+  auto properties = parse_java_properties(*text);
+  if (!properties) return complain(path + ": " + properties.error().message);
+  return std::move(*properties);
+}
+
+Checked<client::Properties> file_properties(const ParsedOptions& options, std::string_view file_option) {
+  const auto path = options.text(file_option);
+  return path ? load_properties(*path) : client::Properties{};
+}
+
+Checked<client::Properties> merged_properties(const ParsedOptions& options, std::string_view file_option,
+                                              std::string_view option) {
+  auto out = file_properties(options, file_option);
+  if (!out) return out;
+  for (const auto& [key, value] : key_values(options.all(option))) (*out)[key] = value;
+  return with_variables(std::move(*out));
+}
+
+Checked<client::Properties> admin_properties(const ParsedOptions& options, std::string_view file_option) {
+  auto loaded = file_properties(options, file_option);
+  if (!loaded) return loaded;
+  auto resolved = with_variables(std::move(*loaded));
+  if (!resolved) return resolved;
+  client::Properties properties = std::move(*resolved);
+  const bool controllers = options.has("bootstrap-controller");
+  if (controllers && options.has("bootstrap-server")) {
+    return complain_with_usage("You cannot specify both --bootstrap-controller and --bootstrap-server.");
+  }
+  properties.erase("bootstrap.controllers");
+  properties.erase("bootstrap.servers");
+  if (controllers) {
+    properties["bootstrap.controllers"] = options.text("bootstrap-controller", "");
+  } else {
+    properties["bootstrap.servers"] = options.text("bootstrap-server", "");
+  }
+  return properties;
+}
+
+void end_within(runtime::Duration limit, int exit_code) {
+  runtime::Executor::current()->start_timer(limit, [exit_code] { leave(exit_code); });
+}
+
+Checked<int> with_cluster(const client::Properties& properties, const std::function<Task<int>(Session)>& work,
+                          std::function<void(int)> on_signal) {
+  auto config = client::ClientConfig::from(properties);
+  if (!config) return complain(config.error());
+  if (auto known = check_servers(*config); !known) return std::unexpected(known.error());
+  if (on_signal) {
+    on_signal = [on_signal, asked = false](int signal) mutable {
+      if (std::exchange(asked, true)) leave(kSignalExit + signal);
+      end_within(kLongestClosing, kSignalExit + signal);
+      on_signal(signal);
+    };
+  }
+  runtime::LiveShards shards({.shards = 1, .on_signal = std::move(on_signal)});
+  return shards.run([&] { return connect_and_run(shards, std::move(*config), work); });
+}
+
+Checked<int> with_admin(const client::Properties& properties, const std::function<Task<int>(client::Admin&)>& work) {
+  return with_cluster(properties, [&](Session session) -> Task<int> {
+    client::Admin admin(session.cluster);
+    runtime::Executor& executor = session.shards.at(0).executor();
+    const auto silence =
+        executor.start_timer(kSilence, [cluster = &session.cluster] { runtime::spawn(tell_silence(cluster)); });
+    const int code = co_await work(admin);
+    executor.cancel_timer(silence);
+    co_return code;
+  });
+}
+
+Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
+  std::string text;
+  for (const char c : trim(pattern)) {
+    if (c != ' ') text += c == ',' ? '|' : c;
+  }
+  const auto unquoted = text.find_first_not_of("\"'");
+  text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
+  auto matches = name_matcher(text);
+  if (!matches) return std::unexpected(matches.error());
+  TopicPattern out;
+  out.matches_ = std::move(*matches);
+  return out;
+}
+
+client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message) {
+  const auto known = protocol::error_code_from(code);
+  if (message && !message->empty()) return {known, message->str()};
+  return {known, std::string(protocol::message(known))};
+}
+
+std::string exception_text(const client::KafkaError& error) {
+  using enum protocol::ErrorCode;
+  static constexpr std::array<std::pair<protocol::ErrorCode, std::string_view>, 7> kOwnNames = {
+      {{kUnknownServerError, "UnknownServer"},
+       {kRequestTimedOut, "Timeout"},
+       {kNonEmptyGroup, "GroupNotEmpty"},
+       {kTopicAlreadyExists, "TopicExists"},
+       {kInvalidConfig, "InvalidConfiguration"},
+       {kInvalidTopicException, "InvalidTopic"},
+       {kNetworkException, "Disconnect"}}};
+  std::string name;
+  const auto own = std::ranges::find(kOwnNames, error.code, [](const auto& entry) { return entry.first; });
+  if (error.code == kSaslAuthenticationFailed) {
+    const bool of_sasl = error.security_cause.value_or(Errc::kAuthenticationFailed) == Errc::kAuthenticationFailed;
+    name = of_sasl ? "SaslAuthentication" : "SslAuthentication";
+  } else if (own != kOwnNames.end()) {
+    name = own->second;
+  } else {
+    for (const std::string& word : split(protocol::name(error.code), '_')) {
+      name += word[0];
+      for (const char c : word.substr(1)) name += static_cast<char>(c - 'A' + 'a');
+    }
+  }
+  return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", name, error.message);
+}
+
+}  // namespace dohle::app

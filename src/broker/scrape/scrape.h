@@ -1,0 +1,43 @@
+// A scrape: everything a node tells, gathered from all its shards. On shard 0.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include <raft/driver.h>
+#include <runtime/process_usage.h>
+#include <runtime/shard.h>
+#include <runtime/task.h>
+#include <storage/log_manager.h>
+#include <transport/server.h>
+
+#include "dispatch/service_table.h"
+#include "metrics/samples.h"
+#include "scrape/election_counts.h"
+#include "scrape/lag_memory.h"
+#include "shard/broker.h"
+
+namespace dohle::broker {
+
+// All of it outlives the scrape.
+struct ScrapeSources {
+  runtime::Shards& shards;
+  Broker& broker;
+  ServiceTable& services;
+  const raft::RaftNode& raft;
+  std::function<bool()> is_active_controller;
+  const ElectionCounts& elections;
+  storage::LogManager& logs;
+  transport::Server& server;
+  std::uint64_t memory_bytes = 0;
+  std::uint64_t buffer_bytes = 0;
+  std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
+  // From one scrape to the next; only one runs at a time.
+  std::shared_ptr<std::vector<LagMemory>> lags = std::make_shared<std::vector<LagMemory>>();
+};
+
+[[nodiscard]] runtime::Task<Samples> scrape(const ScrapeSources& sources);
+
+}  // namespace dohle::broker

@@ -1,0 +1,169 @@
+#include "scrape/shard_samples.h"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include <protocol/api_table.h>
+#include <replication/replicator.h>
+#include <runtime/sync.h>
+
+#include "dispatch/handler_table.h"
+#include "groups/shard_groups.h"
+#include "shard/broker.h"
+#include "shard/broker_shard.h"
+#include "share/shard_share_coordinator.h"
+#include "share/shard_shares.h"
+#include "transactions/shard_transactions.h"
+
+namespace dohle::broker {
+namespace {
+
+constexpr std::size_t kItemsPerTurn = 256;
+
+void add_requests(const ShardMetrics& metrics, Samples& out) {
+  const auto handlers = handler_table();
+  for (std::size_t i = 0; i < handlers.size(); ++i) {
+    const ApiTraffic& traffic = metrics.apis()[i];
+    const std::string_view api = protocol::find_api(handlers[i].api_key)->name;
+    const std::string labels = label_text({{"request", api}});
+    out.add(Metric::kRequests, labels, static_cast<double>(traffic.requests));
+    out.add(Metric::kRequestSeconds, labels, std::chrono::duration<double>(traffic.time).count());
+    for (const auto& [error, count] : traffic.errors) {
+      out.add(Metric::kRequestErrors, label_text({{"request", api}, {"error", protocol::name(error)}}),
+              static_cast<double>(count));
+    }
+  }
+}
+
+void add_traffic(const TopicTraffic& traffic, const std::string& labels, Samples& out) {
+  out.add(Metric::kMessagesIn, labels, static_cast<double>(traffic.messages_in));
+  out.add(Metric::kBytesIn, labels, static_cast<double>(traffic.bytes_in));
+  out.add(Metric::kBytesOut, labels, static_cast<double>(traffic.bytes_out));
+}
+
+std::string max_lag_labels() { return label_text({{"clientId", "Replica"}}); }
+
+void add_partition(replication::Partition& partition, const metadata::MetadataImage& image, Samples& out) {
+  const storage::Log& log = partition.log();
+  const std::string labels =
+      label_text({{"topic", partition.topic()}, {"partition", std::to_string(partition.id().partition)}});
+  out.put(Metric::kLogSize, labels, static_cast<std::int64_t>(log.size_bytes()));
+  out.put(Metric::kLogStart, labels, log.log_start().value());
+  out.put(Metric::kLogEnd, labels, log.log_end().value());
+  out.put(Metric::kLogSegments, labels, static_cast<std::int64_t>(log.segment_count()));
+  out.add(Metric::kPartitions, 1);
+  out.add(Metric::kOfflineReplicas, partition.has_failed() ? 1 : 0);
+  out.add(Metric::kDamagedReplicas, log.has_damage() ? 1 : 0);
+  const auto* registration = image.topics().find(partition.id());
+  const bool leads = partition.is_leader();
+  out.add(Metric::kLeaders, leads ? 1 : 0);
+  if (leads) out.put(Metric::kHighWatermark, labels, partition.high_watermark().value());
+  // As in Kafka, replicas that a reassignment is adding do not count.
+  const bool is_short = leads && registration != nullptr &&
+                        registration->isr.size() + registration->adding_replicas.size() < registration->replicas.size();
+  out.add(Metric::kUnderReplicated, is_short ? 1 : 0);
+  out.add(Metric::kReassigning, leads && registration != nullptr && registration->is_reassigning() ? 1 : 0);
+  if (partition.is_follower()) {
+    out.put(Metric::kFollowerLag, labels, partition.lag());
+    out.raise(Metric::kMaxLag, max_lag_labels(), static_cast<double>(partition.lag()));
+  }
+  const std::size_t in_sync = partition.in_sync().isr_size();
+  const std::size_t needed = partition.in_sync().needed(log.config().min_insync_replicas);
+  out.add(Metric::kUnderMinIsr, leads && in_sync < needed ? 1 : 0);
+  out.add(Metric::kAtMinIsr, leads && in_sync == needed ? 1 : 0);
+}
+
+void add_replication(BrokerShard& shard, const replication::Replicator& replicator, Samples& out) {
+  const replication::ReplicaTraffic& traffic = shard.traffic();
+  out.add(Metric::kReplicationBytesIn, static_cast<double>(replicator.bytes_received()));
+  out.add(Metric::kReplicationBytesOut, static_cast<double>(traffic.bytes_out));
+  out.add(Metric::kIsrShrinks, static_cast<double>(traffic.isr_shrinks));
+  out.add(Metric::kIsrExpands, static_cast<double>(traffic.isr_expands));
+  out.add(Metric::kIsrFailures, static_cast<double>(traffic.isr_failures));
+  out.add(Metric::kRepairedOffsets, static_cast<double>(traffic.repaired_offsets));
+  out.add(Metric::kLostOffsets, static_cast<double>(traffic.lost_offsets));
+}
+
+void add_share_coordinator(const ShardShareCoordinator& share_coordinator, Samples& out) {
+  const auto metrics = share_coordinator.metrics();
+  out.add(Metric::kShareStatePartitions, static_cast<double>(metrics.share_partitions));
+  out.add(Metric::kShareStateWrites, static_cast<double>(metrics.writes));
+  out.add(Metric::kShareStateWriteSeconds, std::chrono::duration<double>(metrics.write_time).count());
+  for (const auto& [partition, offset] : metrics.pruned_offsets) {
+    out.put(Metric::kShareStatePrunedOffset, label_text({{"partition", std::to_string(partition)}}), offset.value());
+  }
+}
+
+void add_transactions(BrokerShard& shard, ShardTransactions& transactions, Samples& out) {
+  out.add(Metric::kOpenTransactions, 0);
+  for (const auto& open : transactions.coordinator().open_transactions()) {
+    out.add(Metric::kOpenTransactions, static_cast<double>(open.count));
+    const std::int64_t lasts_ms = open.count == 0 ? 0 : shard.settled_clock().wall_ms() - open.oldest_started_ms;
+    out.add(Metric::kOldestTransaction, label_text({{"partition", std::to_string(open.partition)}}),
+            std::chrono::duration<double>(std::chrono::milliseconds(lasts_ms)).count());
+  }
+}
+
+void add_groups(ShardGroups& groups, Samples& out) {
+  const auto counts = groups.coordinator().counts();
+  const auto add = [&out](Metric metric, std::string_view protocol, const auto& by_state) {
+    double all = 0;
+    for (const auto& [state, count] : by_state) {
+      out.add(metric, label_text({{"state", state}}), static_cast<double>(count));
+      all += static_cast<double>(count);
+    }
+    out.add(Metric::kGroups, label_text({{"protocol", protocol}}), all);
+  };
+  add(Metric::kClassicGroups, "classic", counts.classic);
+  add(Metric::kConsumerGroups, "consumer", counts.consumer);
+  out.add(Metric::kConsumerRebalances, static_cast<double>(counts.consumer_rebalances));
+  add(Metric::kShareGroups, "share", counts.share);
+  out.add(Metric::kShareRebalances, static_cast<double>(counts.share_rebalances));
+  add(Metric::kStreamsGroups, "streams", counts.streams);
+  out.add(Metric::kStreamsRebalances, static_cast<double>(counts.streams_rebalances));
+}
+
+// By topic: what comes in where its partitions live, what goes out wherever it was asked for.
+runtime::Task<void> add_topics(const ShardMetrics& metrics, metadata::ImageRef image, Samples& out) {
+  std::size_t count = 0;
+  for (const auto& [name, topic] : image->topics().by_name()) {
+    if (const auto* traffic = metrics.find(topic->id)) add_traffic(*traffic, label_text({{"topic", name}}), out);
+    if (++count % kItemsPerTurn == 0) co_await runtime::yield();
+  }
+}
+
+}  // namespace
+
+runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services) {
+  Samples out;
+  const ShardMetrics& metrics = shard.metrics();
+  const metadata::ImageRef image = shard.image();
+  add_requests(metrics, out);
+  add_traffic(metrics.all(), {}, out);
+  co_await add_topics(metrics, image, out);
+  add_replication(shard, services.get<replication::Replicator>(shard.index()), out);
+  services.get<ShardShares>(shard.index()).add_samples(out);
+  add_share_coordinator(services.get<ShardShareCoordinator>(shard.index()), out);
+  add_transactions(shard, services.get<ShardTransactions>(shard.index()), out);
+  add_groups(services.get<ShardGroups>(shard.index()), out);
+  for (const Metric metric : {Metric::kPartitions, Metric::kLeaders, Metric::kUnderReplicated, Metric::kUnderMinIsr,
+                              Metric::kAtMinIsr, Metric::kReassigning}) {
+    out.add(metric, 0);
+  }
+  out.raise(Metric::kMaxLag, max_lag_labels(), 0);
+  out.add(Metric::kOfflineReplicas, static_cast<double>(shard.missing_logs()));
+  std::optional<TopicIdPartition> last;
+  for (;;) {
+    // Partitions may come and go while others have their turn.
+    auto at = last ? shard.replicas().upper_bound(*last) : shard.replicas().begin();
+    for (std::size_t i = 0; i < kItemsPerTurn && at != shard.replicas().end(); ++i, ++at) {
+      add_partition(*at->second, *image, out);
+      last = at->first;
+    }
+    if (at == shard.replicas().end()) co_return out;
+    co_await runtime::yield();
+  }
+}
+
+}  // namespace dohle::broker

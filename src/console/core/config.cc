@@ -1,0 +1,181 @@
+#include <console/config.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <base/config_keys.h>
+#include <base/property_lists.h>
+#include <client/client_config.h>
+#include <fmt/format.h>
+#include <http/rest_options.h>
+
+#include "core/numbers.h"
+
+namespace dohle::console {
+namespace {
+
+constexpr std::string_view kMetricsPrefix = "metrics.url.";
+constexpr std::int64_t kMaxIntervalMs = std::int64_t{365} * 86'400'000;
+
+std::unexpected<Error> invalid(std::string message) { return fail(Errc::kInvalidConfig, std::move(message)); }
+
+std::string upper_case(std::string_view value) {
+  std::string text(value);
+  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return text;
+}
+
+Result<ServiceConfig> read_service(const PropertyMap& settings, const std::string& prefix) {
+  ServiceConfig service;
+  service.ssl = settings_under(settings, prefix + ".");
+  std::erase_if(service.ssl, [](const auto& entry) { return !entry.first.starts_with("ssl."); });
+  service.user_info = setting_text(settings, prefix + ".basic.auth.user.info");
+  for (const std::string& text : list_items(setting_text(settings, prefix + ".url"))) {
+    auto url = http::parse_url(text, http::UrlForm::kSchemeOptional);
+    if (!url) return invalid(fmt::format("{}.url: {}", prefix, url.error().message));
+    if (service.user_info.empty()) service.user_info = url->user_info;
+    service.urls.push_back(std::move(*url));
+  }
+  return service;
+}
+
+Result<std::map<std::int32_t, http::Url>> read_metrics(const PropertyMap& settings) {
+  std::map<std::int32_t, http::Url> urls;
+  for (const auto& [key, value] : settings) {
+    if (!key.starts_with("metrics.url")) continue;
+    const auto broker = key.starts_with(kMetricsPrefix)
+                            ? parse_number<std::int32_t>(std::string_view(key).substr(kMetricsPrefix.size()))
+                            : std::nullopt;
+    if (!broker) return invalid(fmt::format("{}: write metrics.url.<broker id>, one setting for each broker", key));
+    auto url = http::parse_url(value, http::UrlForm::kSchemeOptional);
+    if (!url) return invalid(fmt::format("{}: {}", key, url.error().message));
+    if (url->path.empty()) url->path = "/metrics";
+    urls[*broker] = std::move(*url);
+  }
+  return urls;
+}
+
+bool takes_passwords(const PropertyMap& settings) {
+  const std::string mechanism = upper_case(setting_text(settings, "sasl.mechanism"));
+  return upper_case(setting_text(settings, "security.protocol")).starts_with("SASL_") &&
+         (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"));
+}
+
+Result<ClusterConfig> read_cluster(std::string name, PropertyMap settings) {
+  ClusterConfig cluster{.name = std::move(name)};
+  if (!settings.contains("bootstrap.servers")) return invalid("bootstrap.servers is not set");
+  cluster.has_kafka_login = takes_passwords(settings);
+  const ConfigKeys keys{
+      config_key("kafka.login", cluster.has_kafka_login, "Users log in with their Kafka credentials."),
+      config_key("read.only", cluster.is_read_only, "Rejects all changes."),
+      config_key("refresh.interval.ms", cluster.refresh_interval_ms, 100, kMaxIntervalMs, "Time between samples."),
+      config_key("hanging.transaction.ms", cluster.hanging_transaction_ms, 100, kMaxIntervalMs,
+                 "Age at which an open transaction is reported."),
+      config_key("lag.warning.ms", cluster.lag_warning_ms, 100, kMaxIntervalMs, "Lag at which a group is reported.")};
+  DOHLE_TRY(read_keys(settings, keys, kKafkaWording));
+  if (cluster.has_kafka_login && !takes_passwords(settings)) {
+    return invalid("kafka.login needs a SASL security.protocol, and sasl.mechanism PLAIN or SCRAM");
+  }
+  DOHLE_ASSIGN(cluster.registry, read_service(settings, "schema.registry"));
+  DOHLE_ASSIGN(cluster.connect, read_service(settings, "connect"));
+  DOHLE_ASSIGN(cluster.metrics_service, read_service(settings, "metrics"));
+  DOHLE_ASSIGN(cluster.metrics, read_metrics(settings));
+  // A person is waiting for each request.
+  settings.insert({{"client.id", "dohle-console"},
+                   {"request.timeout.ms", "8000"},
+                   {"default.api.timeout.ms", "10000"},
+                   {"socket.connection.setup.timeout.ms", "3000"}});
+  cluster.client = std::move(settings);
+  DOHLE_TRY(client::ClientConfig::from(cluster.has_kafka_login ? with_credentials(cluster, "user", "password")
+                                                               : cluster.client));
+  return cluster;
+}
+
+// Settings without a cluster's prefix apply to all clusters.
+PropertyMap settings_of(const PropertyMap& all, const std::string& name) {
+  PropertyMap settings = settings_under(all, name + ".");
+  settings.insert(all.begin(), all.end());
+  return settings;
+}
+
+Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings) {
+  std::vector<ClusterConfig> clusters;
+  for (const std::string& name : list_items(setting_text(settings, "clusters", "local"))) {
+    if (!std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_'; })) {
+      return invalid(fmt::format("clusters: the name '{}' may only have letters, digits, '-' and '_'", name));
+    }
+    if (std::ranges::count(clusters, name, &ClusterConfig::name) > 0) {
+      return invalid(fmt::format("clusters: '{}' is listed twice", name));
+    }
+    auto cluster = read_cluster(name, settings_of(settings, name));
+    if (!cluster) return invalid(fmt::format("cluster {}: {}", name, cluster.error().message));
+    clusters.push_back(std::move(*cluster));
+  }
+  if (clusters.empty()) return invalid("clusters is empty");
+  return clusters;
+}
+
+Result<std::string> read_base_path(const PropertyMap& settings) {
+  std::string path(setting_text(settings, "base.path", "/"));
+  if (!path.ends_with('/')) path += '/';
+  if (!path.starts_with('/') || path.starts_with("//") || http::encode_percent(path, "/") != path) {
+    return invalid("base.path must be a path such as /kafka");
+  }
+  return path;
+}
+
+Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings) {
+  constexpr std::string_view kSetting = "allow.remote.access.without.login";
+  bool is_allowed = false;
+  DOHLE_TRY(read_keys(settings, {config_key(kSetting, is_allowed, "Skips this check.")}, kKafkaWording));
+  if (is_allowed || http::is_loopback(config.listener.host) || !config.password_file.empty()) return {};
+  const auto open = std::ranges::find(config.clusters, false, &ClusterConfig::has_kafka_login);
+  if (open == config.clusters.end()) return {};
+  return invalid(
+      fmt::format("listeners is not a loopback address, and anyone who reaches it could manage the cluster {}. "
+                  "Set password.file, or {}=true.",
+                  open->name, kSetting));
+}
+
+std::string jaas_string(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    out += c == '"' || c == '\\' || c == '$' || byte < ' ' ? fmt::format("\\{:03o}", byte) : std::string(1, c);
+  }
+  return out + '"';
+}
+
+}  // namespace
+
+PropertyMap with_credentials(const ClusterConfig& cluster, std::string_view user, std::string_view password) {
+  PropertyMap settings = cluster.client;
+  const bool is_plain = upper_case(settings["sasl.mechanism"]) == "PLAIN";
+  settings.erase("sasl.username");
+  settings.erase("sasl.password");
+  settings["sasl.jaas.config"] = fmt::format("org.apache.kafka.common.security.{} required username={} password={};",
+                                             is_plain ? "plain.PlainLoginModule" : "scram.ScramLoginModule",
+                                             jaas_string(user), jaas_string(password));
+  return settings;
+}
+
+Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {
+  ConsoleConfig config;
+  const std::string listener(setting_text(settings, "listeners", "127.0.0.1:9000"));
+  auto url = http::parse_url(listener.contains("://") ? listener : "http://" + listener, http::UrlForm::kListener);
+  if (!url) return invalid("listeners: " + url.error().message);
+  config.https = settings_under(settings, "listeners.https.");
+  config.listener = std::move(*url);
+  DOHLE_ASSIGN(config.server, http::rest_options(settings, config.listener.host));
+  DOHLE_ASSIGN(config.base_path, read_base_path(settings));
+  DOHLE_ASSIGN(config.clusters, read_clusters(settings));
+  const ConfigKeys keys{config_key("password.file", config.password_file, "The users who may log in."),
+                        config_key("login.timeout.ms", config.session_timeout_ms, 1000, kMaxIntervalMs,
+                                   "Idle time that ends a session.")};
+  DOHLE_TRY(read_keys(settings, keys, kKafkaWording));
+  DOHLE_TRY(check_exposure(config, settings));
+  return config;
+}
+
+}  // namespace dohle::console

@@ -1,0 +1,36 @@
+#include <replication/broker_peers.h>
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dohle::replication {
+
+BrokerPeers::BrokerPeers(ShardReplicas& here, std::string purpose) : here_(here), purpose_(std::move(purpose)) {}
+
+std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
+  const auto address = here_.endpoint_of(*here_.image(), BrokerId(broker));
+  if (!address || closed_) return nullptr;
+  auto& peer = peers_[broker];
+  if (peer != nullptr && peer->endpoint() == *address) return peer;
+  if (peer != nullptr) runtime::spawn(leave(std::move(peer), gate_.enter()));
+  transport::ClientOptions options;
+  options.client_id = fmt::format("broker-{}-{}-{}", here_.broker().id().value(), purpose_, here_.shard().id());
+  options.security = here_.broker().peer_security();
+  peer = std::make_shared<transport::Peer>(here_.shard(), *address, std::move(options));
+  return peer;
+}
+
+runtime::Task<void> BrokerPeers::leave(std::shared_ptr<transport::Peer> peer, runtime::Gate::Pass /*pass*/) {
+  co_await peer->close();
+}
+
+runtime::Task<void> BrokerPeers::close() {
+  closed_ = true;
+  for (auto& [id, peer] : std::exchange(peers_, {})) {
+    if (peer != nullptr) co_await peer->close();
+  }
+  co_await gate_.wait_empty();
+}
+
+}  // namespace dohle::replication

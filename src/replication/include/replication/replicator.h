@@ -1,0 +1,78 @@
+// Replicator: what the partitions of a shard have to do with other brokers: it follows their leaders, looks after the
+// in-sync sets of those led here, and tells both what the metadata says of brokers.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <base/ids.h>
+#include <metadata/publisher.h>
+#include <replication/isr_updater.h>
+#include <replication/replica_fetcher.h>
+#include <replication/replica_health.h>
+#include <replication/replica_host.h>
+#include <replication/replica_table.h>
+#include <replication/shard_replicas.h>
+#include <runtime/sync.h>
+#include <runtime/task.h>
+
+namespace dohle::replication {
+
+class Replicator final : public ReplicaHost {
+ public:
+  // `wake_followers` completes the waiting fetches of followers on all shards.
+  Replicator(ShardReplicas& here, ReplicaHealth& health, std::function<void()> wake_followers);
+
+  // From now on, under the partition's present epoch.
+  void follow(const PartitionRef& partition, BrokerId leader);
+  void unfollow(const TopicIdPartition& id);
+  // A partition is led here: its followers are looked after. `is_new`: under a new epoch.
+  void leads(const PartitionRef& partition, bool is_new);
+  // Brokers have come, gone, moved, or may be in sync again.
+  void on_brokers_changed(const metadata::MetadataUpdate& update);
+  // Of records from other brokers, so far.
+  [[nodiscard]] std::uint64_t bytes_received() const;
+  // Waits for what is under way. Before the partitions go.
+  [[nodiscard]] runtime::Task<void> close();
+
+  // ReplicaHost
+  [[nodiscard]] BrokerId self() const override;
+  [[nodiscard]] std::int64_t broker_epoch() const override;
+  [[nodiscard]] runtime::MonotonicTime now() const override;
+  [[nodiscard]] runtime::Duration lag_time_max() const override { return lag_time_max_; }
+  [[nodiscard]] std::optional<LiveBroker> live(BrokerId broker) const override { return here_.live(broker); }
+  [[nodiscard]] runtime::Duration fetch_pause(const Partition& partition) const override;
+  void count_fetched(const Partition& partition, std::uint64_t bytes) override;
+  void propose_isr(const Partition& partition, IsrProposal proposal) override;
+  [[nodiscard]] ReplicaDirectory directory_of(const TopicIdPartition& partition, BrokerId broker) const override {
+    return here_.directory_of(partition, broker);
+  }
+  void on_no_space(const Partition& partition) override;
+  void on_damage(const Partition& partition) override;
+
+ private:
+  using FetcherRef = std::shared_ptr<ReplicaFetcher>;
+  void settle(const TopicIdPartition& id, const IsrProposal& proposal, const IsrAnswer& answer);
+  runtime::Task<void> review_in_turn();
+  runtime::Task<void> call_followers();
+  runtime::Task<void> close_fetcher(FetcherRef fetcher);
+
+  ShardReplicas& here_;
+  ReplicaHealth& health_;
+  const std::function<void()> wake_followers_;
+  const runtime::Duration lag_time_max_;
+  IsrUpdater isr_updater_;
+  std::map<BrokerId, FetcherRef> fetchers_;  // by leader
+  std::map<TopicIdPartition, BrokerId> followed_;
+  std::uint64_t bytes_before_ = 0;  // of fetchers that are gone
+  bool reviews_ = false;
+  std::vector<PartitionRef> unheard_;  // led anew, and not all of their followers have asked yet
+  runtime::Duration next_call_{0};
+  runtime::StopSource stop_;
+  runtime::Gate gate_;
+};
+
+}  // namespace dohle::replication

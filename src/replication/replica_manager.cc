@@ -1,0 +1,308 @@
+#include <replication/replica_manager.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <base/log.h>
+#include <replication/cleaned_end_query.h>
+#include <runtime/start_all.h>
+#include <storage/log_manager.h>
+
+namespace dohle::replication {
+namespace {
+
+constexpr std::chrono::seconds kMakeLogsAgain{2};
+
+std::vector<BrokerId> to_brokers(const std::vector<std::int32_t>& ids) {
+  std::vector<BrokerId> out;
+  for (const std::int32_t id : ids) out.emplace_back(id);
+  return out;
+}
+
+// Settings of one broker, or of all.
+bool concerns_brokers(const metadata::MetadataUpdate& update) {
+  return std::ranges::any_of(update.changes->configs, [](const auto& resource) {
+    return resource.type == metadata::ConfigResourceType::kBroker;
+  });
+}
+
+}  // namespace
+
+ReplicaManager::ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHealth>& healths, Callbacks callbacks)
+    : here_(here),
+      broker_(here.broker()),
+      logs_(here.logs_),
+      callbacks_(std::move(callbacks)),
+      directory_assigner_(broker_),
+      replica_health_(here, logs_, directory_assigner_, healths),
+      replicator_(here, replica_health_, callbacks_.wake_followers),
+      directory_mover_(here, logs_, replicator_, directory_assigner_, here.in_order_) {
+  healths.set(here.index(), replica_health_);
+  logs_.set_replication_check([this](const TopicIdPartition& id) { return is_fully_replicated(id); });
+  logs_.set_cleaned_end_query(
+      [this](const TopicIdPartition& id) { return query_cleaned_end(&here_, id, here_.gate_.enter()); });
+}
+
+void ReplicaManager::start() { here_.metadata_.add_listener(this); }
+
+void ReplicaManager::on_metadata_update(const metadata::MetadataUpdate& update) { runtime::spawn(carry_out(update)); }
+
+runtime::Task<void> ReplicaManager::carry_out(metadata::MetadataUpdate update) {
+  const auto pass = here_.gate_.enter();
+  const auto hold = co_await here_.in_order_.lock();
+  // First, as what is done next copies at once.
+  here_.throttled_.on_metadata_update(update);
+  callbacks_.before_update(update);
+  if (concerns_brokers(update)) set_replication_rates(*update.image, broker_.id(), broker_.quotas());
+  if (!carried_out_) co_await remove_orphaned_logs(update.image);
+  // What goes makes way for what comes: a new topic waits for the old one of its name, on whichever shard it lives.
+  for (const bool goes : {true, false}) {
+    std::vector<TopicIdPartition> due;
+    for (const auto& [topic, partitions] : update.changes->topics) {
+      if ((update.image->topics().find(topic) == nullptr) != goes) continue;
+      for (const std::int32_t partition : partitions) {
+        const TopicIdPartition id{topic, partition};
+        if (broker_.shard_of(id) == here_.index()) due.push_back(id);
+      }
+    }
+    co_await apply_partitions(*update.image, due);
+  }
+  carried_out_ = update.image;
+  replicator_.on_brokers_changed(update);
+  apply_configs(update);
+  tell_deleted_topics(update);
+}
+
+// Many at once, so that they share the disk's syncs and nobody waits for the files of one before those of the next.
+runtime::Task<void> ReplicaManager::apply_partitions(const metadata::MetadataImage& image,
+                                                     std::span<const TopicIdPartition> due) {
+  constexpr std::size_t kTogether = 256;
+  while (!due.empty()) {
+    std::vector<runtime::Task<runtime::Unit>> together;
+    for (const auto& id : due.first(std::min(kTogether, due.size()))) together.push_back(apply_partition(image, id));
+    due = due.subspan(together.size());
+    co_await runtime::start_all(std::move(together));
+  }
+}
+
+runtime::Task<runtime::Unit> ReplicaManager::apply_partition(const metadata::MetadataImage& image,
+                                                             TopicIdPartition id) {
+  const auto* registration = image.topics().find(id);
+  const std::int32_t self = broker_.id().value();
+  if (registration == nullptr || !registration->is_replica(self)) {
+    here_.without_log_.erase(id);
+    co_await remove(id);
+    co_return runtime::Unit{};
+  }
+  const auto* topic = image.topics().find(id.topic);
+  auto partition = co_await replica(image, id, topic->name, registration->directory(self));
+  if (!partition) {
+    const bool is_news = here_.without_log_.insert(id).second && partition.error().code != Errc::kClosed;
+    if (is_news) log::error("broker", "No log for {}-{} yet: {}", topic->name, id.partition, partition.error().message);
+    if (partition.error().code == Errc::kNoSpace) replica_health_.on_no_space(id);
+    if (!std::exchange(making_logs_, true)) runtime::spawn(make_missing_logs());
+    co_return runtime::Unit{};
+  }
+  here_.without_log_.erase(id);
+  // Null: the topic is gone, and an update will say so.
+  if (*partition == nullptr) co_return runtime::Unit{};
+  co_await apply_leadership(*partition, *registration);
+  replica_health_.on_applied(**partition, *registration);
+  co_return runtime::Unit{};
+}
+
+runtime::Task<void> ReplicaManager::make_missing_logs() {
+  const auto pass = here_.gate_.enter();
+  while (!here_.without_log_.empty() && co_await runtime::sleep_for(kMakeLogsAgain, &stop_)) {
+    const auto hold = co_await here_.in_order_.lock();
+    // Not the newest image: a log may wait for another shard's to go, and all shards go through the updates in order.
+    const auto known = carried_out_;
+    for (const auto& id : std::set(here_.without_log_)) co_await apply_partition(*known, id);
+  }
+  making_logs_ = false;
+}
+
+runtime::Task<Result<PartitionRef>> ReplicaManager::replica(const metadata::MetadataImage& image,
+                                                            const TopicIdPartition& id, const std::string& topic,
+                                                            const Uuid& directory) {
+  if (const auto* known = here_.partitions_.find(id)) co_return *known;
+  // A directory that is neither there nor has failed was given up (see broker/node/known_directories.h): the log begins
+  // anew.
+  storage::LogManager& manager = broker_.logs();
+  const bool is_lost = manager.directory(directory) == nullptr && manager.failed_directories().empty();
+  auto wanted = metadata::is_reserved_directory(directory) || is_lost ? std::nullopt : std::optional(directory);
+  // While all log directories are offline, the controller assigns new replicas to a separate metadata directory.
+  const auto& log_dirs = broker_.replication_config().log_dirs;
+  const storage::LogDirectory* const assigned = manager.directory(directory);
+  if (assigned != nullptr && std::ranges::find(log_dirs, assigned->path()) == log_dirs.end()) wanted.reset();
+  // The log of a withdrawn replica may be in a directory that has failed: it is opened where it is, and not re-created.
+  if (directory == metadata::kDirectoryLost && !manager.failed_directories().empty()) wanted = directory;
+  // A log in an offline directory cannot be moved: an empty one would take its place.
+  const bool is_offline = wanted && (assigned == nullptr || assigned->offline());
+  if (const auto wish = directory_mover_.take_wish(id); wish && !is_offline) wanted = wish;
+  const storage::LogConfig config = log_config(image, topic);
+  // Unfinished moves are known by name, and concern only the logs that were found at startup.
+  const bool was_loaded = logs_.find({topic, id.partition}) != nullptr;
+  DOHLE_CO_ASSIGN(storage::Log* const log,
+                  co_await logs_.get_or_create({topic, id.partition}, id.topic, config, wanted, image.last_offset()));
+  if (log == nullptr) co_return PartitionRef();
+  log->update_config(config);
+  auto partition = std::make_shared<Partition>(id, topic, replicator_, *log);
+  here_.partitions_.add(id, partition);
+  const auto* placed = logs_.directory_of({topic, id.partition});
+  if (placed != nullptr && placed->id() != directory) directory_assigner_.assigned(id, placed->id());
+  if (const auto to = manager.unfinished_move({topic, id.partition}); to && was_loaded)
+    directory_mover_.resume(id, *to);
+  co_return partition;
+}
+
+const storage::LogConfig& ReplicaManager::log_config(const metadata::MetadataImage& image, const std::string& topic) {
+  if (!last_config_ || last_config_->topic != topic || last_config_->known_at != image.last_offset()) {
+    last_config_ = {.topic = topic, .known_at = image.last_offset(), .config = callbacks_.log_config(image, topic)};
+  }
+  return last_config_->config;
+}
+
+runtime::Task<void> ReplicaManager::apply_leadership(PartitionRef partition,
+                                                     const metadata::PartitionRegistration& registration) {
+  const bool leads = registration.leader == broker_.id().value();
+  const bool goes_on = partition->leader_epoch() == LeaderEpoch(registration.leader_epoch) &&
+                       (leads ? partition->is_leader() : partition->is_follower());
+  if (goes_on && !leads) co_return;
+  // Nobody begins to write under the epoch that has ended, and who has begun comes to an end first.
+  if (partition->is_leader() && !leads) {
+    partition->stop_leading();
+    for (auto* each : leadership_) each->on_stopped_leading(partition->topic(), partition->id().partition);
+  }
+  std::optional<runtime::Mutex::Hold> turn;
+  if (!goes_on) turn.emplace(co_await partition->log().hold_writes());
+  leads ? apply_leading(partition, registration) : apply_following(partition, registration);
+}
+
+void ReplicaManager::apply_following(const PartitionRef& partition,
+                                     const metadata::PartitionRegistration& registration) {
+  partition->follow(LeaderEpoch(registration.leader_epoch));
+  if (registration.has_leader() && !partition->has_failed()) {
+    replicator_.follow(partition, BrokerId(registration.leader));
+  } else {
+    replicator_.unfollow(partition->id());
+  }
+}
+
+void ReplicaManager::apply_leading(const PartitionRef& partition, const metadata::PartitionRegistration& registration) {
+  const bool led = partition->is_leader();
+  const LeaderEpoch old_epoch = partition->leader_epoch();
+  replicator_.unfollow(partition->id());
+  const auto result = partition->lead({.epoch = LeaderEpoch(registration.leader_epoch),
+                                       .partition_epoch = registration.partition_epoch,
+                                       .replicas = to_brokers(registration.replicas),
+                                       .isr = to_brokers(registration.isr)});
+  if (!result) {
+    log::error("broker", "Cannot lead {}-{}: {}", partition->topic(), partition->id().partition,
+               result.error().message);
+    return;
+  }
+  const bool news = !led || old_epoch != partition->leader_epoch();
+  replicator_.leads(partition, news);
+  if (!news) return;
+  for (auto* each : leadership_) each->on_leading(partition);
+}
+
+runtime::Task<void> ReplicaManager::remove(const TopicIdPartition& id) {
+  directory_mover_.forget(id);
+  const PartitionRef partition = here_.partitions_.remove(id);
+  if (partition == nullptr) co_return;
+  if (partition->is_leader()) {
+    for (auto* each : leadership_) each->on_stopped_leading(partition->topic(), id.partition);
+  }
+  replicator_.unfollow(id);
+  co_await partition->close({Errc::kUnknownTopicOrPartition, "the topic was deleted"});
+  const auto removed = co_await logs_.remove({partition->topic(), id.partition});
+  if (!removed) log::error("broker", "Removing {}-{}: {}", partition->topic(), id.partition, removed.error().message);
+}
+
+runtime::Task<void> ReplicaManager::remove_orphaned_logs(metadata::ImageRef image) {
+  std::vector<TopicPartition> orphans;
+  for (const storage::Log* log : logs_.all()) {
+    const auto topic = log->topic_id();
+    if (!topic) continue;
+    const auto* registration = image->topics().find(TopicIdPartition{*topic, log->partition().partition});
+    if (registration == nullptr || !registration->is_replica(broker_.id().value())) {
+      orphans.push_back(log->partition());
+    }
+  }
+  for (const TopicPartition& name : orphans) {
+    const auto removed = co_await logs_.remove(name);
+    if (!removed) log::error("broker", "Removing {}-{}: {}", name.topic, name.partition, removed.error().message);
+  }
+}
+
+bool ReplicaManager::is_fully_replicated(const TopicIdPartition& id) {
+  const PartitionRef* partition = here_.partitions_.find(id);
+  const auto* registration = here_.image()->topics().find(id);
+  if (partition == nullptr || registration == nullptr) return false;
+  // The metadata of a broker that has lost the controller may be out of date.
+  if (broker_.session().may_be_over(here_.shard().clock().now())) return false;
+  // A leader learns of a smaller ISR from the controller's response, before its metadata has it.
+  const std::size_t replicas = registration->replicas.size();
+  if ((*partition)->is_leader() && (*partition)->in_sync().isr_size() < replicas) return false;
+  return registration->isr.size() >= replicas;
+}
+
+void ReplicaManager::apply_configs(const metadata::MetadataUpdate& update) {
+  const auto& changed = update.changes->configs;
+  if (changed.empty()) return;
+  const bool everywhere = concerns_brokers(update);
+  for (const auto& [id, partition] : here_.partitions_.all()) {
+    if (!everywhere && !changed.contains({metadata::ConfigResourceType::kTopic, partition->topic()})) continue;
+    partition->log().update_config(log_config(*update.image, partition->topic()));
+    partition->on_config_changed();
+  }
+}
+
+void ReplicaManager::tell_deleted_topics(const metadata::MetadataUpdate& update) {
+  std::vector<TopicId> ids;
+  std::vector<std::string> names;
+  for (const auto& [id, partitions] : update.changes->topics) {
+    const auto* before = update.previous->topics().find(id);
+    if (before == nullptr || update.image->topics().find(id) != nullptr) continue;
+    callbacks_.on_topic_deleted(id);
+    ids.push_back(id);
+    names.push_back(before->name);
+  }
+  if (ids.empty()) return;
+  for (auto* each : leadership_) each->on_topics_deleted(ids, names);
+}
+
+void ReplicaManager::on_directory_failed(const std::string& path, const Error& error) {
+  for (const auto& [id, partition] : here_.partitions_.all()) {
+    if (!partition->log().path().starts_with(path + "/")) continue;
+    partition->fail_storage(error);
+    replicator_.unfollow(id);
+  }
+}
+
+runtime::Task<void> ReplicaManager::stop() {
+  here_.metadata_.remove_listener(this);
+  logs_.set_replication_check([](const TopicIdPartition&) { return false; });
+  logs_.set_cleaned_end_query({});
+  stop_.stop();
+  co_await replica_health_.close();
+}
+
+runtime::Task<void> ReplicaManager::drain() {
+  co_await directory_assigner_.close();
+  co_await here_.gate_.wait_empty();
+  co_await directory_mover_.close();
+  co_await replicator_.close();
+}
+
+runtime::Task<void> ReplicaManager::close() {
+  for (auto& [id, partition] : here_.partitions_.all()) {
+    co_await partition->close({Errc::kNotLeader, "the broker is stopping"});
+  }
+  here_.partitions_.clear();
+}
+
+}  // namespace dohle::replication

@@ -1,0 +1,164 @@
+#include <replication/replicator.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include <base/check.h>
+#include <runtime/shard.h>
+
+namespace dohle::replication {
+
+using runtime::Task;
+
+namespace {
+
+constexpr std::chrono::milliseconds kFirstCall{4};
+constexpr std::chrono::milliseconds kLastCall{256};
+constexpr std::chrono::milliseconds kLongestThrottle{500};  // then the rate may be another one
+
+}  // namespace
+
+Replicator::Replicator(ShardReplicas& here, ReplicaHealth& health, std::function<void()> wake_followers)
+    : here_(here),
+      health_(health),
+      wake_followers_(std::move(wake_followers)),
+      lag_time_max_(here.broker().replication_config().lag_time_max),
+      isr_updater_(here.broker(),
+                   [this](const auto& id, const auto& proposal, const auto& answer) { settle(id, proposal, answer); }) {
+}
+
+BrokerId Replicator::self() const { return here_.broker().id(); }
+std::int64_t Replicator::broker_epoch() const { return here_.broker().epoch(); }
+runtime::MonotonicTime Replicator::now() const { return here_.shard().clock().now(); }
+
+void Replicator::on_no_space(const Partition& partition) { health_.on_no_space(partition.id()); }
+void Replicator::on_damage(const Partition& partition) { health_.on_damage(partition.id()); }
+
+void Replicator::follow(const PartitionRef& partition, BrokerId leader) {
+  const auto known = followed_.find(partition->id());
+  if (known != followed_.end() && known->second != leader) unfollow(partition->id());
+  if (stop_.stopped()) return;
+  followed_[partition->id()] = leader;
+  FetcherRef& fetcher = fetchers_[leader];
+  if (fetcher == nullptr) {
+    FetcherConfig config = here_.broker().replication_config().fetcher;
+    config.security = here_.broker().peer_security();
+    fetcher = std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, std::move(config));
+    fetcher->reach(here_.endpoint_of(*here_.image(), leader));
+  }
+  fetcher->follow(partition);
+}
+
+void Replicator::unfollow(const TopicIdPartition& id) {
+  const auto node = followed_.extract(id);
+  if (!node) return;
+  const auto fetcher = fetchers_.find(node.mapped());
+  DOHLE_CHECK(fetcher != fetchers_.end());
+  fetcher->second->forget(id);
+  if (!fetcher->second->is_idle()) return;
+  runtime::spawn(close_fetcher(std::move(fetcher->second)));
+  fetchers_.erase(fetcher);
+}
+
+Task<void> Replicator::close_fetcher(FetcherRef fetcher) {
+  const auto pass = gate_.enter();
+  bytes_before_ += fetcher->bytes_received();
+  co_await fetcher->close();
+}
+
+std::uint64_t Replicator::bytes_received() const {
+  std::uint64_t out = bytes_before_;
+  for (const auto& [leader, fetcher] : fetchers_) out += fetcher->bytes_received();
+  return out;
+}
+
+void Replicator::leads(const PartitionRef& partition, bool is_new) {
+  if (!partition->in_sync().has_followers() || stop_.stopped()) return;
+  if (!std::exchange(reviews_, true)) runtime::spawn(review_in_turn());
+  if (!is_new) return;
+  next_call_ = kFirstCall;
+  unheard_.push_back(partition);
+  if (unheard_.size() == 1) runtime::spawn(call_followers());
+}
+
+// A follower that waits for other partitions' records would ask for a new one only half a second later, and until then
+// nothing is acknowledged. It may not have heard of the partition itself yet: called again, at growing intervals.
+Task<void> Replicator::call_followers() {
+  const auto pass = gate_.enter();
+  while (!unheard_.empty() && next_call_ <= kLastCall) {
+    if (!co_await runtime::sleep_for(std::exchange(next_call_, next_call_ * 2), &stop_)) break;
+    std::erase_if(unheard_, [](const PartitionRef& partition) {
+      return !partition->is_leader() || partition->in_sync().has_heard_all();
+    });
+    if (unheard_.empty()) break;
+    wake_followers_();
+  }
+  unheard_.clear();
+}
+
+void Replicator::on_brokers_changed(const metadata::MetadataUpdate& update) {
+  for (const std::int32_t id : update.changes->brokers) {
+    const auto fetcher = fetchers_.find(BrokerId(id));
+    if (fetcher != fetchers_.end()) fetcher->second->reach(here_.endpoint_of(*update.image, BrokerId(id)));
+  }
+  if (!reviews_ || update.changes->brokers.empty()) return;
+  for (const auto& [id, partition] : here_.replicas()) partition->review_isr(false);
+}
+
+// Who has fallen behind: each follower is looked at twice within the time that it has.
+Task<void> Replicator::review_in_turn() {
+  constexpr std::size_t kTogether = 1024;
+  const auto pass = gate_.enter();
+  const runtime::Duration period = lag_time_max_ / 2;
+  for (;;) {
+    const auto before = now();
+    if (!co_await runtime::sleep_for(period, &stop_)) co_return;
+    // This process stood still, and has heard nobody meanwhile: no follower is to blame.
+    if (now() - before > period + period / 2) continue;
+    std::vector<PartitionRef> all;
+    for (const auto& [id, partition] : here_.replicas()) {
+      if (partition->is_leader() && partition->in_sync().has_followers()) all.push_back(partition);
+    }
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      all[i]->review_isr(true);
+      if (i % kTogether == kTogether - 1) co_await runtime::yield();
+    }
+  }
+}
+
+runtime::Duration Replicator::fetch_pause(const Partition& partition) const {
+  if (const auto pause = health_.fetch_pause(partition.id()); pause > runtime::Duration(0)) {
+    return std::min<runtime::Duration>(pause, kLongestThrottle);
+  }
+  // One that has all there was is not held up, or it would leave the in-sync set for it.
+  if (partition.lag() == 0 || !here_.throttled().follows(partition.id())) return {};
+  return std::min<runtime::Duration>(here_.broker().quotas().follower.pause(now()), kLongestThrottle);
+}
+
+void Replicator::count_fetched(const Partition& partition, std::uint64_t bytes) {
+  if (here_.throttled().follows(partition.id())) here_.broker().quotas().follower.record(bytes, now());
+}
+
+void Replicator::propose_isr(const Partition& partition, IsrProposal proposal) {
+  isr_updater_.propose(partition.id(), std::move(proposal));
+}
+
+void Replicator::settle(const TopicIdPartition& id, const IsrProposal& proposal, const IsrAnswer& answer) {
+  ReplicaTraffic& traffic = here_.traffic();
+  const bool failed = answer.error != protocol::ErrorCode::kNone;
+  ++(failed ? traffic.isr_failures : proposal.shrinks ? traffic.isr_shrinks : traffic.isr_expands);
+  const auto partition = here_.replicas().find(id);
+  if (partition != here_.replicas().end()) partition->second->settle_isr(proposal.number, answer);
+}
+
+Task<void> Replicator::close() {
+  stop_.stop();
+  co_await isr_updater_.close();
+  followed_.clear();
+  for (auto& [leader, fetcher] : std::exchange(fetchers_, {})) co_await close_fetcher(std::move(fetcher));
+  co_await gate_.wait_empty();
+}
+
+}  // namespace dohle::replication
