@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <base/backoff.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/produce_request.h>
@@ -302,10 +303,9 @@ void Producer::Impl::take_failure(std::vector<BatchPtr> batches, const KafkaErro
 
 // As long as Kafka's client waits, or a little longer: `retries` are to last through an election.
 std::int64_t Producer::Impl::retry_time_ms(const ProducerBatch& batch) const {
-  constexpr int kMaxDoublings = 20;
   const ClientConfig& config = cluster_.config();
-  const std::int64_t doubled = config.retry_backoff_ms << std::clamp(batch.attempts - 1, 0, kMaxDoublings);
-  const std::int64_t delay_ms = std::min(doubled, std::max(config.retry_backoff_ms, config.retry_backoff_max_ms));
+  const std::int64_t max_ms = std::max(config.retry_backoff_ms, config.retry_backoff_max_ms);
+  const std::int64_t delay_ms = exponential_backoff(config.retry_backoff_ms, max_ms, batch.attempts - 1);
   const auto jitter_ms = cluster_.shard().random().below(static_cast<std::uint64_t>(delay_ms / 5 + 1));
   return now_ms() + delay_ms + static_cast<std::int64_t>(jitter_ms);
 }
