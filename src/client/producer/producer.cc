@@ -173,6 +173,7 @@ std::optional<Answer<>> Producer::send_now(const ProducerRecord& record, Callbac
 Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
   return impl_->wait_to_send(record, timeout_ms);
 }
+Answer<> Producer::check(const ProducerRecord& record) const { return impl_->check(record); }
 bool Producer::has_room(const ProducerRecord& record) const {
   return impl_->accumulator().has_room(Accumulator::charge_of(record));
 }

@@ -49,6 +49,7 @@ class Producer::Impl {
   Answer<> begin_transaction();
   runtime::Task<Answer<>> send_offsets(Offsets offsets, GroupMetadata group);
   runtime::Task<Answer<>> end_transaction(bool commit, std::int64_t timeout_ms);
+  [[nodiscard]] Answer<> check(const ProducerRecord& record) const;
   [[nodiscard]] const ProducerConfig& config() const { return config_; }
   [[nodiscard]] const Accumulator& accumulator() const { return accumulator_; }
   [[nodiscard]] Metrics metrics() const;
@@ -64,7 +65,6 @@ class Producer::Impl {
   [[nodiscard]] std::int32_t next_in_turn(const TopicInfo& topic);
   [[nodiscard]] const TopicInfo* topic_of(const ProducerRecord& record) const;
   [[nodiscard]] StickyPartitioner& sticky(const std::string& topic);
-  [[nodiscard]] Answer<> check(const ProducerRecord& record) const;
   std::unexpected<KafkaError> lose_record(KafkaError error);
   void tend_transaction();
   runtime::Task<void> add_partitions();

@@ -277,6 +277,26 @@ TEST_F(ProducerTest, WithoutAcknowledgementsEverythingIsSent) {
   });
 }
 
+TEST_F(ProducerTest, CheckPredictsWhichSizesSendRejects) {
+  config_.max_request_size = 200;
+  with_producer([&](Producer& producer) -> Task<void> {
+    const std::vector<records::Header> headers{{"name", as_bytes("value")}};
+    std::size_t accepted = 0;
+    for (std::size_t size = 0; size <= 200; ++size) {
+      const std::string value(size, 'x');
+      const ProducerRecord record{.topic = "t", .partition = 0, .value = as_bytes(value), .headers = headers};
+      const Answer<> checked = producer.check(record);
+      const auto sent = co_await producer.send_and_wait(record);
+      EXPECT_EQ(checked.has_value(), sent.has_value()) << size;
+      EXPECT_TRUE(checked || checked.error().code == ErrorCode::kMessageTooLarge) << size;
+      if (checked) ++accepted;
+    }
+    EXPECT_GT(accepted, 0U);
+    EXPECT_LT(accepted, 200 - records::kBatchHeaderBytes);
+    EXPECT_EQ(logs_[0].values.size(), accepted);
+  });
+}
+
 TEST_F(ProducerTest, RefusesWhatIsTooLargeAndWaitsForRoom) {
   config_.max_request_size = 1000;
   config_.buffer_memory = 500;

@@ -5,7 +5,6 @@
 
 #include <client/partitioner.h>
 #include <fmt/format.h>
-#include <records/builder.h>
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -29,7 +28,6 @@ TaskOutput::TaskOutput(runtime::Shard& shard, const Instance& instance, std::siz
                        std::set<std::string>& partitioned_topics)
     : is_transactional_(instance.config.is_exactly_once),
       max_block_ms_(instance.config.producer.own.max_block_ms),
-      max_request_bytes_(instance.config.producer.own.max_request_size),
       partitioned_topics_(partitioned_topics),
       cluster_(shard, instance.client_config(instance.config.producer.client, thread, "producer")),
       producer_(cluster_, producer_config(instance, thread)) {}
@@ -98,9 +96,8 @@ client::ProducerRecord TaskOutput::to_producer_record(const OutputRecord& record
 }
 
 bool TaskOutput::is_too_large(const OutputRecord& record) {
-  const client::ProducerRecord out = to_producer_record(record);
-  return records::BatchBuilder::max_record_bytes(out.key, out.value, out.headers) + records::kBatchHeaderBytes >
-         max_request_bytes_;
+  const client::Answer<> checked = producer_.check(to_producer_record(record));
+  return !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge;
 }
 
 // Nothing if the record has to wait.

@@ -68,7 +68,6 @@ class TaskOutput final : public RecordCollector {
 
   const bool is_transactional_;
   const std::int64_t max_block_ms_;
-  const std::size_t max_request_bytes_;
   std::set<std::string>& partitioned_topics_;
   client::Cluster cluster_;
   client::Producer producer_;

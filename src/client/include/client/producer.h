@@ -57,6 +57,9 @@ class Producer {
   // wait_to_send() tells when it may go. `callback` is taken when the record is.
   [[nodiscard]] std::optional<Answer<>> send_now(const ProducerRecord& record, Callback& callback);
   [[nodiscard]] runtime::Task<Answer<>> wait_to_send(ProducerRecord record, std::int64_t timeout_ms);
+  // The error with which send() would reject the record itself: kMessageTooLarge above max.request.size, or a negative
+  // partition. Sends nothing, and does not affect an open transaction.
+  [[nodiscard]] Answer<> check(const ProducerRecord& record) const;
   // Whether there is memory for it; and done when there is.
   [[nodiscard]] bool has_room(const ProducerRecord& record) const;
   [[nodiscard]] runtime::Task<Answer<>> wait_for_room(ProducerRecord record, std::int64_t timeout_ms);
