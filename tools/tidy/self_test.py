@@ -142,7 +142,7 @@ class Folders(Sample):
                       {readme: '**Folder order**: `low/`, `low/inner/`, `high/`, `./`, `low/`.'}, {readme: '# raft'}):
             self.assertEqual(self.found(files), [(readme, 'folder list')], files)
 
-    def test_flat_modules_and_the_broker_need_no_order(self):
+    def test_flat_modules_need_no_order(self):
         self.assertEqual(self.found({'src/base/x.cc': '', 'src/base/include/base/y.h': ''}), [])
 
     def test_apps_has_an_order(self):
