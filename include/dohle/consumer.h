@@ -122,6 +122,7 @@ class Consumer {
   void resume(std::vector<TopicPartition> partitions);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   // How many records are behind the position, as of the last fetch.
+  // While that is unknown, returns nothing, and later polls request it from the leader, also for a paused partition.
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
 
   // Commits the positions: everything that poll() has given. Needs group.id.

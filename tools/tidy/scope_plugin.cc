@@ -1,5 +1,6 @@
-// A Clang plugin that limits clang-tidy's checks to the declarations of the files that match the regular expression DOHLE_LINT_FILES.
-// Without it, clang-tidy spends most of its time checking the standard library's templates, and then discards those findings.
+// A Clang plugin that limits clang-tidy's checks to the declarations of the files that match the regular expression
+// DOHLE_LINT_FILES. Without it, clang-tidy spends most of its time checking the standard library's templates, and then
+// discards those findings.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
 #include <clang/Basic/SourceManager.h>
@@ -37,7 +38,9 @@ class ScopeConsumer : public clang::ASTConsumer {
 
 class ScopeAction : public clang::PluginASTAction {
  public:
-  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance&, llvm::StringRef) override { return std::make_unique<ScopeConsumer>(); }
+  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance&, llvm::StringRef) override {
+    return std::make_unique<ScopeConsumer>();
+  }
   bool ParseArgs(const clang::CompilerInstance&, const std::vector<std::string>&) override { return true; }
   ActionType getActionType() override { return AddBeforeMainAction; }
 };
