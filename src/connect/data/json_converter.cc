@@ -6,7 +6,7 @@
 
 #include <connect/json_text.h>
 
-#include "data/converter_keys.h"
+#include "data/converter_rows.h"
 #include "data/json_payload.h"
 
 namespace dohle::connect {

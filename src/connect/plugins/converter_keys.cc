@@ -7,6 +7,7 @@
 #include <connect/converter.h>
 #include <connect/plugins.h>
 
+#include "data/converter_rows.h"
 #include "plugins/header_converter.h"
 
 namespace dohle::connect {
@@ -16,12 +17,6 @@ using enum KeyType;
 
 ConfigKey flag(std::string_view name, std::string_view otherwise, std::string_view about) {
   return {.name = name, .type = kBoolean, .otherwise = otherwise, .about = about};
-}
-ConfigKey decimal_format() {
-  return {.name = "decimal.format",
-          .otherwise = "BASE64",
-          .about = "Decimals as the bytes of their digits, or as numbers.",
-          .allowed = {"BASE64", "NUMERIC"}};
 }
 
 // Which the worker knows by itself.
@@ -38,7 +33,7 @@ const ConfigKeys& json_keys() {
       flag("schemas.enable", "true", "Whether each record has its schema beside its value."),
       {.name = "schemas.cache.size", .type = kInt, .otherwise = "1000", .about = "How many schemas are cached."},
       {.name = "schema.content", .otherwise = "", .about = "The schema of records that have none with them."},
-      decimal_format(),
+      decimal_format_key(),
       flag("replace.null.with.default", "true", "Whether a field's default replaces null."),
   };
   return kKeys;
@@ -78,7 +73,7 @@ const ConfigKeys& avro_keys() {
 
 const ConfigKeys& json_schema_keys() {
   static const ConfigKeys kKeys = registry_keys({
-      decimal_format(),
+      decimal_format_key(),
       flag("json.fail.invalid.schema", "false", "Whether each value is validated against its schema."),
       flag("object.additional.properties", "true", "Whether schemas allow more properties than they name."),
       flag("use.optional.for.nonrequired", "false", "Whether a property that is not required is optional."),
@@ -87,20 +82,6 @@ const ConfigKeys& json_schema_keys() {
 }
 
 }  // namespace
-
-ConfigKey decimal_format_key(std::string& variable) {
-  const ConfigKey listed = decimal_format();
-  ConfigKey key = choice_key(listed.name, variable, listed.allowed, listed.about);
-  key.expected = "BASE64 or NUMERIC";
-  return key;
-}
-
-ConfigKey converter_number_key(std::string_view name, std::int64_t& variable) {
-  ConfigKey key = config_key(name, variable, INT64_MIN, INT64_MAX, {});
-  key.expected = "a number";
-  key.rules = kLenient;
-  return key;
-}
 
 const ConfigKeys* converter_keys(std::string_view class_name) {
   static const ConfigKeys kNone{converter_type()};

@@ -5,7 +5,7 @@
 #include <connect/json_text.h>
 #include <formats/json_schema/json_schema.h>
 
-#include "data/converter_keys.h"
+#include "data/converter_rows.h"
 #include "schema_registry/converters.h"
 #include "schema_registry/json_schemas.h"
 #include "schema_registry/json_values.h"

@@ -11,7 +11,7 @@
 
 #include <connect/connector.h>
 
-#include "data/converter_keys.h"
+#include "data/converter_rows.h"
 
 namespace dohle::connect {
 
