@@ -31,10 +31,4 @@ Result<> validate_topic_name(std::string_view name) {
   return {};
 }
 
-std::string collision_key(std::string_view name) {
-  std::string key(name);
-  std::ranges::replace(key, '.', '_');
-  return key;
-}
-
 }  // namespace dohle

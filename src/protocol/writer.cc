@@ -68,9 +68,4 @@ runtime::Fragments Writer::finish_frame() {
   return cut_from(0);
 }
 
-Slice Writer::finish_slice() {
-  DOHLE_CHECK(insertions_.empty());
-  return buffer_.sub(kPrefix, used_ - kPrefix);
-}
-
 }  // namespace dohle::protocol

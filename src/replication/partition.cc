@@ -322,7 +322,6 @@ void Partition::move_high_watermark(Offset target) {
   if (target <= log_->high_watermark()) return;
   const Offset after = log_->set_high_watermark(target);
   waiters_.reached(after);
-  if (on_high_watermark_) on_high_watermark_(after);
   wake(watches_);
   for (Watch* at = end_watches_.first; at != nullptr;) {
     Watch& watch = *std::exchange(at, at->after_);

@@ -205,8 +205,4 @@ std::int64_t ServerConfig::log_roll_jitter_ms() const {
   return values_.find_integer("log.roll.jitter.ms").value_or(values_.get_int("log.roll.jitter.hours") * kHourMs);
 }
 
-std::int64_t ServerConfig::log_flush_interval_ms() const {
-  return values_.find_integer("log.flush.interval.ms").value_or(values_.get_long("log.flush.scheduler.interval.ms"));
-}
-
 }  // namespace dohle::broker::config

@@ -90,22 +90,10 @@ void ShardMetadata::add_listener(MetadataListener* listener) {
 
 void ShardMetadata::remove_listener(MetadataListener* listener) { std::erase(listeners_, listener); }
 
-runtime::Task<void> ShardMetadata::wait_for(Offset offset) {
-  if (image_->last_offset() >= offset) co_return;
-  runtime::Promise<> promise;
-  auto future = promise.future();
-  waiters_.emplace(offset, std::move(promise));
-  co_await future;
-}
-
 void ShardMetadata::accept(const MetadataUpdate& update) {
   image_ = update.image;
   const auto listeners = listeners_;
   for (MetadataListener* listener : listeners) listener->on_metadata_update(update);
-  while (!waiters_.empty() && waiters_.begin()->first <= image_->last_offset()) {
-    waiters_.begin()->second.try_set();
-    waiters_.erase(waiters_.begin());
-  }
 }
 
 struct Publisher::Shared {

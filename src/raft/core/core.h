@@ -2,7 +2,7 @@
 // calls to others and an election state that must be written come out.
 //
 // The contract with whoever drives it:
-//  - after every call, if `unsaved()` is set, the state is written durably before any reply or outgoing call leaves;
+//  - after every call, a state from `take_unsaved()` is written durably before any reply or outgoing call leaves;
 //  - `poll(now)` is called after every input and when the time it returned has come;
 //  - LogView shows the log as it is at the call; appends, flushes and truncations are reported.
 #pragma once
@@ -174,7 +174,6 @@ class Core {
 
   // Outputs.
   [[nodiscard]] std::optional<ElectionState> take_unsaved() { return std::exchange(unsaved_, std::nullopt); }
-  [[nodiscard]] bool unsaved() const { return unsaved_.has_value(); }
   [[nodiscard]] std::vector<Outgoing> take_outgoing() { return std::exchange(outgoing_, {}); }
 
   // State.

@@ -41,7 +41,6 @@ class ProducerSnapshotFiles {
   [[nodiscard]] Result<std::string> retire(Offset offset);
   // Forgets the snapshots that `copy`, a copy of this object, has removed.
   void forget_removed_by(const ProducerSnapshotFiles& copy);
-  void set_directory(std::string directory) { directory_ = std::move(directory); }
 
  private:
   [[nodiscard]] std::string path(Offset offset) const;

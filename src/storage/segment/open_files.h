@@ -58,7 +58,6 @@ class LazyFile {
   void drop();
   // An open descriptor stays valid.
   [[nodiscard]] Result<> rename(std::string path);
-  void set_path(std::string path) { path_ = std::move(path); }
 
  private:
   friend class OpenFiles;

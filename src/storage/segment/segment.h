@@ -126,7 +126,6 @@ class Segment {
   void move_to(OpenFiles& pool);
 
   [[nodiscard]] OffsetIndex& offset_index() { return index_; }
-  [[nodiscard]] TimeIndex& time_index() { return time_index_; }
   [[nodiscard]] TransactionIndex& transaction_index() { return txn_index_; }
   [[nodiscard]] const std::string& path() const { return log_.path(); }
 

@@ -19,7 +19,5 @@ inline constexpr std::string_view kClusterMetadataTopic = "__cluster_metadata";
 [[nodiscard]] constexpr bool is_internal_topic(std::string_view name) {
   return name == kConsumerOffsetsTopic || name == kTransactionStateTopic || name == kShareGroupStateTopic;
 }
-// Two names that differ only in '.' and '_' would share their metrics' names; the second one is refused.
-[[nodiscard]] std::string collision_key(std::string_view name);
 
 }  // namespace dohle

@@ -20,9 +20,6 @@ inline constexpr int kMaxVarlongBytes = 10;
   while (value >= 0x80) { value >>= 7; ++size; }
   return size;
 }
-[[nodiscard]] constexpr int varint_size(std::int32_t value) {
-  return uvarint_size(static_cast<std::uint32_t>((static_cast<std::uint32_t>(value) << 1) ^ static_cast<std::uint32_t>(value >> 31)));
-}
 [[nodiscard]] constexpr int varlong_size(std::int64_t value) { return uvarint_size(zigzag(value)); }
 
 // Writes at most kMaxVarlongBytes; returns the bytes written.

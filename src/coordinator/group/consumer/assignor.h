@@ -33,7 +33,6 @@ using Assignment = std::vector<Partitions>;
 
 // Equal shares, and as few moves as that allows. Of members that are equal in all this the first by id gets more; in
 // Kafka its hash order decides.
-inline constexpr std::string_view kUniformAssignor = "uniform";
 [[nodiscard]] Assignment assign_uniformly(const AssignorInput& input);
 
 // Each topic is cut into as many ranges as it has subscribers, so that topics with equal counts of partitions are

@@ -117,7 +117,7 @@ ApiError ConfigurationControl::alter_incrementally(const ControlView& view, cons
         return {ErrorCode::kInvalidRequest, fmt::format("Unknown operation on key {}.", name)};
     }
     // Brokers reload what a file holds when a setting is written again, so theirs is always written (KAFKA-14136).
-    if (after != before || is_broker(resource)) edits.push_back({name, std::move(after), false});
+    if (after != before || is_broker(resource)) edits.push_back({name, std::move(after)});
   }
   if (ApiError error = check(view, resource, edits, new_resource, forwarded); error.failed()) return error;
   write(view, resource, edits, out);
@@ -133,10 +133,10 @@ ApiError ConfigurationControl::alter_legacy(
   for (const auto& [name, value] : values) {
     const auto at = current.find(name);
     const bool same = at == current.end() ? !value : value && *value == at->second;
-    if (!same || is_broker(resource)) edits.push_back({name, value, false});
+    if (!same || is_broker(resource)) edits.push_back({name, value});
   }
   for (const auto& [name, value] : current) {
-    if (!values.contains(name)) edits.push_back({name, std::nullopt, true});
+    if (!values.contains(name)) edits.push_back({name, std::nullopt});
   }
   if (ApiError error = check(view, resource, edits, false, forwarded); error.failed()) return error;
   write(view, resource, edits, out);

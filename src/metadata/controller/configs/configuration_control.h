@@ -54,7 +54,6 @@ class ConfigurationControl {
   struct Edit {
     std::string name;
     std::optional<std::string> value;
-    bool implicit = false;  // deleted by not being named
   };
   [[nodiscard]] ApiError check(const ControlView& view, const ConfigResource& resource, const std::vector<Edit>& edits,
                                bool new_resource, bool forwarded) const;

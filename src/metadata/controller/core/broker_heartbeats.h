@@ -53,7 +53,6 @@ class BrokerHeartbeats {
   void register_broker(std::int32_t id, bool fenced);
   void remove(std::int32_t id) { brokers_.erase(id); }
   void fence(std::int32_t id);
-  [[nodiscard]] bool knows(std::int32_t id) const { return brokers_.contains(id); }
   // The outcome of a heartbeat.
   void touch(std::int32_t id, bool fenced, std::int64_t metadata_offset);
   // The offset that all active brokers must have reached before `id` may go.

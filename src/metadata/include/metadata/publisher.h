@@ -64,15 +64,12 @@ class ShardMetadata {
   // Listeners are called in the order they were added; a new one first gets everything as one update from empty.
   void add_listener(MetadataListener* listener);
   void remove_listener(MetadataListener* listener);
-  // Completes when this shard's image contains `offset`.
-  [[nodiscard]] runtime::Task<void> wait_for(Offset offset);
   // For the publisher, on this shard.
   void accept(const MetadataUpdate& update);
 
  private:
   ImageRef image_;
   std::vector<MetadataListener*> listeners_;
-  std::multimap<Offset, runtime::Promise<>> waiters_;
 };
 
 // Hands each image to every shard. Lives on the raft shard; `targets` must outlive it and all work it has posted.

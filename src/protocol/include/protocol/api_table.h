@@ -21,10 +21,6 @@ struct ApiInfo {
   bool on_controller;
 };
 
-// Old librdkafka gives up on a broker that does not announce Produce from version 0 (KAFKA-18659): ApiVersions says 0,
-// requests below ApiInfo::min_version are refused.
-inline constexpr std::int16_t kProduceAnnouncedMinVersion = 0;
-
 // In the order of their keys.
 [[nodiscard]] std::span<const ApiInfo> api_table();
 // nullptr for a key that Kafka 4.4 does not have.

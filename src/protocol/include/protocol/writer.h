@@ -41,8 +41,6 @@ class Writer {
     if (!bytes.empty()) std::memcpy(claim(bytes.size()), bytes.data(), bytes.size());
   }
   void write_uvarint(std::uint32_t value) { write_leb(value); }
-  void write_uvarlong(std::uint64_t value) { write_leb(value); }
-  void write_varint(std::int32_t value) { write_leb(static_cast<std::uint32_t>(zigzag(value))); }
   // Inserts bytes that live elsewhere; the writer keeps the fragments, not copies.
   void insert(const runtime::Fragments& fragments);
 
@@ -58,10 +56,9 @@ class Writer {
   // What was written, as long as nothing was inserted.
   [[nodiscard]] Bytes bytes() const;
 
-  // Ends the writer: the content; with the 4-byte length before it; and as one slice, when nothing was inserted.
+  // Ends the writer: the content, and the content with the 4-byte length before it.
   [[nodiscard]] runtime::Fragments finish();
   [[nodiscard]] runtime::Fragments finish_frame();
-  [[nodiscard]] Slice finish_slice();
 
   // A value that the chosen version cannot carry was left out. Kafka's own classes throw here; we write the rest, and
   // who must not lose it asks `dropped()` afterwards. Returns the first such field, or nullptr.

@@ -191,8 +191,6 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // For a follower: the same when the log goes on behind `seen_end`, and when the high watermark moves from
   // `seen_high_watermark`, if there is one.
   void watch_end(Offset seen_end, Offset seen_high_watermark, Watch& watch);
-  // Told of every move of the high watermark, e.g. for the coordinator that lives on this partition.
-  void set_high_watermark_listener(std::function<void(Offset)> listener) { on_high_watermark_ = std::move(listener); }
 
   // Ends everything that waits, and waits for what is in flight. The log may go after that.
   [[nodiscard]] runtime::Task<void> close(Error reason);
@@ -244,7 +242,6 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Offset leader_acknowledged_end_{0};  // of the last append that did not wait for the high watermark
   OffsetWaiters waiters_;
   std::unique_ptr<OffsetWaiters> deletions_;  // for the low watermark; seldom any
-  std::function<void(Offset)> on_high_watermark_;
   TopicIdPartition id_;
   std::string topic_;
   runtime::Gate gate_;

@@ -37,7 +37,6 @@ class ConnectionContext {
   // Set by authentication.
   std::string principal = "User:ANONYMOUS";
   bool token_authenticated = false;
-  [[nodiscard]] bool is_authenticated() const { return authenticated_; }
   void set_authenticated() { authenticated_ = true; }
 
  protected:

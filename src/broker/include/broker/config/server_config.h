@@ -56,7 +56,6 @@ class ServerConfig {
   [[nodiscard]] std::int64_t log_retention_ms() const;
   [[nodiscard]] std::int64_t log_roll_ms() const;
   [[nodiscard]] std::int64_t log_roll_jitter_ms() const;
-  [[nodiscard]] std::int64_t log_flush_interval_ms() const;
 
   // Sentences for the log at start: unknown keys, settings without effect, deprecated ones, those of another role.
   [[nodiscard]] std::vector<std::string> warnings() const;

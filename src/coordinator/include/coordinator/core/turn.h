@@ -81,7 +81,6 @@ class Turn {
   [[nodiscard]] const std::vector<CoordinatorRecord>& records() const { return records_; }
   [[nodiscard]] bool replays() const { return replay_; }
   [[nodiscard]] bool atomic() const { return atomic_; }
-  [[nodiscard]] bool has_outcome() const { return static_cast<bool>(outcome_); }
   [[nodiscard]] Outcome take_outcome() { return std::exchange(outcome_, nullptr); }
 
  private:

@@ -30,7 +30,6 @@ class ManualClock final : public Clock {
     wall_passed_ += by;
   }
   void advance_monotonic(Duration by) { now_ = now_ + by; }
-  void set_monotonic(MonotonicTime now) { now_ = now; }
   // The wall clock only, in either direction.
   void set_wall_ms(std::int64_t wall_ms) {
     wall_base_ms_ = wall_ms;
