@@ -1,23 +1,16 @@
 #include <replication/throttled_replicas.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
+
+#include <base/ascii.h>
 
 namespace dohle::replication {
 namespace {
 
 using metadata::ConfigMap;
 using metadata::ConfigResourceType;
-
-template <typename T>
-std::optional<T> number_in(std::string_view text) {
-  T out{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
 
 std::string_view value_of(const ConfigMap& configs, std::string_view name) {
   const auto at = configs.find(name);
@@ -47,8 +40,8 @@ void ThrottledReplicas::set(ByTopic& topics, const TopicId& topic, std::string_v
     value.remove_prefix(std::min(comma + 1, value.size()));
     out.all = out.all || one == "*";
     const auto colon = std::min(one.find(':'), one.size());
-    const auto partition = number_in<std::int32_t>(one.substr(0, colon));
-    const auto broker = number_in<std::int32_t>(one.substr(std::min(colon + 1, one.size())));
+    const auto partition = parse_number<std::int32_t>(one.substr(0, colon));
+    const auto broker = parse_number<std::int32_t>(one.substr(std::min(colon + 1, one.size())));
     if (partition && broker == self_.value()) out.some.push_back(*partition);
   }
   if (out.all || !out.some.empty()) topics.try_emplace(topic, std::move(out));
@@ -74,7 +67,7 @@ void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, 
   const ConfigMap& own = image.configs().of(ConfigResourceType::kBroker, std::to_string(self.value()));
   const ConfigMap& everybody = image.configs().of(ConfigResourceType::kBroker, "");
   const auto rate = [&](std::string_view name) {
-    const auto value = number_in<std::int64_t>(value_of(own.contains(name) ? own : everybody, name));
+    const auto value = parse_number<std::int64_t>(value_of(own.contains(name) ? own : everybody, name));
     return value.value_or(ReplicationQuota::kUnlimited);
   };
   quotas.leader.set_rate(rate("leader.replication.throttled.rate"));

@@ -2,20 +2,12 @@
 #pragma once
 
 #include <algorithm>
-#include <charconv>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace dohle::security {
-
-[[nodiscard]] inline std::string ascii_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
 
 [[nodiscard]] inline bool is_ascii_word(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; });
@@ -43,16 +35,6 @@ inline bool consume_prefix(std::string_view& text, std::string_view prefix) {
   while (const auto field = consume_until(text, separator)) fields.push_back(*field);
   fields.push_back(text);
   return fields;
-}
-
-// The whole text must be the number.
-template <typename T>
-[[nodiscard]] std::optional<T> parse_number(std::string_view text) {
-  T value{};
-  const char* const last = std::to_address(text.end());
-  const auto [end, error] = std::from_chars(std::to_address(text.begin()), last, value);
-  if (error != std::errc() || end != last) return std::nullopt;
-  return value;
 }
 
 }  // namespace dohle::security

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <optional>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <openssl/pem.h>
@@ -36,11 +36,6 @@ std::unexpected<Error> invalid_tls(std::string sentence) { return fail(Errc::kIn
 std::optional<std::string> tls_setting(const PropertyMap& settings, std::string_view key) {
   const std::string_view text = setting_text(settings, key);
   return text.empty() ? std::nullopt : std::optional<std::string>(text);
-}
-
-std::string ascii_upper(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
 }
 
 std::vector<std::string> tls_list(const PropertyMap& settings, std::string_view key) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include <base/ascii.h>
 #include <fmt/core.h>
 
 #include "security/principals.h"
@@ -16,18 +17,12 @@ using enum AclOperation;
 constexpr std::string_view kClusterName = "kafka-cluster";
 constexpr std::string_view kEverywhere = "*";
 
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return out;
-}
-
 // "DescribeConfigs", in any case.
 AclOperation operation_named(std::string_view text) {
   for (int i = 0; i <= static_cast<int>(kTwoPhaseCommit); ++i) {
     std::string plain(acl_name(static_cast<AclOperation>(i)));
     std::erase(plain, '_');
-    if (upper(text) == plain) return static_cast<AclOperation>(i);
+    if (ascii_upper(text) == plain) return static_cast<AclOperation>(i);
   }
   return kUnknown;
 }
@@ -118,7 +113,7 @@ std::string AclEntry::text() const {
 Checked<AclPattern> acl_pattern(const ParsedOptions& options) {
   const std::string text = options.text("resource-pattern-type", "literal");
   for (const AclPattern pattern : {AclPattern::kAny, AclPattern::kMatch, AclPattern::kLiteral, AclPattern::kPrefixed}) {
-    if (acl_name(pattern) == upper(text)) return pattern;
+    if (acl_name(pattern) == ascii_upper(text)) return pattern;
   }
   return complain_with_usage(fmt::format("Cannot parse argument '{}' of option resource-pattern-type", text));
 }

@@ -1,21 +1,15 @@
 #include "authentication/listener_settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::broker {
 namespace {
 
 using config::SecurityProtocol;
-
-std::string ascii_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <set>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <broker/config/value.h>
@@ -76,7 +77,7 @@ Result<Endpoint> parse_endpoint(std::string_view key, std::string_view item, con
   const auto colon = item.rfind(':');
   if (scheme == std::string_view::npos || colon == scheme) return bad(key, item, kForm);
   Endpoint out;
-  out.listener = upper(item.substr(0, scheme));
+  out.listener = ascii_upper(item.substr(0, scheme));
   if (trim(out.listener).empty()) return bad(key, item, "the listener has no name");
   std::string_view host = item.substr(scheme + 3, colon - scheme - 3);
   if (host.starts_with('[')) host.remove_prefix(1);
@@ -115,12 +116,6 @@ Result<> check_distinct(std::string_view key, const std::vector<Endpoint>& endpo
 
 }  // namespace
 
-std::string upper(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
-}
-
 std::string_view to_string(SecurityProtocol protocol) {
   switch (protocol) {
     case SecurityProtocol::kPlaintext:
@@ -148,8 +143,8 @@ Result<ProtocolMap> parse_protocol_map(std::string_view key, std::string_view te
   for (const auto& item : split_list(text)) {
     const auto colon = item.rfind(':');
     if (colon == std::string::npos) return bad(key, item, "expected NAME:PROTOCOL");
-    const std::string name = upper(trim(std::string_view(item).substr(0, colon)));
-    const auto protocol = security_protocol(upper(trim(std::string_view(item).substr(colon + 1))));
+    const std::string name = ascii_upper(trim(std::string_view(item).substr(0, colon)));
+    const auto protocol = security_protocol(ascii_upper(trim(std::string_view(item).substr(colon + 1))));
     if (name.empty()) return bad(key, item, "the listener has no name");
     if (!protocol) return bad(key, item, "a protocol must be one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
     out.insert_or_assign(name, *protocol);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::broker::config {
@@ -11,14 +11,6 @@ namespace {
 
 bool host_character(unsigned char c) {
   return std::isalnum(c) != 0 || c == '-' || c == '%' || c == '.' || c == '_' || c == ':';
-}
-
-template <typename T>
-std::optional<T> integer(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 }  // namespace
@@ -34,7 +26,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
   if (host.starts_with('[')) host.remove_prefix(1);
   if (host.ends_with(']')) host.remove_suffix(1);
   if (!std::ranges::all_of(host, host_character) || port_text.starts_with('-')) return bad();
-  const auto port = integer<std::int32_t>(port_text);
+  const auto port = parse_number<std::int32_t>(port_text);
   if (!port || *port > 65535) return bad();
   return HostPort{std::string(host), *port};
 }
@@ -53,7 +45,7 @@ Result<std::map<std::int32_t, HostPort>> parse_voters(const std::vector<std::str
   for (const auto& item : items) {
     const auto at = item.find('@');
     const auto id =
-        at == std::string::npos ? std::nullopt : integer<std::int32_t>(std::string_view(item).substr(0, at));
+        at == std::string::npos ? std::nullopt : parse_number<std::int32_t>(std::string_view(item).substr(0, at));
     if (!id || item.find('@', at + 1) != std::string::npos) {
       return fail(Errc::kInvalidConfig, fmt::format("'{}' is not of the form id@host:port", item));
     }

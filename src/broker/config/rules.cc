@@ -6,6 +6,7 @@
 #include <ranges>
 #include <set>
 
+#include <base/ascii.h>
 #include <base/duration.h>
 #include <fmt/format.h>
 
@@ -15,12 +16,6 @@ namespace dohle::broker::config {
 namespace {
 
 using Items = std::vector<std::string>;
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
-}
 
 bool digits(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](unsigned char c) { return std::isdigit(c) != 0; });
@@ -64,7 +59,7 @@ bool is_reset_strategy(std::string_view text) {
 
 bool one_of(const Rule& rule, const Value& value, bool any_case) {
   const auto* text = std::get_if<std::string>(&value);
-  return text != nullptr && std::ranges::find(rule.words, any_case ? upper(*text) : *text) != rule.words.end();
+  return text != nullptr && std::ranges::find(rule.words, any_case ? ascii_upper(*text) : *text) != rule.words.end();
 }
 
 bool in_range(const Rule& rule, const Value& value) {

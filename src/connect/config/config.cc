@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
@@ -11,14 +12,6 @@
 namespace dohle::connect {
 namespace {
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + ('a' - 'A'));
-  }
-  return out;
-}
-
 bool is_secret(const ConfigKeys& keys, std::string_view name) {
   const auto key = std::ranges::find(keys, name, &ConfigKey::name);
   if (key != keys.end()) return key->type == KeyType::kPassword;
@@ -26,7 +19,7 @@ bool is_secret(const ConfigKeys& keys, std::string_view name) {
   constexpr std::array<std::string_view, 9> kEnds{"password",         "secret",       "token",
                                                   "sasl.jaas.config", "keystore.key", "credentials",
                                                   "auth.user.info",   "api.key",      "access.key"};
-  const std::string text = lower(name);
+  const std::string text = ascii_lower(name);
   return std::ranges::any_of(kEnds, [&](std::string_view end) { return text.ends_with(end); });
 }
 
@@ -42,7 +35,7 @@ std::size_t end_of_parameter(std::string_view url, std::size_t at) {
 // jdbc:postgresql://host/base?user=x&password=y, jdbc:oracle:thin:name/password@host and https://name:password@host, or a list of such.
 std::string without_password_in_url(std::string url) {
   constexpr std::string_view kParameter = "password=";
-  for (std::size_t at = lower(url).find(kParameter); at != std::string::npos; at = lower(url).find(kParameter, at)) {
+  for (std::size_t at = ascii_lower(url).find(kParameter); at != std::string::npos; at = ascii_lower(url).find(kParameter, at)) {
     at += kParameter.size();
     url.replace(at, end_of_parameter(url, at) - at, kHidden);
   }
@@ -79,7 +72,7 @@ const std::string& Config::text(std::string_view key) const {
 }
 std::int64_t Config::number(std::string_view key) const { return setting_integer(text(key)).value_or(0); }
 bool Config::flag(std::string_view key) const { return is(key, "true"); }
-bool Config::is(std::string_view key, std::string_view word) const { return lower(text(key)) == lower(word); }
+bool Config::is(std::string_view key, std::string_view word) const { return ascii_lower(text(key)) == ascii_lower(word); }
 std::vector<std::string> Config::list(std::string_view key) const { return split_list(text(key)); }
 
 ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {

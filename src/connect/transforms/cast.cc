@@ -5,6 +5,8 @@
 #include <cmath>
 #include <cstdlib>
 
+#include <base/ascii.h>
+#include <base/trim.h>
 #include <fmt/format.h>
 
 #include "data/java_text.h"
@@ -18,20 +20,8 @@ namespace {
 constexpr std::array kTargets{Type::kInt8,    Type::kInt16,   Type::kInt32,   Type::kInt64,
                               Type::kFloat32, Type::kFloat64, Type::kBoolean, Type::kString};
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
-}
-
-std::string_view trimmed(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
 std::optional<Type> type_named(std::string_view name) {
-  const auto at = std::ranges::find_if(kTargets, [&](Type type) { return lower(to_string(type)) == lower(name); });
+  const auto at = std::ranges::find_if(kTargets, [&](Type type) { return ascii_lower(to_string(type)) == ascii_lower(name); });
   return at == kTargets.end() ? std::nullopt : std::optional(*at);
 }
 
@@ -116,7 +106,7 @@ Result<Value> float_of(const Schema* schema, const Value& value, Type to) {
 
 Result<Value> boolean_of(const Value& value) {
   if (value.as<bool>() != nullptr) return value;
-  if (const auto* text = value.as<std::string>()) return lower(*text) == "true";
+  if (const auto* text = value.as<std::string>()) return ascii_lower(*text) == "true";
   DOHLE_ASSIGN(const Value number, integer_of(value, Type::kInt64));
   return *number.as<std::int64_t>() != 0;
 }

@@ -3,9 +3,10 @@
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
+
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "core/numbers.h"
 #include "monitor/problems.h"
 
 namespace dohle::console {

@@ -6,9 +6,8 @@
 #include <set>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
-
-#include "core/numbers.h"
 
 namespace dohle::console {
 

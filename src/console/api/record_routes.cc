@@ -4,13 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <client/producer.h>
 #include <fmt/format.h>
 #include <formats/record_id.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "core/numbers.h"
 #include "records/partition_fetch.h"
 #include "records/record_scan.h"
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
 #include <protocol/messages/alter_client_quotas_request.h>
@@ -23,7 +24,6 @@
 #include "api/api.h"
 #include "api/json_fields.h"
 #include "core/config_changes.h"
-#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

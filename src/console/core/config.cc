@@ -4,13 +4,12 @@
 #include <cctype>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/config_keys.h>
 #include <base/property_lists.h>
 #include <client/client_config.h>
 #include <fmt/format.h>
 #include <http/rest_options.h>
-
-#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {
@@ -19,12 +18,6 @@ constexpr std::string_view kMetricsPrefix = "metrics.url.";
 constexpr std::int64_t kMaxIntervalMs = std::int64_t{365} * 86'400'000;
 
 std::unexpected<Error> invalid(std::string message) { return fail(Errc::kInvalidConfig, std::move(message)); }
-
-std::string upper_case(std::string_view value) {
-  std::string text(value);
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
-}
 
 Result<ServiceConfig> read_service(const PropertyMap& settings, const std::string& prefix) {
   ServiceConfig service;
@@ -57,8 +50,8 @@ Result<std::map<std::int32_t, http::Url>> read_metrics(const PropertyMap& settin
 }
 
 bool takes_passwords(const PropertyMap& settings) {
-  const std::string mechanism = upper_case(setting_text(settings, "sasl.mechanism"));
-  return upper_case(setting_text(settings, "security.protocol")).starts_with("SASL_") &&
+  const std::string mechanism = ascii_upper(setting_text(settings, "sasl.mechanism"));
+  return ascii_upper(setting_text(settings, "security.protocol")).starts_with("SASL_") &&
          (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"));
 }
 
@@ -151,7 +144,7 @@ std::string jaas_string(std::string_view text) {
 
 PropertyMap with_credentials(const ClusterConfig& cluster, std::string_view user, std::string_view password) {
   PropertyMap settings = cluster.client;
-  const bool is_plain = upper_case(settings["sasl.mechanism"]) == "PLAIN";
+  const bool is_plain = ascii_upper(settings["sasl.mechanism"]) == "PLAIN";
   settings.erase("sasl.username");
   settings.erase("sasl.password");
   settings["sasl.jaas.config"] = fmt::format("org.apache.kafka.common.security.{} required username={} password={};",

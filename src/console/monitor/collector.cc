@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <client/admin.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_producers_request.h>
@@ -15,7 +16,6 @@
 #include <protocol/messages/list_partition_reassignments_response.h>
 
 #include "core/config_changes.h"
-#include "core/numbers.h"
 
 namespace dohle::console {
 

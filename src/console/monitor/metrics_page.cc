@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <base/ascii.h>
 #include <base/trim.h>
-
-#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

@@ -1,8 +1,7 @@
 #include "reassignment/throttles.h"
 
+#include <base/ascii.h>
 #include <base/log.h>
-
-#include "core/numbers.h"
 
 namespace dohle::console {
 

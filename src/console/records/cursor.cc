@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
-
-#include "core/numbers.h"
 
 namespace dohle::console {
 namespace {

@@ -7,16 +7,12 @@
 #include <base/reader.h>
 
 #include "group/record_codec.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
 
 using protocol::ErrorCode;
-
-std::optional<Text> text_or_null(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return Text(*text);
-}
 
 // The topics of a consumer's subscription (ConsumerProtocolSubscription, of which version 0 is a prefix of all).
 bool read_topics(Bytes metadata, std::set<std::string, std::less<>>& topics) {
@@ -302,15 +298,15 @@ bool ClassicGroup::complete_sync(ClassicMember& member, protocol::SyncGroupRespo
 protocol::JoinGroupResponse ClassicGroup::join_response(const std::string& member, bool with_members) const {
   protocol::JoinGroupResponse response;
   response.generation_id = generation_;
-  response.protocol_type = text_or_null(protocol_type_);
-  response.protocol_name = text_or_null(protocol_name_);
+  response.protocol_type = optional_text(protocol_type_);
+  response.protocol_name = optional_text(protocol_name_);
   response.leader = Text(leader_.value_or(""));
   response.member_id = Text(member);
   if (!with_members) return response;
   for (const auto& [id, each] : members_) {
     auto& out = response.members.emplace_back();
     out.member_id = Text(id);
-    out.group_instance_id = text_or_null(each.instance_id);
+    out.group_instance_id = optional_text(each.instance_id);
     const ByteVector* metadata = protocol_name_ ? each.metadata(*protocol_name_) : nullptr;
     DOHLE_CHECK(metadata != nullptr);
     out.metadata = Blob(*metadata);

@@ -6,6 +6,7 @@
 
 #include "group/classic_groups.h"
 #include "group/record_codec.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -17,11 +18,6 @@ protocol::SyncGroupResponse sync_error(ErrorCode error) {
   protocol::SyncGroupResponse response;
   response.error_code = number(error);
   return response;
-}
-
-std::optional<std::string_view> view(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return text->get();
 }
 
 bool contradicts(const std::optional<Text>& claimed, const std::optional<std::string>& actual) {
@@ -62,7 +58,7 @@ void ClassicGroups::sync(Turn& turn, const protocol::SyncGroupRequest& request, 
 }
 
 ErrorCode ClassicGroups::validate_sync(const ClassicGroup& group, const protocol::SyncGroupRequest& request) const {
-  if (const auto error = group.validate_member(request.member_id, view(request.group_instance_id));
+  if (const auto error = group.validate_member(request.member_id, optional_view(request.group_instance_id));
       error != ErrorCode::kNone) {
     return error;
   }
@@ -112,7 +108,7 @@ void ClassicGroups::persist_assignments(Turn& turn, ClassicGroup& group, const p
 ErrorCode ClassicGroups::heartbeat(Turn& turn, const protocol::HeartbeatRequest& request) {
   ClassicGroup* group = groups_.find(request.group_id);
   if (group == nullptr) return ErrorCode::kUnknownMemberId;
-  if (const auto error = group->validate_member(request.member_id, view(request.group_instance_id));
+  if (const auto error = group->validate_member(request.member_id, optional_view(request.group_instance_id));
       error != ErrorCode::kNone) {
     return error;
   }
@@ -140,7 +136,7 @@ void ClassicGroups::leave(Turn& turn, const protocol::LeaveGroupRequest& request
     if (member.group_instance_id) out.group_instance_id = Text(member.group_instance_id->get());
     const ErrorCode error = group == nullptr
                                 ? ErrorCode::kUnknownMemberId
-                                : leave_one(turn, *group, member.member_id, view(member.group_instance_id));
+                                : leave_one(turn, *group, member.member_id, optional_view(member.group_instance_id));
     out.error_code = number(error);
     any_left |= error == ErrorCode::kNone;
   }

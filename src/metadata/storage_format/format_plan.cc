@@ -1,11 +1,11 @@
 #include <storage_format/format_plan.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <set>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -19,14 +19,6 @@ namespace {
 template <typename... Args>
 std::unexpected<Error> refuse(fmt::format_string<Args...> format, Args&&... args) {
   return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
-}
-
-template <typename T>
-std::optional<T> parse_number(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 std::string_view trimmed(std::string_view text) {

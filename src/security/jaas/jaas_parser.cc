@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <security/jaas.h>
 
-#include "ascii.h"
 #include "jaas/tokenizer.h"
 
 namespace dohle::security {

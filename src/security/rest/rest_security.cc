@@ -1,11 +1,11 @@
 #include <security/rest_security.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <string>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <security/jaas.h>
@@ -14,12 +14,6 @@ namespace dohle::security {
 namespace {
 
 using http::PasswordFile;
-
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 Result<http::ServerSecurity> keys_and_passwords(const RestSecurityInput& input, PropertyMap ssl,
                                                 std::string_view password_file_key) {
@@ -58,7 +52,7 @@ Result<PasswordFile> jaas_passwords(const RestSecurityInput& input, const char* 
 
 // Java classes cannot run here. Most extensions can be ignored, but not one that guards the API.
 Result<> reject_guarding_class(std::string_view key, const std::string& name) {
-  const std::string lower = in_lower_case(name);
+  const std::string lower = ascii_lower(name);
   if (!lower.contains("auth") && !lower.contains("secur")) return {};
   return fail(Errc::kInvalidConfig,
               fmt::format("{}: {} is not supported, and the REST API would be open without it; see rest.password.file",
@@ -84,7 +78,7 @@ Result<http::ServerSecurity> connect_rest_security(const RestSecurityInput& inpu
 Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& input) {
   const auto text = [&input](std::string_view key) { return setting_text(input.settings, key); };
   PropertyMap ssl = input.settings;
-  const std::string older = in_lower_case(text("ssl.client.auth"));
+  const std::string older = ascii_lower(text("ssl.client.auth"));
   ssl["ssl.client.auth"] = older == "true" ? "required" : (older == "false" ? "none" : older);
   if (!text("ssl.client.authentication").empty()) ssl["ssl.client.auth"] = text("ssl.client.authentication");
   DOHLE_ASSIGN(auto security, keys_and_passwords(input, std::move(ssl), "rest.password.file"));
@@ -92,7 +86,7 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
        {"resource.extension.class", "schema.registry.resource.extension.class", "rest.servlet.initializor.classes"}) {
     for (const std::string& name : list_items(text(key))) DOHLE_TRY(reject_guarding_class(key, name));
   }
-  const std::string method = in_lower_case(text("authentication.method"));
+  const std::string method = ascii_lower(text("authentication.method"));
   if (!method.empty() && method != "none" && method != "basic") {
     return fail(Errc::kInvalidConfig, fmt::format("authentication.method is {}; supported are NONE and BASIC",
                                                   text("authentication.method")));

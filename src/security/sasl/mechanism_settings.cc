@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 #include <fmt/format.h>
-
-#include "ascii.h"
 
 namespace dohle::security {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <fmt/format.h>
 

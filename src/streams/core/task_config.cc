@@ -1,9 +1,9 @@
 #include "core/task_config.h"
 
-#include <cctype>
 #include <ranges>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <base/trim.h>
 #include <fmt/format.h>
@@ -17,14 +17,9 @@ constexpr std::string_view kProcessingHandler = "processing.exception.handler";
 constexpr std::string_view kOptimization = "topology.optimization";
 constexpr std::string_view kTimestampExtractor = "default.timestamp.extractor";
 
-std::string lower_cased_text(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
 // Also accepts the names of Java's built-in handlers.
 Result<> read_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
-  const std::string value = lower_cased_text(text);
+  const std::string value = ascii_lower(text);
   if (value == "fail" || value.starts_with("org.apache.kafka.streams.errors.logandfail")) {
     out = ErrorPolicy::kFail;
   } else if (value == "skip" || value.starts_with("org.apache.kafka.streams.errors.logandcontinue")) {
@@ -95,7 +90,7 @@ Result<TaskConfig> TaskConfig::parse(const Settings& settings) {
 
 Result<Optimizations> Optimizations::parse(const Settings& settings) {
   const auto found = settings.find(std::string(kOptimization));
-  const std::string value = found == settings.end() ? "" : lower_cased_text(std::string(trimmed(found->second)));
+  const std::string value = found == settings.end() ? "" : ascii_lower(trimmed(found->second));
   if (value == "all") return Optimizations{true, true, true};
   Optimizations chosen;
   if (value == "none") return chosen;

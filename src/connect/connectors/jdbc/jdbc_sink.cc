@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "connectors/jdbc/database_session.h"
@@ -322,7 +323,7 @@ class JdbcSinkTask final : public SinkTask {
   }
 
   Result<> check_type(const SinkTable& table) {
-    const std::vector<std::string> types = split_list(lowercase(config_.text("table.types")));
+    const std::vector<std::string> types = split_list(ascii_lower(config_.text("table.types")));
     if (types.empty()) return {};
     const TableName& name = table.name();
     const auto [sql, parameters] = session_.dialect().tables("", name.size() > 1 ? name[name.size() - 2] : "");
@@ -330,7 +331,7 @@ class JdbcSinkTask final : public SinkTask {
     for (std::size_t row = 0; row < rows.size(); ++row) {
       const bool is_it =
           session_.dialect().same_name(rows.at(row, 1).value_or(""), name.back()) && rows.at(row, 3) != "1";
-      if (is_it && std::ranges::find(types, lowercase(rows.at(row, 2).value_or(""))) != types.end()) return {};
+      if (is_it && std::ranges::find(types, ascii_lower(rows.at(row, 2).value_or(""))) != types.end()) return {};
     }
     return fail(Errc::kInvalidConfig,
                 fmt::format("the type of {} is not in table.types", session_.dialect().quoted(name)));
@@ -399,7 +400,7 @@ ConfigErrors check_sink(const Config& config) {
     out.push_back({"pk.fields",
                    "pk.fields must name three columns with pk.mode=kafka: for topic, partition and offset"});
   }
-  for (const std::string& type : split_list(lowercase(config.text("table.types")))) {
+  for (const std::string& type : split_list(ascii_lower(config.text("table.types")))) {
     if (type == "table" || type == "partitioned table" || type == "view") continue;
     out.push_back({"table.types", "table.types has '" + type + "'; the types are TABLE, PARTITIONED TABLE, VIEW"});
   }

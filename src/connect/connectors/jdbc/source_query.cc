@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "sql/url/url_parameters.h"
@@ -20,7 +21,7 @@ std::optional<std::int64_t> number_at(const Value& offset, std::string_view key)
 }
 
 bool limits_rows(std::string_view suffix) {
-  const std::string text = lowercase(suffix);
+  const std::string text = ascii_lower(suffix);
   return text.contains("limit") || text.contains("fetch");
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -105,9 +106,9 @@ std::expected<TableChoice, ConfigError> TableChoice::of(const Config& config) {
     *entries = std::move(*found);
   }
   for (const std::string& type : config.list("table.types")) {
-    const std::string& wanted = out.types_.emplace_back(lowercase(type));
+    const std::string& wanted = out.types_.emplace_back(ascii_lower(type));
     if (wanted == "base table") out.types_.back() = "table";  // MariaDB's own word
-    if (std::ranges::any_of(kTableTypes, [&](std::string_view known) { return lowercase(known) == wanted; })) continue;
+    if (std::ranges::any_of(kTableTypes, [&](std::string_view known) { return ascii_lower(known) == wanted; })) continue;
     return std::unexpected(ConfigError{
         "table.types", fmt::format("table.types has '{}'; the types are {}", type, fmt::join(kTableTypes, ", "))});
   }
@@ -146,7 +147,7 @@ const TableChoice::Entry* TableChoice::find(const Entries& entries, const Source
 // TABLE also covers a partitioned table, and VIEW a materialized one, if a list has its very name.
 bool TableChoice::has_wanted_type(const SourceTable& table) const {
   const auto has = [&](std::string_view type) { return std::ranges::find(types_, type) != types_.end(); };
-  if (has(lowercase(table.type))) return true;
+  if (has(ascii_lower(table.type))) return true;
   const bool is_variant =
       (table.type == "PARTITIONED TABLE" && has("table")) || (table.type == "MATERIALIZED VIEW" && has("view"));
   const auto names_it = [&](const Entry& entry) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
@@ -251,7 +252,7 @@ Result<> BinlogChanges::on_query(const Step& step) {
     return {};
   }
   if (sql.starts_with("SAVEPOINT ")) {
-    savepoints_[to_lower(sql.substr(sql.find(' ')))] = rows_events_;
+    savepoints_[ascii_lower(sql.substr(sql.find(' ')))] = rows_events_;
   } else if (sql.starts_with("XA END")) {
     xid_ = xid_after("XA END", sql);
   } else if (sql.starts_with("XA COMMIT")) {
@@ -275,7 +276,7 @@ Result<> BinlogChanges::on_rollback(const std::string& sql) {
   constexpr std::string_view kToSavepoint = "ROLLBACK TO";
   bool has_sent_rows = rows_events_ > 0;
   if (sql.starts_with(kToSavepoint)) {
-    has_sent_rows = rows_events_ > savepoints_[to_lower(sql.substr(kToSavepoint.size()))];
+    has_sent_rows = rows_events_ > savepoints_[ascii_lower(sql.substr(kToSavepoint.size()))];
   } else if (sql.starts_with("XA")) {
     has_sent_rows = has_sent_rows || position_.prepared_xids.contains(xid_after("XA ROLLBACK", sql));
   }

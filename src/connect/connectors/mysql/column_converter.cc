@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/text_encoding.h>
@@ -18,14 +19,6 @@
 
 namespace dohle::connect::debezium::mysql {
 namespace {
-
-template <typename T>
-std::optional<T> whole_text_as(std::string_view text) {
-  T out{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
 
 std::unexpected<Error> invalid_value(const ColumnDefinition& column) {
   return fail(Errc::kMalformed, fmt::format("the value is not a valid {}", column.type_name));
@@ -214,14 +207,14 @@ Result<Value> ColumnConverter::of_bytes(std::string_view bytes, std::size_t padd
 
 Result<Value> ColumnConverter::of_number_text(std::string_view text) const {
   if (column_.kind == ColumnKind::kFloat || column_.kind == ColumnKind::kDouble) {
-    const auto number = whole_text_as<double>(text);
+    const auto number = parse_number<double>(text);
     if (!number || !std::isfinite(*number)) return invalid_value(column_);
     if (column_.kind == ColumnKind::kDouble) return *number;
     constexpr double kMaxFloat = std::numeric_limits<float>::max();
     return static_cast<double>(static_cast<float>(std::clamp(*number, -kMaxFloat, kMaxFloat)));
   }
-  if (const auto number = whole_text_as<std::uint64_t>(text)) return of_unsigned(*number);
-  const auto number = whole_text_as<std::int64_t>(text);
+  if (const auto number = parse_number<std::uint64_t>(text)) return of_unsigned(*number);
+  const auto number = parse_number<std::int64_t>(text);
   if (!number || column_.is_unsigned) return invalid_value(column_);
   return of_signed(*number);
 }

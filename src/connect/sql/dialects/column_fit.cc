@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -68,12 +69,6 @@ struct ExactNumber {
   }
 };
 
-std::optional<std::int64_t> to_int64(std::string_view text) {
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(out) : std::nullopt;
-}
-
 // For a column that holds numbers. Text that is not a number is left to the database.
 Fitted fit_number_text(std::string_view text, const ColumnType& column) {
   const auto number = ExactNumber::parse(trimmed(text));
@@ -84,7 +79,7 @@ Fitted fit_number_text(std::string_view text, const ColumnType& column) {
     return does_not_fit(column, "the value has too many decimal places");
   }
   const auto whole_text = number->integer_text();
-  const auto whole = whole_text ? to_int64(*whole_text) : std::nullopt;
+  const auto whole = whole_text ? parse_number<std::int64_t>(*whole_text) : std::nullopt;
   switch (column.kind) {
     case ColumnKind::kYear:  // 1 to 99 would become years around 2000
       if (!whole || (*whole > 0 && *whole < 100)) return does_not_fit(column, "the value is out of range");
@@ -177,7 +172,7 @@ Fitted fit_string(std::string_view text, const ColumnType& column, const TimeRul
     return Value(Value::Octets{std::string(text)});
   }
   // A number that is not a label would select a label by its position.
-  if (column.kind == ColumnKind::kEnum && to_int64(trimmed(text)) &&
+  if (column.kind == ColumnKind::kEnum && parse_number<std::int64_t>(trimmed(text)) &&
       column.declared.find(fmt::format("'{}'", text)) == std::string::npos) {
     return does_not_fit(column, "the value is not a label");
   }
@@ -275,7 +270,7 @@ TypeArguments type_arguments(std::string_view declared) {
   if (open == std::string_view::npos) return {};
   const std::string_view inside = declared.substr(open + 1, declared.find(')', open) - open - 1);
   const auto number = [](std::string_view text) -> std::optional<std::int32_t> {
-    const auto out = to_int64(trimmed(text));
+    const auto out = parse_number<std::int64_t>(trimmed(text));
     if (!out || *out < INT32_MIN || *out > INT32_MAX) return std::nullopt;
     return static_cast<std::int32_t>(*out);
   };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
@@ -90,7 +91,7 @@ std::string OdbcDialect::hex_digits(std::string_view bytes) {
 }
 
 std::string OdbcDialect::type_name(std::string_view declared) {
-  return lowercase(declared.substr(0, declared.find_first_of("( ")));
+  return ascii_lower(declared.substr(0, declared.find_first_of("( ")));
 }
 
 std::string OdbcDialect::typed_literal(const Value& value, std::string_view type) const {

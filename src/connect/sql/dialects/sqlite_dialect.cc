@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "sql/dialects/dialect.h"
@@ -11,12 +11,6 @@ namespace dohle::connect {
 namespace {
 
 constexpr std::int64_t kMicrosOfMinute = 60'000'000;
-
-std::optional<std::int64_t> whole_number(std::string_view text) {
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(out) : std::nullopt;
-}
 
 // SQLite has no type for times. Java's driver writes milliseconds since 1970, SQLite's own functions text; both are
 // read, and the first is written.
@@ -33,7 +27,7 @@ class SqliteDialect final : public Dialect {
 
   // By SQLite's rules for a column's affinity.
   ColumnType describe(std::string_view declared) const override {
-    const std::string type = lowercase(declared);
+    const std::string type = ascii_lower(declared);
     const auto has = [&](std::string_view word) { return type.find(word) != std::string::npos; };
     ColumnType out{.kind = ColumnType::Kind::kIntegerOrDouble,
                    .takes_infinity = true,
@@ -68,12 +62,12 @@ class SqliteDialect final : public Dialect {
   }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
     if (!schema.is(kTime)) return Dialect::value_of(schema, text);
-    const auto ms = whole_number(text);
+    const auto ms = parse_number<std::int64_t>(text);
     return ms ? Result<Value>(*ms) : plain_value(schema, text);
   }
   // "2026-12-23", "2026-12-23 01:02", "2026-12-23T01:02:03.5+02:00", or a number.
   Result<std::int64_t> micros_of(std::string_view text) const override {
-    if (const auto ms = whole_number(text)) {
+    if (const auto ms = parse_number<std::int64_t>(text)) {
       constexpr std::int64_t kMost = INT64_MAX / 1000;
       if (*ms >= -kMost && *ms <= kMost) return *ms * 1000;
     }
@@ -83,8 +77,8 @@ class SqliteDialect final : public Dialect {
     std::int64_t east_minutes = 0;
     constexpr std::size_t kDay = 10;
     if (const auto sign = whole.find_first_of("+-", kDay); sign != std::string::npos && whole.size() == sign + 6) {
-      const auto hours = whole_number(std::string_view(whole).substr(sign + 1, 2));
-      const auto minutes = whole_number(std::string_view(whole).substr(sign + 4, 2));
+      const auto hours = parse_number<std::int64_t>(std::string_view(whole).substr(sign + 1, 2));
+      const auto minutes = parse_number<std::int64_t>(std::string_view(whole).substr(sign + 4, 2));
       east_minutes = (hours.value_or(0) * 60 + minutes.value_or(0)) * (whole[sign] == '-' ? -1 : 1);
       whole.resize(sign);
     }

@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <optional>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -120,7 +121,7 @@ Errc odbc_error_code(OdbcVendor vendor, const OdbcDiagnostic& error) {
 }  // namespace
 
 Result<SqlRows::Column> result_column(OdbcVendor vendor, const OdbcColumn& column) {
-  const std::string name = lowercase(column.type_name);
+  const std::string name = ascii_lower(column.type_name);
   if (vendor == OdbcVendor::kOracle) {
     const auto readable = oracle_dialect().check_readable(oracle_dialect().unquoted(name));
     if (!readable) return fail(readable.error().code, "column " + column.name + ": " + readable.error().message);

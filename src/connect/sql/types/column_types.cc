@@ -83,7 +83,7 @@ Result<std::string> array_text(const Schema& schema, const Value::List& list) {
 }
 
 template <typename Number>
-Result<Value> parse_number(std::string_view text) {
+Result<Value> number_value(std::string_view text) {
   Number number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc() && end == text.data() + text.size()) return number;
@@ -212,7 +212,7 @@ Result<Value> plain_value(const Schema& schema, std::string_view text) {
   }
   if (schema.type == Type::kString) return text;
   const bool is_fraction = schema.type == Type::kFloat32 || schema.type == Type::kFloat64;
-  return is_fraction ? parse_number<double>(text) : parse_number<std::int64_t>(text);
+  return is_fraction ? number_value<double>(text) : number_value<std::int64_t>(text);
 }
 
 Result<std::string> column_type(const Schema& schema) {

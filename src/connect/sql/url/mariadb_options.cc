@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdlib>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "sql/types/time_zone.h"
@@ -128,7 +129,7 @@ std::optional<std::string> session_zone_of(UrlParameters& parameters) {
   const auto older = plain_name(parameters, "serverTimezone");
   const auto newer = plain_name(parameters, "connectionTimeZone");
   if (parameters.flag("forceConnectionTimeZoneToSession") == true) zone = newer.value_or(older.value_or("LOCAL"));
-  const std::string word = lowercase(zone.value_or("server"));
+  const std::string word = ascii_lower(zone.value_or("server"));
   if (word == "server" || word.starts_with("disable")) return std::nullopt;
   // The worker's own zone counts as UTC. Offsets work without the server's time zone tables.
   const auto offset = word == "local" || word == "auto" ? 0 : TimeZone::fixed_offset_seconds(*zone);
@@ -157,7 +158,7 @@ std::vector<std::string> session_statements_of(UrlParameters& parameters) {
   if (const auto zone = session_zone_of(parameters)) out.push_back(fmt::format("SET time_zone = '{}'", *zone));
   if (const auto collation = plain_name(parameters, "connectionCollation")) {
     out.push_back(fmt::format("SET collation_connection = '{}'", *collation));
-    if (!lowercase(*collation).starts_with("utf8mb4")) out.pop_back();  // another character set would lose characters
+    if (!ascii_lower(*collation).starts_with("utf8mb4")) out.pop_back();  // another character set would lose characters
   }
   if (auto level = parameters.word("transactionIsolation",
                                    {"read-uncommitted", "read-committed", "repeatable-read", "serializable"})) {

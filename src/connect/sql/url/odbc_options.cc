@@ -5,6 +5,7 @@
 #include <cctype>
 #include <charconv>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 
 namespace dohle::connect {
@@ -36,7 +37,7 @@ int driver_rank(OdbcVendor vendor, const std::string& name) {
   int version = 0;
   std::from_chars(name.data() + std::min(name.find_first_of("0123456789"), name.size()), name.data() + name.size(),
                   version);
-  if (vendor == OdbcVendor::kOracle) return lowercase(name).starts_with("oracle") ? std::max(version, 1) : 0;
+  if (vendor == OdbcVendor::kOracle) return ascii_lower(name).starts_with("oracle") ? std::max(version, 1) : 0;
   return name.starts_with("ODBC Driver ") && name.ends_with(" for SQL Server") && version >= 18 ? version : 0;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 
 #include "sql/url/url_parameters.h"
@@ -43,7 +44,7 @@ std::string main_property_name(std::string_view name) {
   constexpr auto kSynonyms = std::to_array<std::pair<std::string_view, std::string_view>>(
       {{"database", "databaseName"}, {"username", "user"}, {"server", "serverName"}, {"port", "portNumber"}});
   const auto* const known =
-      std::ranges::find(kSynonyms, lowercase(name), &std::pair<std::string_view, std::string_view>::first);
+      std::ranges::find(kSynonyms, ascii_lower(name), &std::pair<std::string_view, std::string_view>::first);
   return std::string(known == kSynonyms.end() ? name : known->second);
 }
 
@@ -68,7 +69,7 @@ Result<JdbcUrl> parse_sql_server_url(std::string_view text) {
     if (text.find('=') >= text.find(';')) return invalid_url("has a property without a value; each is ;NAME=VALUE");
     std::string name = main_property_name(trimmed(take_until(text, '=')));
     DOHLE_ASSIGN(std::string value, take_sql_server_value(text));
-    if (lowercase(name) == "databasename") out.base = value;
+    if (ascii_lower(name) == "databasename") out.base = value;
     out.properties.emplace_back(std::move(name), std::move(value));
   }
   return out;

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 
 #include "sql/url/jdbc_url.h"
@@ -33,7 +34,7 @@ std::string take_before(std::string_view& text, std::string_view ends) {
 
 // After its opening parenthesis.
 Result<OracleDescriptor> take_descriptor(std::string_view& text, int depth) {
-  OracleDescriptor out{lowercase(take_before(text, "="))};
+  OracleDescriptor out{ascii_lower(take_before(text, "="))};
   const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '.'; };
   if (depth > kMaxDescriptorDepth || out.name.empty() || !std::ranges::all_of(out.name, is_plain) ||
       !take_symbol(text, '=')) {
@@ -82,9 +83,9 @@ Result<OracleDescriptor> OracleDescriptor::of_address(std::string_view address) 
   if (address.starts_with('(')) return parse(address);
   std::string protocol = "tcp";
   if (const auto at = address.find("//"); at != std::string_view::npos) {
-    if (at > 0) protocol = lowercase(address.substr(0, at - 1));
+    if (at > 0) protocol = ascii_lower(address.substr(0, at - 1));
     address.remove_prefix(at + 2);
-  } else if (lowercase(address).starts_with("tcps:")) {
+  } else if (ascii_lower(address).starts_with("tcps:")) {
     protocol = "tcps";
     address.remove_prefix(protocol.size() + 1);
   }

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "sql/url/odbc_options.h"
@@ -91,7 +92,7 @@ void add_missing_parts(OracleDescriptor& into, const OracleDescriptor& additions
 
 // Oracle's client, unlike the thin driver, could also start a program or use a local socket.
 Result<> check_network_only(const OracleDescriptor& part, bool& has_tls) {
-  const std::string value = lowercase(part.value);
+  const std::string value = ascii_lower(part.value);
   const bool is_local = part.name == "program" || part.name == "argv0" || part.name == "args" || part.name == "envs" ||
                         part.name == "ifile";
   if (is_local || (part.name == "protocol" && value != "tcp" && value != "tcps")) {
@@ -115,7 +116,7 @@ Result<> complete_description(OracleDescriptor& description, const OracleDescrip
   if (!has_tls) return {};
   std::string& match = description.child("security").child("ssl_server_dn_match").value;
   // Otherwise older clients would accept any certificate of a trusted authority.
-  match = match.empty() ? "on" : lowercase(match);
+  match = match.empty() ? "on" : ascii_lower(match);
   if (match == "on" || match == "true" || match == "yes" || match == "off" || match == "false" || match == "no")
     return {};
   return fail(Errc::kInvalidConfig, "ssl_server_dn_match must be on or off");

@@ -3,21 +3,16 @@
 #include <algorithm>
 #include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
 
-std::string lowercase(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
-}
-
 std::optional<std::string> UrlParameters::text(std::string_view name) {
-  const std::string& wanted = *read_.insert(lowercase(name)).first;
+  const std::string& wanted = *read_.insert(ascii_lower(name)).first;
   std::optional<std::string> out;
   for (const auto& [key, value] : url_.properties) {
-    if (lowercase(key) == wanted) out = value;
+    if (ascii_lower(key) == wanted) out = value;
   }
   return out;
 }
@@ -42,7 +37,7 @@ std::optional<std::int64_t> UrlParameters::number(std::string_view name) {
 std::optional<std::string> UrlParameters::word(std::string_view name, std::initializer_list<std::string_view> allowed) {
   const auto value = text(name);
   if (!value) return std::nullopt;
-  std::string out = lowercase(*value);
+  std::string out = ascii_lower(*value);
   std::ranges::replace(out, '_', '-');
   if (std::ranges::find(allowed, out) != allowed.end()) return out;
   reject(name, fmt::format("is '{}'; it must be one of {}", *value, fmt::join(allowed, ", ")));
@@ -59,7 +54,7 @@ void UrlParameters::reject(const Error& error) {
 
 void UrlParameters::reject_unread(std::span<const Unsupported> prefixes) {
   for (const auto& [key, value] : url_.properties) {
-    const std::string name = lowercase(key);
+    const std::string name = ascii_lower(key);
     const auto family =
         std::ranges::find_if(prefixes, [&](const Unsupported& one) { return name.starts_with(one.name); });
     if (family == prefixes.end() || read_.contains(name)) continue;
@@ -71,7 +66,7 @@ void UrlParameters::reject_unread(std::span<const Unsupported> prefixes) {
 void UrlParameters::reject_unsupported(std::span<const Unsupported> parameters) {
   for (const auto& [name, accepted, advice] : parameters) {
     const auto value = text(name);
-    if (!value || value->empty() || lowercase(*value) == lowercase(accepted)) continue;
+    if (!value || value->empty() || ascii_lower(*value) == ascii_lower(accepted)) continue;
     reject(name, fmt::format("is not supported{}{}", advice.empty() ? "" : ": ", advice));
   }
 }
@@ -79,7 +74,7 @@ void UrlParameters::reject_unsupported(std::span<const Unsupported> parameters) 
 Result<std::vector<std::string>> UrlParameters::finish() {
   std::vector<std::string> ignored;
   for (const auto& [key, value] : url_.properties) {
-    const std::string name = lowercase(key);
+    const std::string name = ascii_lower(key);
     if (name.empty() || read_.contains(name)) continue;
     const auto has = [&](std::string_view part) { return name.find(part) != std::string::npos; };
     const bool concerns_tls = name.starts_with("ssl") || name.ends_with("ssl") || has("tls") || has("certificate");

@@ -16,9 +16,6 @@
 
 namespace dohle::connect {
 
-// ASCII only.
-[[nodiscard]] std::string lowercase(std::string_view text);
-
 class UrlParameters {
  public:
   // A parameter that affects data or security and is not implemented.

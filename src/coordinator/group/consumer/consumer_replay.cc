@@ -20,6 +20,7 @@
 
 #include "group/consumer/consumer_records.h"
 #include "group/record_bytes.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -30,11 +31,6 @@ using CurrentAssignment = protocol::ConsumerGroupCurrentMemberAssignmentValue;
 ConsumerGroup* group_for(GroupMap& groups, const Text& id, bool make, UndoLog& undo) {
   if (ConsumerGroup* found = groups.find_as<ConsumerGroup>(id); found != nullptr || !make) return found;
   return &groups.put(std::make_unique<ConsumerGroup>(id.str()), undo);
-}
-
-std::optional<std::string> own(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return text->str();
 }
 
 PartitionEpochs epochs_of(const std::vector<CurrentAssignment::TopicPartitions>& rows, std::int32_t member_epoch) {
@@ -78,15 +74,15 @@ Result<> replay_member(GroupMap& groups, Reader& reader, const std::optional<Byt
   DOHLE_ASSIGN(const auto value, decode_value<protocol::ConsumerGroupMemberMetadataValue>(*bytes));
   ConsumerGroup& group = *group_for(groups, key.group_id, true, undo);
   ConsumerMember member = member_of(group, key.member_id);
-  member.instance_id = own(value.instance_id);
-  member.rack_id = own(value.rack_id);
+  member.instance_id = optional_string(value.instance_id);
+  member.rack_id = optional_string(value.rack_id);
   member.client_id = value.client_id.str();
   member.client_host = value.client_host.str();
   member.topics.clear();
   for (const auto& topic : value.subscribed_topic_names) member.topics.insert(topic.str());
-  member.pattern = own(value.subscribed_topic_regex).value_or("");
+  member.pattern = optional_string(value.subscribed_topic_regex).value_or("");
   member.rebalance_timeout_ms = value.rebalance_timeout_ms;
-  member.assignor = own(value.server_assignor);
+  member.assignor = optional_string(value.server_assignor);
   member.classic.reset();
   if (value.classic_member_metadata && !value.classic_member_metadata->supported_protocols.empty()) {
     auto& classic = member.classic.emplace();

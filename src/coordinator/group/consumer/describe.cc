@@ -1,5 +1,6 @@
 // ConsumerGroupDescribe.
 #include "group/consumer/consumer_groups.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -20,11 +21,6 @@ Response::Assignment to_rows(const Partitions& partitions, const MetadataView& m
   return out;
 }
 
-std::optional<Text> text_or_null(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return Text(*text);
-}
-
 }  // namespace
 
 Response::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) const {
@@ -37,8 +33,8 @@ Response::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) co
   for (const auto& [id, member] : group.members()) {
     auto& row = out.members.emplace_back();
     row.member_id = Text(id);
-    row.instance_id = text_or_null(member->instance_id);
-    row.rack_id = text_or_null(member->rack_id);
+    row.instance_id = optional_text(member->instance_id);
+    row.rack_id = optional_text(member->rack_id);
     row.member_epoch = member->epoch;
     row.client_id = Text(member->client_id);
     row.client_host = Text(member->client_host);

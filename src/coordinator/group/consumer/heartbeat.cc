@@ -6,6 +6,7 @@
 
 #include "group/consumer/consumer_groups.h"
 #include "group/record_codec.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -14,11 +15,6 @@ using protocol::ConsumerGroupHeartbeatResponse;
 using protocol::ErrorCode;
 
 namespace {
-
-std::optional<std::string_view> view(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return text->get();
-}
 
 std::optional<Partitions> owned_by(const ConsumerGroupHeartbeatRequest& request) {
   if (!request.topic_partitions) return std::nullopt;
@@ -89,7 +85,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   const auto owned = owned_by(request);
   Change change;
   if (auto opened = open(request.group_id, joins, change); !opened) return std::unexpected(opened.error());
-  const auto instance_id = view(request.instance_id);
+  const auto instance_id = optional_view(request.instance_id);
   if (auto fits = change.group->check_capacity(request.member_id, instance_id, config_.consumer.max_size); !fits)
     return std::unexpected(fits.error());
   const std::string member_id = request.member_id.empty() ? random_.uuid().to_string() : request.member_id.str();
@@ -220,7 +216,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;
-  const auto found = group->require(request.member_id, view(request.instance_id));
+  const auto found = group->require(request.member_id, optional_view(request.instance_id));
   if (!found) return std::unexpected(found.error());
   const MemberRef& member = *found;
   if (request.member_epoch != kStaticLeavingEpoch || !request.instance_id) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include <base/ascii.h>
 #include <base/log.h>
 
 #include "group/machine/group_machine.h"
@@ -11,12 +12,6 @@ namespace dohle::coordinator {
 using protocol::ErrorCode;
 
 namespace {
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return c < 0x80 ? std::tolower(c) : c; });
-  return out;
-}
 
 std::string trimmed(std::string text) {
   constexpr std::string_view kBlanks = " \t\r\n";
@@ -69,16 +64,16 @@ std::vector<protocol::DescribeGroupsResponse::DescribedGroup> GroupMachine::desc
 void GroupMachine::list(const protocol::ListGroupsRequest& filter,
                         std::vector<protocol::ListGroupsResponse::ListedGroup>& out) {
   std::set<std::string> states;
-  for (const auto& state : filter.states_filter) states.insert(trimmed(lower_case(state)));
+  for (const auto& state : filter.states_filter) states.insert(trimmed(ascii_lower(state)));
   const auto wants_type = [&](std::string_view type) {
     return filter.types_filter.empty() ||
-           std::ranges::any_of(filter.types_filter, [&](const Text& each) { return lower_case(each) == type; });
+           std::ranges::any_of(filter.types_filter, [&](const Text& each) { return ascii_lower(each) == type; });
   };
   if (states.contains("not_ready")) states.insert("notready");  // Kafka's spelling of this state in a filter
   for (const auto& [id, group] : groups_.all()) {
     if (!wants_type(to_string(group->type()))) continue;
     const std::string_view state = group->state_name();
-    if (!states.empty() && !states.contains(lower_case(state))) continue;
+    if (!states.empty() && !states.contains(ascii_lower(state))) continue;
     auto& listed = out.emplace_back();
     listed.group_id = Text(id);
     listed.protocol_type = Text(group->protocol_type_name());

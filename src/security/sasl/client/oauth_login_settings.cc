@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <base/trim.h>
 #include <fmt/format.h>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "ascii.h"

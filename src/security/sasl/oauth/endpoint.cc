@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/json.h>
 #include <base/property_lists.h>
 #include <base/text_encoding.h>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <base/trim.h>
 #include <fmt/format.h>

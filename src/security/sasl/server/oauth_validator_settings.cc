@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log_text.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
-#include "ascii.h"
 #include "sasl/server/server_mechanism.h"
 
 namespace dohle::security {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
@@ -13,15 +14,9 @@
 namespace dohle::connect::debezium {
 namespace {
 
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c;
-  return out;
-}
-
 // "INDEX by code" as USING INDEX "by code"
 std::optional<std::string> clause(const std::string& text) {
-  const std::string word = upper(text);
+  const std::string word = ascii_upper(text);
   if (word == "FULL" || word == "DEFAULT" || word == "NOTHING") return word;
   constexpr std::string_view kIndex = "INDEX ";
   if (!word.starts_with(kIndex) || word.size() == kIndex.size()) return std::nullopt;
@@ -60,7 +55,7 @@ Result<> prepare_replica_identities(Postgres& database, const Config& config, co
       continue;
     }
     // Only where it differs: this waits for all who are at work in the table.
-    const bool is_so = upper(table.replica_identity) == at->second.substr(0, 1);
+    const bool is_so = ascii_upper(table.replica_identity) == at->second.substr(0, 1);
     if (is_so) continue;
     auto set = database.run(fmt::format("ALTER TABLE {} REPLICA IDENTITY {}", full_name(table), at->second));
     if (!set) return fail(set.error().code, "replica.identity.autoset.values: " + set.error().message);

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "connectors/debezium/name_patterns.h"
@@ -77,7 +78,7 @@ bool GtidSet::add_text(std::string_view entry) {
   for (std::size_t i = 1; i < parts.size(); ++i) {
     const auto numbers = dashed_numbers(parts[i]);
     if (numbers.empty() || numbers.size() > 2 || numbers.front() > numbers.back()) return false;
-    add_interval(to_lower(parts.front()), numbers.front(), numbers.back());
+    add_interval(ascii_lower(parts.front()), numbers.front(), numbers.back());
   }
   return true;
 }

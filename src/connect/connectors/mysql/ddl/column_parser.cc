@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "connectors/mysql/ddl/charsets.h"
@@ -96,7 +97,7 @@ void parse_type_name(SqlTokens& in, ColumnDefinition& column) {
       return;
     }
   }
-  column.type_name = to_upper(in.name());
+  column.type_name = ascii_upper(in.name());
   column.jdbc_type = kJdbcOther;
 }
 
@@ -168,7 +169,7 @@ void parse_type(SqlTokens& in, ColumnDefinition& column) {
   if (column.jdbc_type == kJdbcNchar || column.jdbc_type == kJdbcNvarchar) column.charset = "utf8";
   while (in.at("SIGNED") || in.at("UNSIGNED") || in.at("ZEROFILL")) {
     column.is_unsigned = column.is_unsigned || !in.at("SIGNED");
-    column.type_name += " " + to_upper(in.next().text);
+    column.type_name += " " + ascii_upper(in.next().text);
   }
 }
 
@@ -217,7 +218,7 @@ bool take_charset(SqlTokens& in, std::string& charset) {
   const bool is_collation = in.take("COLLATE");
   if (!is_collation && !in.take("CHARACTER SET") && !in.take("CHAR SET") && !in.take("CHARSET")) return false;
   in.take("=");
-  const std::string name = to_lower(in.name());
+  const std::string name = ascii_lower(in.name());
   if (!is_collation) {
     charset = name;
   } else if (name != "default" && !name.starts_with("uca")) {  // MariaDB's uca1400_ai_ci fits several character sets

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <base/ascii.h>
+
 #include "connectors/mysql/ddl/table_edits.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -29,7 +31,7 @@ void mark_lossy_labels(TableDefinition& table) {
 }  // namespace
 
 TableName SchemaCatalog::folded(TableName name) const {
-  if (folds_case_) return {to_lower(name.schema), to_lower(name.table)};
+  if (folds_case_) return {ascii_lower(name.schema), ascii_lower(name.table)};
   return name;
 }
 
@@ -75,7 +77,7 @@ std::vector<SchemaChange> SchemaCatalog::apply(const Statement& statement) {
   } else if (in.take("UPDATE") || in.take("DELETE")) {
     on_write(context, false);
   } else if (in.take("SET character_set_server =")) {
-    server_charset_ = to_lower(in.name());
+    server_charset_ = ascii_lower(in.name());
     out.push_back({});
   } else if (in.take("USE")) {
     out.push_back({.table = folded({in.name(), ""})});

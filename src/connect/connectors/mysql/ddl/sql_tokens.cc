@@ -43,18 +43,6 @@ void append_escaped(std::string& out, char c) {
 
 }  // namespace
 
-std::string to_upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = upper_of(c);
-  return out;
-}
-
-std::string to_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
-}
-
 bool same_name(std::string_view a, std::string_view b) { return std::ranges::equal(a, b, {}, upper_of, upper_of); }
 
 std::string backquoted(std::string_view name) {

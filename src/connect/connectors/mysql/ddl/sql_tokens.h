@@ -21,9 +21,6 @@ struct SqlDialect {
   std::uint64_t sql_mode = 0;
 };
 
-// Of ASCII letters only.
-[[nodiscard]] std::string to_upper(std::string_view text);
-[[nodiscard]] std::string to_lower(std::string_view text);
 [[nodiscard]] bool same_name(std::string_view a, std::string_view b);
 [[nodiscard]] std::string backquoted(std::string_view name);
 
