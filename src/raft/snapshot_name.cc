@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <raft/snapshot_reader.h>
@@ -15,13 +15,10 @@ constexpr std::size_t kNameChars = kOffsetDigits + 1 + kEpochDigits;
 
 template <typename T>
 std::optional<T> parse_digits(std::string_view text) {
-  T value = 0;
   for (const char c : text) {
     if (c < '0' || c > '9') return std::nullopt;
   }
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number<T>(text);
 }
 
 }  // namespace

@@ -1,13 +1,13 @@
 #include "metadata.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::registry {
@@ -122,10 +122,7 @@ Json canonical(const Json& json) {
 }
 
 std::optional<std::int64_t> expected_version(const Json& metadata) {
-  const std::string text = member(metadata, "properties").text_of(kVersionProperty);
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(out) : std::nullopt;
+  return parse_number<std::int64_t>(member(metadata, "properties").text_of(kVersionProperty));
 }
 
 Json with_expected_version(const Json& metadata, std::optional<std::int64_t> version) {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <ranges>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -73,10 +73,7 @@ struct Call {
   }
   // A negative number, as clients send it for "all", is none.
   [[nodiscard]] std::size_t number(std::string_view name, std::size_t otherwise) const {
-    const std::string value = text(name);
-    std::size_t out = 0;
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
-    return error == std::errc() && !value.empty() && end == value.data() + value.size() ? out : otherwise;
+    return parse_number<std::size_t>(text(name)).value_or(otherwise);
   }
   [[nodiscard]] ListOptions list() const {
     return {.prefix = text("subjectPrefix"),

@@ -1,10 +1,10 @@
 #include "subject_requests.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "purge.h"
@@ -46,9 +46,7 @@ void forget_settings(const Catalog& catalog, const std::string& subject, std::ve
 
 Checked<std::int32_t> read_version(std::string_view text) {
   if (text == "latest" || text == "-1") return kLatest;
-  std::int32_t version = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
-  if (error == std::errc() && end == text.data() + text.size() && version > 0) return version;
+  if (const auto version = parse_number<std::int32_t>(text); version && *version > 0) return *version;
   return refuse(kInvalidVersion, fmt::format("The specified version '{}' is not a valid version id. Allowed values are "
                                              "between [1, 2^31-1] and the string \"latest\"",
                                              text.substr(0, 50)));

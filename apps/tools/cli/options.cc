@@ -1,11 +1,11 @@
 #include "cli/options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <numeric>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/check.h>
 #include <fmt/core.h>
 
@@ -148,10 +148,7 @@ std::string_view trim(std::string_view text) {
 
 std::optional<std::int64_t> parse_number(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return dohle::parse_number<std::int64_t>(text);
 }
 
 std::optional<std::string> ParsedOptions::text(std::string_view name) const {

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <functional>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/topic_name.h>
@@ -53,11 +54,7 @@ ApiError check_broker_name(const std::string& name) {
 // Scaled to the topic's unit; what is no number counts as 0 then, as in Kafka.
 std::string converted(const std::string& text, std::int64_t factor) {
   if (factor == 1) return text;
-  const auto digits = trim(text);
-  std::int32_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc{} || end != digits.data() + digits.size()) number = 0;
-  return std::to_string(number * factor);
+  return std::to_string(parse_number<std::int32_t>(trim(text)).value_or(0) * factor);
 }
 
 class Validator final : public metadata::ConfigValidator {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <limits>
 
+#include <base/ascii.h>
 #include <base/java_number.h>
 #include <fmt/format.h>
 
@@ -23,10 +23,7 @@ std::optional<T> parse_integer(std::string_view text) {
     text.remove_prefix(1);
     if (text.starts_with('-')) return std::nullopt;
   }
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number<T>(text);
 }
 
 std::optional<double> parse_double(std::string_view text) {
@@ -35,10 +32,7 @@ std::optional<double> parse_double(std::string_view text) {
       (std::isdigit(static_cast<unsigned char>(text[text.size() - 2])) != 0 || text[text.size() - 2] == '.')) {
     text.remove_suffix(1);  // Java's literal suffixes
   }
-  double value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number<double>(text);
 }
 
 std::string_view type_text(ValueType type) {

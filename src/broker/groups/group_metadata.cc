@@ -1,8 +1,8 @@
 #include "groups/group_metadata.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <broker/config/value.h>
 
 namespace dohle::broker {
@@ -15,12 +15,9 @@ coordinator::GroupTopic to_group_topic(const metadata::TopicImage& topic) {
 std::optional<std::int64_t> number_of(const metadata::ConfigMap& settings, std::string_view name) {
   const auto at = settings.find(name);
   if (at == settings.end()) return std::nullopt;
-  std::int64_t value = 0;
   std::string_view text = config::trim(at->second);
   if (text.starts_with('+')) text.remove_prefix(1);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number<std::int64_t>(text);
 }
 
 std::optional<std::int32_t> number_within(const metadata::ConfigMap& settings, std::string_view name,

@@ -1,9 +1,9 @@
 #include "config/topic_creation.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
+#include <base/ascii.h>
 #include <base/java_regex.h>
 #include <fmt/format.h>
 
@@ -16,11 +16,8 @@ constexpr std::string_view kDefault = "default";
 
 template <typename Number>
 std::optional<Number> number_of(const std::string& text) {
-  Number out = 0;
-  const char* end = text.data() + text.size();
-  const auto [at, error] = std::from_chars(text.data(), end, out);
-  const bool is_count = error == std::errc() && at == end && (out > 0 || out == -1);
-  return is_count ? std::optional(out) : std::nullopt;
+  const auto number = parse_number<Number>(text);
+  return number && (*number > 0 || *number == -1) ? number : std::nullopt;
 }
 
 PropertyMap settings_of(const PropertyMap& connector, std::string_view group) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
@@ -76,10 +77,7 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 std::optional<std::int32_t> exponent_of(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::int32_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
+  return parse_number<std::int32_t>(text);
 }
 
 }  // namespace

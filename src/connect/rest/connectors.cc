@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
@@ -82,10 +82,7 @@ void mark_restarting(Value& status, bool only_failed) {
 
 std::optional<std::int32_t> task_of(const http::Request& request) {
   const std::string& text = request.parameters.at("task");
-  std::int32_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
+  return parse_number<std::int32_t>(text);
 }
 
 bool is_valid_connector_name(const std::string& name) {

@@ -1,8 +1,8 @@
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <optional>
 
+#include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
@@ -43,11 +43,8 @@ std::optional<std::int64_t> number_at(const Value& json, std::string_view key) {
 
 // Of a sink's, which may be texts too.
 std::optional<std::int64_t> number_or_text_at(const Value& json, std::string_view key) {
-  const std::string_view text = json.text_at(key);
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) return number_at(json, key);
-  return out;
+  const auto number = parse_number<std::int64_t>(json.text_at(key));
+  return number ? number : number_at(json, key);
 }
 
 std::string group_of(const std::string& connector) { return "connect-" + connector; }

@@ -1,8 +1,8 @@
 #include <coordinator/share/share_partition_key.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <coordinator/group/java_string.h>
 
 namespace dohle::coordinator {
@@ -19,10 +19,7 @@ std::optional<std::string_view> take_last_field(std::string_view& text) {
 
 std::optional<std::int32_t> parse_partition_number(std::string_view text) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  std::int32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
+  return parse_number<std::int32_t>(text);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include <storage/meta_properties.h>
 
-#include <charconv>
-
+#include <base/ascii.h>
 #include <base/properties.h>
 #include <fmt/format.h>
 
@@ -10,12 +9,8 @@ namespace dohle::storage {
 namespace {
 
 Result<std::int32_t> parse_int(std::string_view key, std::string_view value) {
-  std::int32_t number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error != std::errc{} || end != value.data() + value.size()) {
-    return fail(Errc::kMalformed, fmt::format("{} is '{}', which is not an integer", key, value));
-  }
-  return number;
+  if (const auto number = parse_number<std::int32_t>(value)) return *number;
+  return fail(Errc::kMalformed, fmt::format("{} is '{}', which is not an integer", key, value));
 }
 
 }  // namespace

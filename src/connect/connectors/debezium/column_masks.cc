@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 
+#include <base/ascii.h>
 #include <base/check.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
@@ -19,10 +19,7 @@ constexpr std::string_view kTruncate = "column.truncate.";
 std::optional<std::size_t> number_between(std::string_view text, std::string_view before, std::string_view after) {
   if (!text.starts_with(before) || !text.ends_with(after) || text.size() <= before.size() + after.size()) return {};
   text = text.substr(before.size(), text.size() - before.size() - after.size());
-  std::size_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return {};
-  return out;
+  return parse_number<std::size_t>(text);
 }
 
 // How many bytes the first `characters` have, counted as Java does: those beyond 16 bits are two.

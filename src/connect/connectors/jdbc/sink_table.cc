@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <memory>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
@@ -42,9 +42,7 @@ Result<std::int64_t> epoch_micros(const Value& value, bool is_nanoseconds) {
       return fail(Errc::kMalformed, "the value has nanoseconds, but columns hold microseconds");
     text.resize(text.size() - 3);
   }
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error == std::errc() && end == text.data() + text.size()) return out;
+  if (const auto number = parse_number<std::int64_t>(text)) return *number;
   return fail(Errc::kMalformed, "the value is not an integer, which timestamp.fields.list requires");
 }
 

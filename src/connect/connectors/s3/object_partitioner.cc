@@ -1,11 +1,11 @@
 #include "connectors/s3/object_partitioner.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include <absl/time/time.h>
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
@@ -32,9 +32,7 @@ std::optional<SchemaAndValue> nested_field(const SchemaAndValue& value, std::str
 
 // Milliseconds, or ISO 8601, where a time without an offset is in UTC.
 std::optional<std::int64_t> parse_timestamp_text(const std::string& text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size()) return number;
+  if (const auto number = parse_number<std::int64_t>(text)) return number;
   for (const char* format :
        {"%Y-%m-%dT%H:%M:%E*S%Ez", "%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M%Ez", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
     absl::Time time;

@@ -1,7 +1,6 @@
 #include "sql/url/url_parameters.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
@@ -27,9 +26,7 @@ std::optional<bool> UrlParameters::flag(std::string_view name) {
 std::optional<std::int64_t> UrlParameters::number(std::string_view name) {
   const auto value = text(name);
   if (!value) return std::nullopt;
-  std::int32_t out = 0;
-  const auto [end, error] = std::from_chars(value->data(), value->data() + value->size(), out);
-  if (error == std::errc() && end == value->data() + value->size() && out >= 0) return out;
+  if (const auto number = parse_number<std::int32_t>(*value); number && *number >= 0) return number;
   reject(name, fmt::format("is '{}'; it must be an integer, 0 or more", *value));
   return std::nullopt;
 }

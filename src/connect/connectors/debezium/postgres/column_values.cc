@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <connect/json_text.h>
@@ -21,10 +22,8 @@ std::unexpected<Error> no_value(std::string_view text, std::string_view what) {
 
 template <typename Number>
 Result<Value> read_integer(std::string_view text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return no_value(text, "integer for its column");
-  return number;
+  if (const auto number = parse_number<Number>(text)) return *number;
+  return no_value(text, "integer for its column");
 }
 
 Result<double> read_double(std::string_view text) {
