@@ -56,7 +56,6 @@ Result<> SnapshotReader::read_header() {
     if (content.kraft_version) kraft_version_ = *content.kraft_version;
     if (content.voters) voters_ = std::move(content.voters);
   }
-  data_start_ = position_;
   return {};
 }
 
@@ -79,7 +78,5 @@ Result<std::optional<SnapshotBatch>> SnapshotReader::next() {
                                        .records = std::move(framed.records)});
   }
 }
-
-void SnapshotReader::rewind() { position_ = data_start_; }
 
 }  // namespace dohle::raft

@@ -58,20 +58,17 @@ TEST_F(SnapshotTest, WritesWhatItReads) {
   EXPECT_EQ(read_all().value(), (std::vector<std::string>{"a", "bc", "def"}));
 }
 
-TEST_F(SnapshotTest, CanBeReadTwice) {
+TEST_F(SnapshotTest, ReadsSnapshotWithoutVoters) {
   auto out = writer({});
   ASSERT_TRUE(out->append(std::vector<std::vector<std::uint8_t>>{record("x")}));
   ASSERT_TRUE(out->freeze());
   const auto in = reader().value();
   EXPECT_EQ(in->kraft_version(), 0);
   EXPECT_FALSE(in->voters());
-  for (int round = 0; round < 2; ++round) {
-    const auto batch = in->next();
-    ASSERT_TRUE(batch && *batch);
-    EXPECT_EQ((*batch)->records.size(), 1U);
-    EXPECT_FALSE(in->next().value());
-    in->rewind();
-  }
+  const auto batch = in->next();
+  ASSERT_TRUE(batch && *batch);
+  EXPECT_EQ((*batch)->records.size(), 1U);
+  EXPECT_FALSE(in->next().value());
 }
 
 TEST_F(SnapshotTest, CutsBatchesAndCountsOffsets) {

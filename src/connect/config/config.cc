@@ -35,7 +35,8 @@ std::size_t end_of_parameter(std::string_view url, std::size_t at) {
 // jdbc:postgresql://host/base?user=x&password=y, jdbc:oracle:thin:name/password@host and https://name:password@host, or a list of such.
 std::string without_password_in_url(std::string url) {
   constexpr std::string_view kParameter = "password=";
-  for (std::size_t at = ascii_lower(url).find(kParameter); at != std::string::npos; at = ascii_lower(url).find(kParameter, at)) {
+  for (std::size_t at = ascii_lower(url).find(kParameter); at != std::string::npos;
+       at = ascii_lower(url).find(kParameter, at)) {
     at += kParameter.size();
     url.replace(at, end_of_parameter(url, at) - at, kHidden);
   }
@@ -72,7 +73,9 @@ const std::string& Config::text(std::string_view key) const {
 }
 std::int64_t Config::number(std::string_view key) const { return setting_integer(text(key)).value_or(0); }
 bool Config::flag(std::string_view key) const { return is(key, "true"); }
-bool Config::is(std::string_view key, std::string_view word) const { return ascii_lower(text(key)) == ascii_lower(word); }
+bool Config::is(std::string_view key, std::string_view word) const {
+  return ascii_lower(text(key)) == ascii_lower(word);
+}
 std::vector<std::string> Config::list(std::string_view key) const { return split_list(text(key)); }
 
 ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {

@@ -21,7 +21,8 @@ constexpr std::array kTargets{Type::kInt8,    Type::kInt16,   Type::kInt32,   Ty
                               Type::kFloat32, Type::kFloat64, Type::kBoolean, Type::kString};
 
 std::optional<Type> type_named(std::string_view name) {
-  const auto at = std::ranges::find_if(kTargets, [&](Type type) { return ascii_lower(to_string(type)) == ascii_lower(name); });
+  const auto at =
+      std::ranges::find_if(kTargets, [&](Type type) { return ascii_lower(to_string(type)) == ascii_lower(name); });
   return at == kTargets.end() ? std::nullopt : std::optional(*at);
 }
 

@@ -29,7 +29,6 @@ runtime::Task<client::Answer<FetchedPartitions>> fetch_partitions(client::Cluste
   const client::CallOptions options{.timeout_ms = kTimeoutMs, .max_version = kLastVersionWithTopicNames};
   DOHLE_CO_ASSIGN(const auto reply, co_await cluster.send(leader, std::move(request), options));
   if (reply->error_code != 0) co_return client::failure(reply->error_code);
-  const bool is_committed = limits.isolation == client::IsolationLevel::kReadCommitted;
   FetchedPartitions fetched;
   for (const auto& topic : reply->responses) {
     for (const auto& data : topic.partitions) {
@@ -46,9 +45,7 @@ runtime::Task<client::Answer<FetchedPartitions>> fetch_partitions(client::Cluste
       const Bytes bytes = data.records ? data.records->bytes() : Bytes();
       auto records = std::make_unique<client::FetchedRecords>(asked->first, reply.frame, bytes, asked->second,
                                                               std::move(aborted), limits.isolation, true);
-      fetched.emplace(asked->first, FetchedPartition{std::move(records), bytes.size(),
-                                                     is_committed ? data.last_stable_offset : data.high_watermark,
-                                                     data.log_start_offset});
+      fetched.emplace(asked->first, FetchedPartition{std::move(records), bytes.size()});
     }
   }
   co_return fetched;

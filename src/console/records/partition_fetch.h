@@ -13,9 +13,6 @@ namespace dohle::console {
 struct FetchedPartition {
   std::unique_ptr<client::FetchedRecords> records;
   std::size_t bytes = 0;
-  // The offset below which records can be read: the last stable offset or the high watermark.
-  std::int64_t readable_end = 0;
-  std::int64_t log_start_offset = 0;
 };
 using FetchedPartitions = std::map<TopicPartition, client::Answer<FetchedPartition>>;
 

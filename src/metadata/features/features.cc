@@ -59,11 +59,6 @@ std::string_view MetadataVersion::name() const {
   return row == nullptr ? std::string_view{} : row->name;
 }
 
-std::string_view MetadataVersion::release() const {
-  const VersionRow* row = find_version(level_);
-  return row == nullptr ? std::string_view{} : row->release;
-}
-
 std::int16_t MetadataVersion::register_broker_record() const {
   if (has_cordoned_directories()) return 4;
   if (has_directory_assignment()) return 3;

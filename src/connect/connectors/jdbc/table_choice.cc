@@ -108,7 +108,8 @@ std::expected<TableChoice, ConfigError> TableChoice::of(const Config& config) {
   for (const std::string& type : config.list("table.types")) {
     const std::string& wanted = out.types_.emplace_back(ascii_lower(type));
     if (wanted == "base table") out.types_.back() = "table";  // MariaDB's own word
-    if (std::ranges::any_of(kTableTypes, [&](std::string_view known) { return ascii_lower(known) == wanted; })) continue;
+    if (std::ranges::any_of(kTableTypes, [&](std::string_view known) { return ascii_lower(known) == wanted; }))
+      continue;
     return std::unexpected(ConfigError{
         "table.types", fmt::format("table.types has '{}'; the types are {}", type, fmt::join(kTableTypes, ", "))});
   }

@@ -29,8 +29,7 @@ class MetadataVersion {
   [[nodiscard]] constexpr std::int16_t level() const { return level_; }
   friend constexpr auto operator<=>(MetadataVersion, MetadataVersion) = default;
 
-  [[nodiscard]] std::string_view name() const;     // "4.4-IV2"; empty for an unknown level
-  [[nodiscard]] std::string_view release() const;  // "4.4"
+  [[nodiscard]] std::string_view name() const;  // "4.4-IV2"; empty for an unknown level
   [[nodiscard]] bool is_known() const { return !name().empty(); }
 
   [[nodiscard]] constexpr bool bumps_leader_epoch_on_isr_shrink() const { return level_ < 12; }  // before 3.6-IV0

@@ -37,8 +37,6 @@ class SnapshotReader {
 
   // The next data batch; nullopt after the footer. kCorrupt when the file ends without one.
   [[nodiscard]] Result<std::optional<SnapshotBatch>> next();
-  // Back to before the first data batch.
-  void rewind();
 
  private:
   SnapshotReader(runtime::FileRef file, std::uint64_t size, SnapshotId id)
@@ -50,7 +48,6 @@ class SnapshotReader {
   std::uint64_t size_ = 0;
   SnapshotId id_;
   std::uint64_t position_ = 0;
-  std::uint64_t data_start_ = 0;
   std::vector<std::uint8_t> buffer_;
   std::deque<std::vector<std::uint8_t>> kept_;  // records of a compressed batch
   std::int64_t last_contained_log_timestamp_ms_ = 0;
