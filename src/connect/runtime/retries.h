@@ -1,6 +1,8 @@
 // Retries: the pauses of a task while the other side is away, by errors.retry.timeout and errors.retry.delay.max.ms.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <optional>
 
 #include <connect/connector.h>
@@ -9,7 +11,7 @@ namespace dohle::connect {
 
 class Retries {
  public:
-  Retries(const Config& config, runtime::Clock& clock, Interruption& interruption);
+  Retries(const Config& config, runtime::Clock& clock, runtime::Cancellation& interruption);
   // Waits before the same is tried again, longer each time. False: it has been tried for too long.
   [[nodiscard]] bool wait();
   // It has worked.
@@ -17,10 +19,10 @@ class Retries {
 
  private:
   runtime::Clock& clock_;
-  Interruption& interruption_;
-  runtime::Duration longest_pause_;
+  runtime::Cancellation& interruption_;
+  std::chrono::milliseconds longest_pause_;
   std::optional<runtime::Duration> timeout_;
-  runtime::Duration pause_;
+  std::int64_t retries_ = 0;
   std::optional<runtime::MonotonicTime> since_;
 };
 

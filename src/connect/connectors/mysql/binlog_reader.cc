@@ -47,7 +47,7 @@ BinlogReader::BinlogReader(std::unique_ptr<ServerConnection> connection, const C
       max_wait_(std::chrono::milliseconds(config.number("poll.interval.ms"))) {}
 
 Result<BinlogReader> BinlogReader::open(const Config& config, const ServerInfo& server, const BinlogPosition& from,
-                                        runtime::SocketCanceller& canceller) {
+                                        runtime::Cancellation& canceller) {
   DOHLE_ASSIGN(auto connection, ServerConnection::open(config, ServerConnection::Purpose::kBinlog, canceller));
   DOHLE_TRY(connection->query(replica_variables(config)));
   const auto server_id = static_cast<std::uint64_t>(config.number("database.server.id"));
@@ -68,7 +68,7 @@ Result<BinlogReader> BinlogReader::open(const Config& config, const ServerInfo& 
 }
 
 Result<bool> BinlogReader::is_available(const Config& config, const ServerInfo& server, const BinlogPosition& from,
-                                        runtime::SocketCanceller& canceller) {
+                                        runtime::Cancellation& canceller) {
   DOHLE_ASSIGN(BinlogReader reader, open(config, server, from, canceller));
   // The server may send a rotation and a format event before it looks at the position.
   for (int i = 0; i < 3; ++i) {
@@ -97,12 +97,12 @@ Result<std::size_t> BinlogReader::pass_event(BinlogChanges& changes, std::int64_
                   event.error().message);
 }
 
-Result<std::vector<SourceRecord>> BinlogReader::read(BinlogChanges& changes, Interruption& interruption,
+Result<std::vector<SourceRecord>> BinlogReader::read(BinlogChanges& changes, runtime::Cancellation& interruption,
                                                      const runtime::Clock& clock) {
   if (error_) return fail(*error_);
   std::vector<SourceRecord> out;
   const runtime::MonotonicTime until = clock.now() + max_wait_;
-  for (std::size_t bytes = 0; out.size() < max_records_ && bytes < max_bytes_ && !interruption.is_set();) {
+  for (std::size_t bytes = 0; out.size() < max_records_ && bytes < max_bytes_ && !interruption.is_cancelled();) {
     const std::size_t before = out.size();
     const auto size = pass_event(changes, clock.wall_ms(), out);
     if (!size) {
