@@ -100,25 +100,26 @@ bench: build
 .PHONY: lint
 lint: lint-packages
 	@cmake --preset release -B build/lint --log-level=warning >/dev/null
-	@cmake --build build/lint --target dohle_generated dohle_precompiled_product dohle_precompiled_tests >/dev/null
+	@cmake --build build/lint --target dohle_generated dohle_precompiled_product dohle_precompiled_tests -- --quiet
 	@python3 -m tools.tidy --self-test --build build/lint
 
 .PHONY: sanitize
 sanitize:
 	@$(call install,test servers sanitize)
-	@python3 tools/dev/test.py --preset asan; status=$$?; python3 tools/dev/test.py --preset tsan && exit $$status
+	@python3 tools/dev/test.py --preset asan --preset tsan
 
 .PHONY: fuzz
 fuzz:
 	@$(call install,sanitize)
 	@tools/dev/fuzz.py --seconds $(or $(SECONDS),60) $(addprefix --target ,$(TARGET))
 
+# The other tiers install their own packages.
 .PHONY: test-long
-test-long: interop-packages
+test-long: $(if $(filter shards connectors crash librdkafka releases,$(TIER)),interop-packages) $(if $(filter soak upgrade,$(TIER)),test-packages)
 	@tools/dev/test_long.py $(TIER)
 
 .PHONY: format
-format: lint-packages
+format:
 	@python3 -m tools.tidy --format
 
 # The node with its tools, and the client library.

@@ -27,19 +27,23 @@ def available_memory(root: pathlib.Path = pathlib.Path('/')) -> int:
     return min(amounts)
 
 
-def jobs_for(cores: int, memory: int) -> int:
-    """Exits with a message if the memory is not enough for one compiler."""
-    if memory < MEMORY_PER_JOB:
+def jobs_for(cores: int, memory: int, is_first: bool) -> int:
+    """Exits with a message if the memory is not enough for a first build. A later one may have nothing to compile."""
+    if is_first and memory < MEMORY_PER_JOB:
         sys.exit(f'The compiler needs {MEMORY_PER_JOB // MIB} MiB of memory and only {memory // MIB} MiB are available: '
                  'close other programs or add memory or swap, or try anyway with JOBS=1.')
-    return min(cores, memory // MEMORY_PER_JOB)
+    return max(1, min(cores, memory // MEMORY_PER_JOB))
 
 
-def jobs() -> int:
+def is_first_build(folder: pathlib.Path) -> bool:
+    return not (folder / 'dohle').exists()
+
+
+def jobs(folder: pathlib.Path) -> int:
     given = os.environ.get('JOBS', '').strip()
     if given and not (given.isdigit() and int(given) > 0):
         sys.exit(f'JOBS is "{given}": set it to the number of compilers to run at once, such as JOBS=2.')
-    return int(given) if given else jobs_for(len(os.sched_getaffinity(0)), available_memory())
+    return int(given) if given else jobs_for(len(os.sched_getaffinity(0)), available_memory(), is_first_build(folder))
 
 
 def command(folder: pathlib.Path, targets: list[str], job_count: int) -> list[str]:
@@ -54,8 +58,8 @@ def first_build_notice(job_count: int) -> str:
 
 def main() -> int:
     folder = ROOT / 'build' / 'release'
-    job_count = jobs()
-    if not (folder / 'dohle').exists():
+    job_count = jobs(folder)
+    if is_first_build(folder):
         print(first_build_notice(job_count), flush=True)
     if not (folder / 'build.ninja').exists() and subprocess.run(['cmake', '--preset', 'release', '--log-level=warning'], cwd=ROOT, check=False).returncode:
         return 1

@@ -24,9 +24,10 @@ class Memory(unittest.TestCase):
         self.assertEqual(self.available(**{'memory/memory.limit_in_bytes': 2 * GIB}), 2 * GIB)
 
     def test_compilers_fit_the_cores_and_the_memory(self):
-        self.assertEqual(build.jobs_for(2, 24 * GIB), 2)
-        self.assertEqual(build.jobs_for(64, 3 * build.MEMORY_PER_JOB + 1), 3)
+        self.assertEqual(build.jobs_for(2, 24 * GIB, True), 2)
+        self.assertEqual(build.jobs_for(64, 3 * build.MEMORY_PER_JOB + 1, True), 3)
 
     def test_too_little_memory_gets_one_sentence(self):
         with self.assertRaisesRegex(SystemExit, r'^[^.\n]*only 512 MiB[^.\n]*add memory[^.\n]*\.$'):
-            build.jobs_for(2, GIB // 2)
+            build.jobs_for(2, GIB // 2, True)
+        self.assertEqual(build.jobs_for(2, GIB // 2, False), 1)

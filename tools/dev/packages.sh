@@ -9,53 +9,58 @@ fail() {
   echo "$*" >&2
   exit 1
 }
-installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p'; }
 
 command -v dpkg-query >/dev/null && command -v apt-get >/dev/null ||
   fail "This machine has no apt-get: build on Debian 12, or with the Dockerfile (docs/DOCKER.md)."
-before=$(installed)
+installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p')
 missing=
 for package in $(grep -hv '^#' "$@" | sort -u); do
   case $package in *:*) ! command -v "${package%:*}" >/dev/null || continue; package=${package#*:} ;; esac
-  echo "$before" | grep -qxF "$package" || missing="$missing $package"
+  echo "$installed" | grep -qxF "$package" || missing="$missing $package"
 done
 [ -n "$missing" ] || exit 0
 
-echo "Installing Debian packages:$missing"
 as_root=
 if [ "$(id -u)" != 0 ]; then
   command -v sudo >/dev/null && sudo true ||
-    fail "Installing packages needs root or sudo: ask an administrator to run apt-get install --no-install-recommends$missing"
+    fail "Installing$missing needs root or sudo: ask an administrator to run this in $PWD: $0 $*"
   as_root=sudo
 fi
+echo "Installing Debian packages:$missing"
+log=$(mktemp)
+quietly() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C "$@" >>"$log" 2>&1; }
 
 # Debian starts a package's services when it installs them, some on all addresses, unless this policy forbids it. Ours forbids it only for the
-# apt-get below, so it is harmless if a kill leaves it behind. An administrator's own policy stays.
+# commands here, so it is harmless if a kill leaves it behind. An administrator's own policy stays.
 policy=$system/usr/sbin/policy-rc.d
 own_policy='#!/bin/sh
 [ -z "$DOHLE_INSTALLING" ] || exit 101'
 [ -e "$policy" ] || { echo "$own_policy" | $as_root tee "$policy" >/dev/null && $as_root chmod 755 "$policy"; }
 
-# The services of new packages would also start at the next boot.
-disable_new_services() {
-  for package in $(installed | grep -vxF "$before"); do
-    for file in $(dpkg-query -L "$package" | grep -E '^(/usr)?/lib/systemd/system/[^/@]+\.(service|socket|timer)$|^/etc/init\.d/.'); do
-      case $file in
-        /etc/*) $as_root update-rc.d "${file##*/}" disable ;;
-        *) ! command -v systemctl >/dev/null || $as_root systemctl disable "${file##*/}" ;;
-      esac >/dev/null 2>&1 || echo "The service ${file##*/} could not be disabled, and may start at the next boot." >&2
-    done
-  done
+# It would start at the next boot, and an administrator's policy may have let it start now.
+turn_off() {
+  service=${1##*/}
+  case $1 in
+    /etc/*) quietly invoke-rc.d "$service" stop || true; quietly update-rc.d "$service" disable ;;
+    *) quietly systemctl stop "$service" || true; ! command -v systemctl >/dev/null || quietly systemctl disable "$service" ;;
+  esac || echo "The service $service could not be disabled, and may start at the next boot." >&2
 }
 clean_up() {
+  # Only those of our apt-get: another one may have run meanwhile.
+  new=$(sed -n 's/^Selecting previously unselected package \(.*\)\.\r*$/\1/p' "$log")
+  # After an interruption, a later dpkg --configure would start their services.
+  [ -z "$new" ] || [ -n "$is_complete" ] || quietly dpkg --configure --pending || true
+  for package in $new; do
+    for file in $(dpkg-query -L "$package" | grep -E '^(/usr)?/lib/systemd/system/[^/@]+\.(service|socket|timer)$|^/etc/init\.d/.'); do turn_off "$file"; done
+  done
   [ "$(cat "$policy")" != "$own_policy" ] || $as_root rm -f "$policy"
-  disable_new_services
+  [ -z "$is_complete" ] || rm -f "$log"
 }
+is_complete=
 trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 
-log=$(mktemp)
-apt_get() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C apt-get -q -o DPkg::Lock::Timeout=120 "$@" >>"$log" 2>&1; }
+apt_get() { quietly apt-get -q -o DPkg::Lock::Timeout=120 "$@"; }
 # One unreachable source of the user's does not matter if the others have the packages.
 apt_get update || true
 if ! apt_get install -y --no-install-recommends $missing; then
@@ -65,4 +70,4 @@ if ! apt_get install -y --no-install-recommends $missing; then
   fi
   fail "apt-get failed with \"$(grep -m1 -E '^E: |Failed to fetch' "$log" | cut -c4-200)\": correct that and run the command again ($log has its output)."
 fi
-rm -f "$log"
+is_complete=yes

@@ -9,16 +9,24 @@ HERE = pathlib.Path(__file__).resolve().parent
 MOCKS = {
     'id': 'echo "${USER_ID:-0}"',
     'dpkg-query': '[ "$1" = -W ] && exec cat "$DOHLE_SYSTEM_ROOT/installed"; printf "%s\\n" "/lib/systemd/system/$2.service" "/usr/bin/$2"',
-    'systemctl': 'echo "$*" >>"$DOHLE_SYSTEM_ROOT/systemctl"',
+    'systemctl': 'cd "$DOHLE_SYSTEM_ROOT"; [ "$1" = stop ] && folder=running || folder=enabled; rm -f "$folder/${2%.service}"',
+    'dpkg': '''
+        cd "$DOHLE_SYSTEM_ROOT"
+        for package in $(sed -n 's/^unpacked //p' installed); do
+          : >"enabled/$package"
+          if [ ! -x usr/sbin/policy-rc.d ] || usr/sbin/policy-rc.d "$package" start; then echo "$package" >>started; : >"running/$package"; fi
+        done
+        sed -i 's/^unpacked/installed/' installed''',
     'apt-get': '''
         cd "$DOHLE_SYSTEM_ROOT"
-        case "$*" in *" install "*) ;; *) exit 0 ;; esac
+        case "$*" in *" install "*) ;; *) echo "installed added-meanwhile" >>installed; : >enabled/added-meanwhile; exit 0 ;; esac
         for package in $(echo "$*" | sed 's/.*--no-install-recommends//'); do
           [ "$package" != unknown ] || { echo "E: Unable to locate package $package"; exit 100; }
           [ "$package" != unreachable ] || { echo "E: Failed to fetch $package"; exit 100; }
-          echo "installed $package" >>installed
-          if [ ! -x usr/sbin/policy-rc.d ] || usr/sbin/policy-rc.d "$package" start; then echo "$package" >>started; fi
-        done''',
+          printf 'Selecting previously unselected package %s.\\r\\n' "$package"
+          echo "unpacked $package" >>installed
+        done
+        dpkg --configure --pending''',
 }
 
 
@@ -27,7 +35,7 @@ class Packages(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
-        for name in ('bin', 'usr/sbin'):
+        for name in ('bin', 'usr/sbin', 'enabled', 'running'):
             (self.root / name).mkdir(parents=True)
         for name in ('cat', 'chmod', 'cut', 'env', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tee', 'xargs', 'echo'):
             (self.root / 'bin' / name).symlink_to(shutil.which(name))
@@ -44,6 +52,9 @@ class Packages(unittest.TestCase):
         return subprocess.run([HERE / 'packages.sh', self.root / 'list'], capture_output=True, text=True, check=False,
                               env={'PATH': f'{self.root}/bin', 'DOHLE_SYSTEM_ROOT': str(self.root), 'USER_ID': str(user_id), 'TMPDIR': str(self.root)})
 
+    def services(self):
+        return [f'{state}/{path.name}' for state in ('enabled', 'running') for path in (self.root / state).iterdir()]
+
     def assert_fails_with_one_line(self, ran, text):
         self.assertEqual((ran.returncode, len(ran.stderr.splitlines())), (1, 1), ran.stderr)
         self.assertIn(text, ran.stderr)
@@ -52,20 +63,27 @@ class Packages(unittest.TestCase):
         ran = self.install('own-server', 'server', 'removed', 'sed:not-needed', 'absent:needed')
         self.assertEqual((ran.returncode, ran.stdout), (0, 'Installing Debian packages: needed removed server\n'), ran.stderr)
         self.assertFalse((self.root / 'started').exists())
-        self.assertEqual((self.root / 'systemctl').read_text().split('\n'), ['disable needed.service', 'disable removed.service', 'disable server.service', ''])
+        self.assertEqual(self.services(), ['enabled/added-meanwhile'])
         self.assertFalse((self.root / 'usr/sbin/policy-rc.d').exists())
 
-    def test_policy_of_the_administrator_stays(self):
+    def test_policy_of_the_administrator_stays_and_what_it_starts_is_stopped(self):
         self.program('usr/sbin/policy-rc.d', 'exit 0')
         self.assertEqual(self.install('server').returncode, 0)
         self.assertEqual((self.root / 'started').read_text(), 'server\n')
+        self.assertEqual(self.services(), ['enabled/added-meanwhile'])
         self.assertIn('exit 0', (self.root / 'usr/sbin/policy-rc.d').read_text())
+
+    def test_failed_installation_leaves_no_service_to_start_later(self):
+        self.assertEqual(self.install('server', 'unreachable').returncode, 1)
+        self.assertNotIn('unpacked', (self.root / 'installed').read_text())
+        self.assertFalse((self.root / 'started').exists())
+        self.assertEqual(self.services(), ['enabled/added-meanwhile'])
 
     def test_installed_packages_need_no_root(self):
         self.assertEqual(self.install('own-server', user_id=1000).returncode, 0)
 
     def test_machine_without_root_gets_one_sentence(self):
-        self.assert_fails_with_one_line(self.install('server', user_id=1000), 'apt-get install --no-install-recommends server')
+        self.assert_fails_with_one_line(self.install('server', user_id=1000), 'Installing server needs root')
         self.program('bin/sudo', 'exit 1')
         self.assert_fails_with_one_line(self.install('server', user_id=1000), 'ask an administrator')
 
@@ -81,4 +99,4 @@ class Packages(unittest.TestCase):
         lists = [HERE.parents[1] / word for word in planned.split() if word.endswith('.txt')]
         packages = {package for path in lists for package in path.read_text().splitlines()}
         self.assertIn('kcat', packages)
-        self.assertFalse(packages & {'postgresql', 'mariadb-server-core', 'krb5-kdc', 'prometheus', 'chromium', 'clang-tidy-19', 'libclang-rt-19-dev'})
+        self.assertFalse(packages & {'postgresql', 'mariadb-server-core', 'krb5-kdc', 'prometheus', 'chromium', 'clang-tidy-19', 'libclang-rt-19-dev', 'valgrind'})

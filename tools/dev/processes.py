@@ -41,7 +41,8 @@ class Outcome:
 
 def stop_on_signals() -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: interrupted.set())
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            signal.signal(number, lambda *_: interrupted.set())
 
 
 def lower_priority(pid: int) -> None:
@@ -111,7 +112,10 @@ def execute(command: Sequence[str], seconds: float, environment: Mapping[str, st
 
 def main() -> int:
     stop_on_signals()
-    return 0 if execute(sys.argv[1:], 60.0 * MINUTES, os.environ, pathlib.Path('/dev/stdout'), in_background=True).status == 0 else 1
+    status = execute(sys.argv[1:], 60.0 * MINUTES, os.environ, pathlib.Path('/dev/stdout'), in_background=True).status
+    if status is None:
+        print('interrupted' if interrupted.is_set() else f'out of time after {MINUTES} minutes')
+    return 0 if status == 0 else 1
 
 
 if __name__ == '__main__':

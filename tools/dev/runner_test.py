@@ -14,7 +14,8 @@ import unittest.mock
 import processes
 import suites
 import test as runner
-from results import Tally
+import test_long
+from results import Tally, count_output
 
 ALL_TIERS = [*suites.CTEST_LABELS, *runner.PROGRAMS]
 
@@ -35,15 +36,17 @@ class InFolder(unittest.TestCase):
 
 class Runner(InFolder):
     def run_tier(self, script, ci='', total_s=60, preset='release', tier='compat/sample'):
-        run = runner.Run(argparse.Namespace(preset=preset, tier=[tier], bench=False, no_build=True, suite=None, shards=[1]))
+        run = runner.Run(argparse.Namespace(tier=[tier], bench=False, no_build=True, suite=None, shards=[1]), preset)
         run.reports = self.folder / 'reports'
         run.total_s = total_s
         with unittest.mock.patch.dict(os.environ, CI=ci), unittest.mock.patch.object(runner, 'PROGRAMS', {tier: self.script('run', script)}):
             with contextlib.redirect_stdout(io.StringIO()) as output:
                 run.everything()
-                self.assertEqual(run.finish(), int(run.total.failed > 0))
+                status = runner.finish([run])
         self.last_lines = '\n'.join(output.getvalue().splitlines()[-40:])
-        return run.total
+        total = count_output(0, self.last_lines)
+        self.assertEqual(status, int(total.failed > 0))
+        return total
 
     def test_passing_tier_passes(self):
         self.assertEqual(self.run_tier('true', ci='true'), Tally(passed=1))
@@ -88,7 +91,7 @@ class Runner(InFolder):
             self.assertIn(text, self.last_lines)
 
     def test_sanitizer_finding_fails_a_tier_that_passed(self):
-        self.assertEqual(self.run_tier('echo "data race" >"${TSAN_OPTIONS#log_path=}.123"', preset='tsan').failed, 1)
+        self.assertEqual(self.run_tier('eval "$TSAN_OPTIONS"; echo "data race" >"$log_path.123"', preset='tsan').failed, 1)
         self.assertIn('data race', self.last_lines)
         self.assertEqual(self.run_tier('true', preset='tsan').failed, 0)
 
@@ -114,6 +117,9 @@ class Suites(unittest.TestCase):
         for tier in ALL_TIERS:
             counts = suites.shard_counts(tier, 'interop') + suites.shard_counts(tier, 'shards')
             self.assertCountEqual(counts, [1] if suites.is_in(tier, suites.WITHOUT_SHARDS) else [1, 4], tier)
+
+    def test_long_tier_that_was_skipped_entirely_fails(self):
+        self.assertEqual([test_long.exit_status(statuses) for statuses in ([0], [0, 77], [77], [0, 1])], [0, 0, 1, 1])
 
     def test_manual_has_a_line_for_each_tier(self):
         manual = (processes.ROOT / 'docs/TESTING.md').read_text()

@@ -6,11 +6,11 @@ import dataclasses
 import re
 from collections.abc import Iterable
 
-# Tiers that ctest runs, with their labels.
-CTEST_LABELS = {'unit': 'unit|fuzz', 'microbenchmarks': 'bench'}
+# Tiers that ctest runs, with the options that select their tests by label.
+CTEST_LABELS = {'unit': ['-LE', 'lint|bench'], 'microbenchmarks': ['-L', 'bench']}
 
 # `make test`: unit tests, simulation, and a short end-to-end run of each component without another project's server. The rest is `make test-interop`.
-TEST = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'scenarios/speed', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev',
+TEST = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev',
         'node/compatibility', 'oracle/tools', 'compat/kcat', 'compat/library', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started',
         'console/api', 'compat/mirror', 'node/secure_cluster']
 # From a fresh clone, the build included.
@@ -48,7 +48,7 @@ LONGEST = ['compat/librdkafka', 'node/package', 'crash/disk', 'compat/streams_li
 AT_ONCE = 6
 
 # The CMake targets that a tier runs, in addition to `tier_programs`.
-TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['all'], 'bench': ['all'], 'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_planted'],
+TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['microbenchmarks'], 'bench': ['all'], 'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_planted'],
            'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
            'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library']}
 # Seconds for one run with one number of shards, by kind.
@@ -57,7 +57,7 @@ LIMITS_S = {'unit': 600, 'microbenchmarks': 300, 'compat': 720, 'oracle': 480, '
 DEFAULT_LIMIT_S = 320
 
 # What `make sanitize` runs. A tier that measures memory or speed would measure the sanitizer.
-SANITIZED = ['unit', 'scenarios/seeds', 'node/start', 'node/fetch', 'node/tools', 'node/hostile', 'compat/kcat', 'crash/kill', 'crash/disk',
+SANITIZED = ['unit', 'microbenchmarks', 'scenarios/seeds', 'node/start', 'node/fetch', 'node/tools', 'node/hostile', 'compat/kcat', 'crash/kill', 'crash/disk',
              'compat/transactions', 'compat/consumer_protocol', 'compat/compaction', 'compat/registry',
              *(f'compat/connect_{name}' for name in ('changes', 'databases', 'exactly_once', 'plugins', 'rest', 'schemas', 'search', 'tables', 'worker',
                                                      'values', 'property', 'binlog', 'snapshots', 's3'))]
@@ -77,7 +77,7 @@ def is_in(tier: str, names: Iterable[str]) -> bool:
 def shard_counts(tier: str, suite: str | None) -> list[int]:
     if is_in(tier, WITHOUT_SHARDS):
         return [] if suite == 'shards' else [1]
-    usual = [1] if is_in(tier, ONLY_ONE_SHARD) else [4] if is_in(tier, ONLY_FOUR_SHARDS) else [1, 4]
+    usual = [1] if is_in(tier, ONLY_ONE_SHARD) else [4] if suite and is_in(tier, ONLY_FOUR_SHARDS) else [1, 4]
     return [count for count in (1, 4) if count not in usual] if suite == 'shards' else usual
 
 

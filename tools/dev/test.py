@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds and runs the tests, and counts the results: see docs/TESTING.md.
 
-    tools/dev/test.py [--suite test|interop|shards] [--tier NAME]... [--shards N]... [--bench] [--no-build] [--preset NAME]
+    tools/dev/test.py [--suite test|interop|shards] [--tier NAME]... [--shards N]... [--bench] [--no-build] [--preset NAME]...
 
 A tier is `unit` or a program tests/<kind>/<name>/run. A program is given DOHLE (the binary), DOHLE_SHARDS and DOHLE_BENCH (small or full).
 Its exit status is 0 for a pass, 77 for a skip, anything else for a failure. Its last line may count its cases: `N passed, N failed, N skipped`.
@@ -40,18 +40,25 @@ def show_build_progress(log: pathlib.Path) -> None:
         print(f'build: {steps[-1][0]} of {steps[-1][1]} steps', flush=True)
 
 
+def cpu_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 class Run:
-    def __init__(self, options: argparse.Namespace) -> None:
+    def __init__(self, options: argparse.Namespace, preset: str) -> None:
         self.options = options
+        self.preset = preset
         self.started = time.monotonic()
+        self.cpu_at_start = cpu_seconds()
         self.total = Tally()
         # Repeated at the end, because often only the end of a long output is kept.
         self.failures: list[str] = []
         self.printing = threading.Lock()
-        self.build_folder = ROOT / 'build' / options.preset
+        self.build_folder = ROOT / 'build' / preset
         self.reports = self.build_folder / 'reports'
-        self.jobs = 1 if options.no_build else build.jobs()
-        self.is_sanitized = options.preset != 'release'
+        self.jobs = 1 if options.no_build else build.jobs(self.build_folder)
+        self.is_sanitized = preset != 'release'
         slack = SANITIZED_SLACK if self.is_sanitized else 1
         self.total_s = MINUTES * 60.0 * slack
         self.slack = max(1, MINUTES / DEFAULT_MINUTES) * slack
@@ -72,8 +79,8 @@ class Run:
             return dict(os.environ)
         for old in self.findings(log):
             old.unlink()
-        options = {f'{name}_OPTIONS': f'log_path={log}.sanitizer' for name in ('ASAN', 'UBSAN', 'TSAN')}
-        return dict(os.environ, DOHLE_SANITIZER=self.options.preset, **options)
+        options = {f'{name}_OPTIONS': f'log_path="{log}.sanitizer"' for name in ('ASAN', 'UBSAN', 'TSAN')}
+        return dict(os.environ, DOHLE_SANITIZER=self.preset, **options)
 
     @staticmethod
     def findings(log: pathlib.Path) -> list[pathlib.Path]:
@@ -115,7 +122,7 @@ class Run:
         reports.mkdir()
         junit.unlink(missing_ok=True)
         command = ['ctest', '--test-dir', str(self.build_folder), '-j', str(os.cpu_count() or 1), '--output-on-failure', '--no-tests=error',
-                   '--output-junit', str(junit), '-L', suites.CTEST_LABELS[tier]]
+                   '--output-junit', str(junit), *suites.CTEST_LABELS[tier]]
         outcome = processes.execute(command, self.limit_s(tier), dict(self.environment(log), GTEST_OUTPUT=f'xml:{reports}/'), log)
         tally = count_ctest(reports, junit)
         if outcome.status != 0:
@@ -159,14 +166,14 @@ class Run:
         if self.options.tier:
             return [tier for tier in tiers if suites.is_in(tier, self.options.tier)]
         if self.is_sanitized:
-            return suites.sanitized(self.options.preset)
+            return suites.sanitized(self.preset)
         return [tier for tier in tiers if not self.options.suite or suites.belongs_to(tier, self.options.suite)]
 
     def everything(self) -> None:
         self.reports.mkdir(parents=True, exist_ok=True)
         plan = suites.plan(self.selected_tiers())
         # Also when the build directory exists: a package for the tests may have been installed since.
-        if not self.options.no_build and not self.build_step('configure', ['cmake', '--preset', self.options.preset]):
+        if not self.options.no_build and not self.build_step('configure', ['cmake', '--preset', self.preset]):
             return
         if not self.build('build', plan.first_targets):
             return
@@ -185,19 +192,25 @@ class Run:
         for tier in plan.alone if is_built else ():
             self.run_tier(tier)
 
-    def finish(self) -> int:
+    def print_times(self) -> None:
         minutes = (time.monotonic() - self.started) / 60
-        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
         if not self.is_sanitized:
             print(profile_age.describe())
-        print(f'{minutes:.1f} minutes, {(usage.ru_utime + usage.ru_stime) / 60:.1f} minutes of CPU')
+        print(f'{self.preset}: {minutes:.1f} minutes, {(cpu_seconds() - self.cpu_at_start) / 60:.1f} minutes of CPU')
         if minutes > (target := suites.TARGET_MINUTES.get(self.options.suite, minutes)):
             print(f'That is more than the {target} minutes that this suite should take on two free cores.')
-        if processes.interrupted.is_set():
-            self.total.failed = max(self.total.failed, 1)
-            print('Interrupted: not all tiers have run.')
-        print(*self.failures, self.total, sep='\n')
-        return 1 if self.total.failed else 0
+
+
+def finish(runs: list[Run]) -> int:
+    """Prints the last lines, and returns the exit status."""
+    total = Tally()
+    for run in runs:
+        total += run.total
+    if processes.interrupted.is_set():
+        total.failed = max(total.failed, 1)
+        print('Interrupted: not all tiers have run.')
+    print(*(failure for run in runs for failure in run.failures), total, sep='\n')
+    return 1 if total.failed else 0
 
 
 def parse_options() -> argparse.Namespace:
@@ -208,7 +221,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument('--shards', action='append', type=int, help='only with this many shards (default: 1 and 4)')
     parser.add_argument('--bench', action='store_true', help='the full benchmarks and nothing else')
     parser.add_argument('--no-build', action='store_true', help='test what is built')
-    parser.add_argument('--preset', default='release', choices=['release', 'asan', 'tsan'], help='the build to test; asan and tsan run a subset of the tiers')
+    parser.add_argument('--preset', action='append', choices=['release', 'asan', 'tsan'], help='a build to test; asan and tsan run a subset of the tiers')
     options = parser.parse_args()
     for name in options.tier or ():
         if not any(suites.is_in(tier, [name]) for tier in [*suites.CTEST_LABELS, *PROGRAMS]):
@@ -217,10 +230,14 @@ def parse_options() -> argparse.Namespace:
 
 
 def main() -> int:
-    run = Run(parse_options())
+    options = parse_options()
     processes.stop_on_signals()
-    run.everything()
-    return run.finish()
+    runs = []
+    for preset in options.preset or ['release']:
+        runs.append(Run(options, preset))
+        runs[-1].everything()
+        runs[-1].print_times()
+    return finish(runs)
 
 
 if __name__ == '__main__':

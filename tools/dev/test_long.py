@@ -26,10 +26,10 @@ import sys
 import time
 
 import suites
+from results import COUNTS, SKIP_STATUS
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = ROOT / 'build' / 'release' / 'dohle'
-COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
 PLANTED = re.compile(r'^\d+ planted, \d+ caught$', re.MULTILINE)
 FUZZ_TARGET_S = 15 * 60
 # The others build what they need.
@@ -80,11 +80,16 @@ def outcome(results):
         if found:
             counts.update(dict(zip(('passed', 'failed', 'skipped'), map(int, found[-1]))))
         else:
-            counts['failed' if status else 'passed'] += 1
+            counts[{0: 'passed', SKIP_STATUS: 'skipped'}.get(status, 'failed')] += 1
     findings = [line for _, text in results for line in PLANTED.findall(text)]
     findings += [line.strip() for _, text in results for line in text.splitlines() if line.startswith('FAILED') or line.startswith('    FOUND')]
     summary = ', '.join(f'{counts[word]} {word}' for word in ('passed', 'failed', 'skipped'))
     return summary + ''.join('; ' + finding for finding in findings)
+
+
+def exit_status(statuses):
+    """A tier of which everything was skipped has not passed."""
+    return 0 if 0 in statuses and set(statuses) <= {0, SKIP_STATUS} else 1
 
 
 def main():
@@ -93,12 +98,14 @@ def main():
     tier = parser.parse_args().tier
     environment = dict({'DOHLE_CRASH_SECONDS': '3600', 'DOHLE_SHARDS': '2', 'DOHLE': str(BINARY)}, **os.environ)
     started = time.monotonic()
-    if tier in NEEDS_THE_BINARY and 'DOHLE' not in os.environ and subprocess.run([ROOT / 'tools/dev/build.py', 'tier_programs'], check=False).returncode:
-        return 1
+    if tier in NEEDS_THE_BINARY and 'DOHLE' not in os.environ:
+        # CMake has to look again for librdkafka, which may have been installed since.
+        for command in (['cmake', '--preset', 'release'], ['tools/dev/build.py', 'tier_programs']):
+            if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
+                return 1
     results = [run(command, environment) for command in commands(tier)]
     print(f'{tier}, {time.monotonic() - started:.0f} s: {outcome(results)}')
-    # 77: skipped.
-    return 1 if any(status not in (0, 77) for status, _ in results) else 0
+    return exit_status([status for status, _ in results])
 
 
 if __name__ == '__main__':

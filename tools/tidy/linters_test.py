@@ -63,6 +63,16 @@ class Linters(unittest.TestCase):
         self.write({'src/base/new.h': DIVIDES.replace('half', 'other'), 'src/base/old.cc': '#include "new.h"\n' + DIVIDES})
         self.assertEqual(self.findings(), {('src/base/new.h', 'clang-tidy')})
 
+    def test_finding_in_a_new_instance_of_an_old_template_fails(self):
+        body = '{ return 1.5 * (number / 2); }'
+        old = 'template <typename T>\nstruct Old;\ntemplate <typename T>\ndouble old(T number);\n'
+        self.write({'src/base/old.h': old})
+        self.baseline = self.commit()
+        for new in (f'template <typename T>\nstruct Old<T*> {{\n  static double half(T number) {body}\n}};\ndouble use() {{ return Old<int*>::half(1); }}\n',
+                    f'template <typename T>\ndouble old(T number) {body}\ndouble use() {{ return old(1); }}\n'):
+            self.write({'src/base/new.cc': '#include "old.h"\n' + new})
+            self.assertIn(('src/base/new.cc', 'clang-tidy'), self.findings())
+
     def test_unformatted_source_and_unquoted_variable_fail(self):
         self.write({'src/base/new.cc': CLEAN.replace('2 * ', '2*'), 'tests/compat/x/run': '#!/bin/bash\necho $1\n'})
         self.assertEqual(self.findings(), {('src/base/new.cc', 'format'), ('tests/compat/x/run', 'shell')})

@@ -3,7 +3,9 @@
 // discards those findings.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
+#include <clang/AST/DeclTemplate.h>
 #include <clang/Basic/SourceManager.h>
+#include <clang/Frontend/CompilerInstance.h>
 #include <clang/Frontend/FrontendPluginRegistry.h>
 #include <llvm/ADT/DenseMap.h>
 #include <llvm/Support/Regex.h>
@@ -17,29 +19,57 @@ namespace {
 
 class ScopeConsumer : public clang::ASTConsumer {
  public:
+  ScopeConsumer(const clang::SourceManager& sources, const char* pattern) : sources_(sources), pattern_(pattern) {}
+
+  // Clang also passes each instantiated function here.
+  bool HandleTopLevelDecl(clang::DeclGroupRef group) override {
+    for (clang::Decl* declaration : group) {
+      const clang::FunctionDecl* function = declaration->getAsFunction();
+      const clang::FunctionDecl* pattern = function != nullptr ? function->getTemplateInstantiationPattern() : nullptr;
+      if (pattern != nullptr && is_linted(*pattern) && has_foreign_template(*function)) scope_.push_back(declaration);
+    }
+    return true;
+  }
+
   void HandleTranslationUnit(clang::ASTContext& context) override {
-    const char* pattern = std::getenv("DOHLE_LINT_FILES");
-    if (pattern == nullptr) return;
-    const llvm::Regex linted(pattern);
-    const clang::SourceManager& sources = context.getSourceManager();
-    llvm::DenseMap<clang::FileID, bool> is_linted;
-    std::vector<clang::Decl*> scope;
     // These exclude the declarations of the precompiled header, which holds only other projects' headers.
     for (clang::Decl* declaration : context.getTranslationUnitDecl()->noload_decls()) {
-      const clang::SourceLocation location = sources.getExpansionLoc(declaration->getLocation());
-      if (location.isInvalid()) continue;
-      const auto [entry, is_new] = is_linted.try_emplace(sources.getFileID(location));
-      if (is_new) entry->second = linted.match(sources.getFilename(location));
-      if (entry->second) scope.push_back(declaration);
+      if (is_linted(*declaration)) scope_.push_back(declaration);
     }
-    context.setTraversalScope(scope);
+    context.setTraversalScope(scope_);
   }
+
+ private:
+  bool is_linted(const clang::Decl& declaration) {
+    const clang::SourceLocation location = sources_.getExpansionLoc(declaration.getLocation());
+    if (location.isInvalid()) return false;
+    const auto [entry, is_new] = is_linted_.try_emplace(sources_.getFileID(location));
+    if (is_new) entry->second = pattern_.match(sources_.getFilename(location));
+    return entry->second;
+  }
+
+  // The checks reach an instantiation through the first declaration of its template, which may be in another file.
+  bool has_foreign_template(const clang::FunctionDecl& function) {
+    const clang::FunctionTemplateDecl* own = function.getPrimaryTemplate();
+    if (own != nullptr && !is_linted(*own->getCanonicalDecl())) return true;
+    for (const clang::DeclContext* context = function.getParent(); context != nullptr; context = context->getParent()) {
+      const auto* type = llvm::dyn_cast<clang::ClassTemplateSpecializationDecl>(context);
+      if (type != nullptr && !is_linted(*type->getSpecializedTemplate()->getCanonicalDecl())) return true;
+    }
+    return false;
+  }
+
+  const clang::SourceManager& sources_;
+  llvm::Regex pattern_;
+  llvm::DenseMap<clang::FileID, bool> is_linted_;
+  std::vector<clang::Decl*> scope_;
 };
 
 class ScopeAction : public clang::PluginASTAction {
  public:
-  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance&, llvm::StringRef) override {
-    return std::make_unique<ScopeConsumer>();
+  std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance& compiler, llvm::StringRef) override {
+    const char* pattern = std::getenv("DOHLE_LINT_FILES");
+    return std::make_unique<ScopeConsumer>(compiler.getSourceManager(), pattern != nullptr ? pattern : ".");
   }
   bool ParseArgs(const clang::CompilerInstance&, const std::vector<std::string>&) override { return true; }
   ActionType getActionType() override { return AddBeforeMainAction; }
