@@ -113,9 +113,9 @@ fuzz:
 	@$(call install,sanitize)
 	@tools/dev/fuzz.py --seconds $(or $(SECONDS),60) $(addprefix --target ,$(TARGET))
 
-# The other tiers install their own packages.
 .PHONY: test-long
-test-long: $(if $(filter shards connectors crash librdkafka releases,$(TIER)),interop-packages) $(if $(filter soak upgrade,$(TIER)),test-packages)
+test-long: packages $(if $(filter shards connectors crash librdkafka releases,$(TIER)),interop-packages) $(if $(filter soak upgrade,$(TIER)),test-packages)
+	@$(if $(filter fuzz,$(TIER)),$(call install,sanitize))
 	@tools/dev/test_long.py $(TIER)
 
 .PHONY: format

@@ -28,7 +28,7 @@ if [ "$(id -u)" != 0 ]; then
 fi
 echo "Installing Debian packages:$missing"
 log=$(mktemp)
-quietly() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C "$@" >>"$log" 2>&1; }
+quietly() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C "$@" </dev/null >>"$log" 2>&1; }
 
 # Debian starts a package's services when it installs them, some on all addresses, unless this policy forbids it. Ours forbids it only for the
 # commands here, so it is harmless if a kill leaves it behind. An administrator's own policy stays.
@@ -40,6 +40,10 @@ own_policy='#!/bin/sh
 # It would start at the next boot, and an administrator's policy may have let it start now.
 turn_off() {
   service=${1##*/}
+  # A unit of the same name in these directories is the user's own, and takes precedence over the package's.
+  for own in "$system"/etc/systemd/system "$system"/usr/local/lib/systemd/system; do
+    [ ! -e "$own/$service" ] && [ ! -e "$own/$service.service" ] || return 0
+  done
   case $1 in
     /etc/*) quietly invoke-rc.d "$service" stop || true; quietly update-rc.d "$service" disable ;;
     *) quietly systemctl stop "$service" || true; ! command -v systemctl >/dev/null || quietly systemctl disable "$service" ;;
@@ -49,9 +53,10 @@ clean_up() {
   # Only those of our apt-get: another one may have run meanwhile.
   new=$(sed -n 's/^Selecting previously unselected package \(.*\)\.\r*$/\1/p' "$log")
   # After an interruption, a later dpkg --configure would start their services.
-  [ -z "$new" ] || [ -n "$is_complete" ] || quietly dpkg --configure --pending || true
-  for package in $new; do
-    for file in $(dpkg-query -L "$package" | grep -E '^(/usr)?/lib/systemd/system/[^/@]+\.(service|socket|timer)$|^/etc/init\.d/.'); do turn_off "$file"; done
+  [ -z "$new" ] || [ -n "$is_complete" ] || quietly dpkg --force-confold --configure --pending || true
+  # An earlier attempt may have unpacked the missing ones already.
+  for package in $(echo $new $missing | xargs -n 1 | sort -u); do
+    for file in $(dpkg-query -L "$package" 2>/dev/null | grep -E '^(/usr)?/lib/systemd/system/[^/@]+\.(service|socket|timer)$|^/etc/init\.d/.'); do turn_off "$file"; done
   done
   [ "$(cat "$policy")" != "$own_policy" ] || $as_root rm -f "$policy"
   [ -z "$is_complete" ] || rm -f "$log"
@@ -60,10 +65,12 @@ is_complete=
 trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 
-apt_get() { quietly apt-get -q -o DPkg::Lock::Timeout=120 "$@"; }
+apt_get() { quietly apt-get -q -o DPkg::Lock::Timeout=120 -o Dpkg::Options::=--force-confold "$@"; }
 # One unreachable source of the user's does not matter if the others have the packages.
 apt_get update || true
-if ! apt_get install -y --no-install-recommends $missing; then
+if ! apt_get install -y --no-remove --no-install-recommends $missing; then
+  conflicts=$(sed -n '/^The following packages will be REMOVED/,/^[^ ]/s/^  //p' "$log" | xargs)
+  [ -z "$conflicts" ] || fail "Installing them would remove $conflicts: remove that yourself, or use another machine or a container."
   unknown=$(sed -n "s/^E: Unable to locate package //p; s/^E: Package '\(.*\)' has no installation candidate/\1/p" "$log" | xargs)
   if [ -n "$unknown" ] && ! grep -q 'Failed to fetch' "$log"; then
     fail "This machine's package sources lack $unknown: build on Debian 12, or with the Dockerfile (docs/DOCKER.md)."

@@ -22,6 +22,7 @@ MOCKS = {
         case "$*" in *" install "*) ;; *) echo "installed added-meanwhile" >>installed; : >enabled/added-meanwhile; exit 0 ;; esac
         for package in $(echo "$*" | sed 's/.*--no-install-recommends//'); do
           [ "$package" != unknown ] || { echo "E: Unable to locate package $package"; exit 100; }
+          case "$package $*" in conflicting*--no-remove*) printf 'The following packages will be REMOVED:\\n  own-server\\nE: disabled\\n'; exit 100 ;; esac
           [ "$package" != unreachable ] || { echo "E: Failed to fetch $package"; exit 100; }
           printf 'Selecting previously unselected package %s.\\r\\n' "$package"
           echo "unpacked $package" >>installed
@@ -79,6 +80,16 @@ class Packages(unittest.TestCase):
         self.assertFalse((self.root / 'started').exists())
         self.assertEqual(self.services(), ['enabled/added-meanwhile'])
 
+    def test_package_of_the_user_is_not_removed(self):
+        self.assert_fails_with_one_line(self.install('conflicting'), 'would remove own-server:')
+
+    def test_service_of_the_user_with_the_same_name_keeps_running(self):
+        (self.root / 'etc/systemd/system').mkdir(parents=True)
+        for name in ('etc/systemd/system/server.service', 'running/server'):
+            (self.root / name).touch()
+        self.assertEqual(self.install('server').returncode, 0)
+        self.assertIn('running/server', self.services())
+
     def test_installed_packages_need_no_root(self):
         self.assertEqual(self.install('own-server', user_id=1000).returncode, 0)
 
@@ -97,6 +108,6 @@ class Packages(unittest.TestCase):
     def test_make_test_installs_no_server(self):
         planned = subprocess.run(['make', '--dry-run', 'test'], cwd=HERE.parents[1], capture_output=True, text=True, check=True).stdout
         lists = [HERE.parents[1] / word for word in planned.split() if word.endswith('.txt')]
-        packages = {package for path in lists for package in path.read_text().splitlines()}
+        packages = {package.rpartition(':')[2] for path in lists for package in path.read_text().splitlines()}
         self.assertIn('kcat', packages)
         self.assertFalse(packages & {'postgresql', 'mariadb-server-core', 'krb5-kdc', 'prometheus', 'chromium', 'clang-tidy-19', 'libclang-rt-19-dev', 'valgrind'})

@@ -96,7 +96,8 @@ def execute(command: Sequence[str], seconds: float, environment: Mapping[str, st
     with log.open('wb') as output:
         if seconds <= 0 or interrupted.is_set():
             return Outcome(None, 0, 0)
-        prefix = ['nice', '-n', str(BACKGROUND_NICENESS)] if in_background else []
+        # Always through nice, which writes to the log if the command cannot be started.
+        prefix = ['nice', '-n', str(BACKGROUND_NICENESS if in_background else 0)]
         process = subprocess.Popen([*prefix, *command], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT,
                                    start_new_session=True)
     if in_background:

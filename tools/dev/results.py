@@ -48,7 +48,7 @@ def count_output(status: int, text: str) -> Tally:
             tally.failed = 1
         return tally
     if status == SKIP_STATUS:
-        return Tally(skipped=1)
+        return Tally(failed=len(re.findall(r'^FAILED ', text, re.MULTILINE)), skipped=1)
     return Tally(passed=1) if status == 0 else Tally(failed=1)
 
 

@@ -35,10 +35,11 @@ class InFolder(unittest.TestCase):
 
 
 class Runner(InFolder):
-    def run_tier(self, script, ci='', total_s=60, preset='release', tier='compat/sample'):
+    def run_tier(self, script, ci='', total_s=60, preset='release', tier='compat/sample', passed_before=0):
         run = runner.Run(argparse.Namespace(tier=[tier], bench=False, no_build=True, suite=None, shards=[1]), preset)
         run.reports = self.folder / 'reports'
         run.total_s = total_s
+        run.total.passed = passed_before
         with unittest.mock.patch.dict(os.environ, CI=ci), unittest.mock.patch.object(runner, 'PROGRAMS', {tier: self.script('run', script)}):
             with contextlib.redirect_stdout(io.StringIO()) as output:
                 run.everything()
@@ -79,11 +80,18 @@ class Runner(InFolder):
     def test_missing_package_fails_only_in_ci(self):
         for script in ('echo "SKIPPED: no kcat on this machine"; exit 77', 'echo "SKIPPED: no java"; echo "3 passed, 0 failed, 1 skipped"', 'exit 77',
                        'echo "0 passed, 0 failed, 3 skipped"'):
-            self.assertEqual(self.run_tier(script).failed, 0, script)
-            self.assertEqual(self.run_tier(script, ci='true').failed, 1, script)
+            self.assertEqual(self.run_tier(script, passed_before=1).failed, 0, script)
+            self.assertEqual(self.run_tier(script, passed_before=1, ci='true').failed, 1, script)
 
     def test_limit_of_the_machine_is_a_skip_in_ci(self):
-        self.assertEqual(self.run_tier('echo "SKIPPED: neither docker nor podman has an engine here"; exit 77', ci='true'), Tally(skipped=1))
+        self.assertEqual(self.run_tier('echo "SKIPPED: neither docker nor podman has an engine here"; exit 77', passed_before=1, ci='true'),
+                         Tally(passed=1, skipped=1))
+
+    def test_run_in_which_everything_was_skipped_fails(self):
+        self.assertEqual(self.run_tier('echo "SKIPPED: no java"; exit 77').failed, 1)
+
+    def test_failure_before_a_skip_fails(self):
+        self.assertEqual(self.run_tier('echo "FAILED  a case"; echo "SKIPPED: needs root"; exit 77', passed_before=1).failed, 1)
 
     def test_last_lines_name_the_tier_with_its_first_failure_and_its_end(self):
         self.run_tier('seq 500; echo "FAILED the case"; seq 500; echo the end; exit 1')

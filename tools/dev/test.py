@@ -209,6 +209,9 @@ def finish(runs: list[Run]) -> int:
     if processes.interrupted.is_set():
         total.failed = max(total.failed, 1)
         print('Interrupted: not all tiers have run.')
+    elif total.passed + total.failed == 0:
+        total.failed = 1
+        print('No test has run.')
     print(*(failure for run in runs for failure in run.failures), total, sep='\n')
     return 1 if total.failed else 0
 
@@ -218,7 +221,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument('--suite', choices=['test', 'interop', 'shards'],
                         help='the tiers of `make test`, of `make test-interop`, or with the shard counts that those two leave out')
     parser.add_argument('--tier', action='append', help='only this tier or kind: unit, compat, compat/kcat ...')
-    parser.add_argument('--shards', action='append', type=int, help='only with this many shards (default: 1 and 4)')
+    parser.add_argument('--shards', action='append', type=int, help='only with this many shards (default: see suites.py)')
     parser.add_argument('--bench', action='store_true', help='the full benchmarks and nothing else')
     parser.add_argument('--no-build', action='store_true', help='test what is built')
     parser.add_argument('--preset', action='append', choices=['release', 'asan', 'tsan'], help='a build to test; asan and tsan run a subset of the tiers')
