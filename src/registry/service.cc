@@ -50,9 +50,8 @@ Task<Checked<std::string>> Service::change(Change change) {
   co_await refresh();
   // Producers register their schemas at each start, and most are there already: nobody needs the turn for that, nor to
   // be refused.
-  const auto first = change(catalog_);
-  if (!first) co_return std::unexpected(first.error());
-  if (first->records.empty()) co_return first->answer.dump();
+  DOHLE_CO_ASSIGN(const auto first, change(catalog_));
+  if (first.records.empty()) co_return first.answer.dump();
   const auto hold = co_await writing_.lock();
   // A short kafkastore.timeout.ms limits the append only. Taking the turn needs several requests, and on a new cluster
   // it waits for the first producer ids.
@@ -72,12 +71,11 @@ Task<Checked<std::string>> Service::change(Change change) {
       }
       continue;
     }
-    auto decision = change(catalog_);
-    if (!decision) co_return std::unexpected(decision.error());
-    if (decision->records.empty()) co_return decision->answer.dump();
-    const auto written = co_await log_.append(decision->records, std::min(left_ms, config_.timeout_ms));
+    DOHLE_CO_ASSIGN(auto decision, change(catalog_));
+    if (decision.records.empty()) co_return decision.answer.dump();
+    const auto written = co_await log_.append(decision.records, std::min(left_ms, config_.timeout_ms));
     if (!written) co_return store_failure(written.error());
-    if (*written) co_return decision->answer.dump();
+    if (*written) co_return decision.answer.dump();
   }
 }
 

@@ -58,10 +58,9 @@ Task<Answer<std::int16_t>> request_creation(client::Admin& admin, std::string na
   auto& size = topic.configs.emplace_back();  // the broker's default of 1 MiB is too small for large schemas
   size.name = "max.message.bytes";
   size.value = Text("33554432");
-  const auto created = co_await admin.call(std::move(request));
-  if (!created) co_return std::unexpected(created.error());
-  if (created->body.topics.empty()) co_return failure(ErrorCode::kUnknownServerError);
-  const auto& result = created->body.topics.front();
+  DOHLE_CO_ASSIGN(const auto created, co_await admin.call(std::move(request)));
+  if (created.body.topics.empty()) co_return failure(ErrorCode::kUnknownServerError);
+  const auto& result = created.body.topics.front();
   const ErrorCode code = protocol::error_code_from(result.error_code);
   if (code == ErrorCode::kNone) co_return result.replication_factor;
   co_return failure(
@@ -106,15 +105,13 @@ Task<Answer<>> TopicLog::open(bool waits_for_default_factor) {
   consumer_.assign({partition_});
   consumer_.seek_to_beginning({partition_});
   runtime::spawn(follow(gate_.enter()));
-  const auto end = co_await end_offset(config_.timeout_ms);
-  if (!end) co_return std::unexpected(end.error());
-  co_return co_await wait_for(*end, std::numeric_limits<std::int32_t>::max());
+  DOHLE_CO_ASSIGN(const auto end, co_await end_offset(config_.timeout_ms));
+  co_return co_await wait_for(end, std::numeric_limits<std::int32_t>::max());
 }
 
 Task<Answer<>> TopicLog::find_or_create_topic(bool waits_for_default_factor) {
-  const auto described = co_await admin_.describe_topics(std::vector{config_.topic});
-  if (!described) co_return std::unexpected(described.error());
-  for (const auto& topic : described->body.topics) {
+  DOHLE_CO_ASSIGN(const auto described, co_await admin_.describe_topics(std::vector{config_.topic}));
+  for (const auto& topic : described.body.topics) {
     const ErrorCode code = protocol::error_code_from(topic.error_code);
     if (code == ErrorCode::kUnknownTopicOrPartition) co_return co_await create_topic(waits_for_default_factor);
     if (code != ErrorCode::kNone) co_return failure(code);
@@ -147,9 +144,8 @@ Task<Answer<>> TopicLog::create_topic(bool waits_for_default_factor) {
                                     created.error().message));
     }
     if (!by_default && by_default.error().is_retriable()) co_return std::unexpected(by_default.error());
-    const auto brokers = co_await admin_.brokers();
-    if (!brokers) co_return std::unexpected(brokers.error());
-    const auto available = std::max<std::int64_t>(std::ssize(*brokers), by_default.value_or(1));
+    DOHLE_CO_ASSIGN(const auto brokers, co_await admin_.brokers());
+    const auto available = std::max<std::int64_t>(std::ssize(brokers), by_default.value_or(1));
     factor = static_cast<std::int16_t>(std::clamp<std::int64_t>(available, 1, wanted));
     created = co_await request_creation(admin_, config_.topic, factor, false);
   }
@@ -169,9 +165,8 @@ Task<Answer<>> TopicLog::check_compacted() {
   resource.resource_type = 2;  // a topic
   resource.resource_name = Text(config_.topic);
   resource.configuration_keys = std::vector{Text("cleanup.policy")};
-  const auto answers = co_await admin_.describe_configs(std::move(request));
-  if (!answers) co_return std::unexpected(answers.error());
-  for (const auto& answer : *answers) {
+  DOHLE_CO_ASSIGN(const auto answers, co_await admin_.describe_configs(std::move(request)));
+  for (const auto& answer : answers) {
     for (const auto& result : answer.body.results) {
       for (const auto& config : result.configs) {
         if (config.name.get() != "cleanup.policy" || !config.value || config.value->get() == "compact") continue;
@@ -242,9 +237,8 @@ Task<Answer<>> TopicLog::wait_for(std::int64_t offset, std::int64_t timeout_ms) 
 }
 
 Task<Answer<std::int64_t>> TopicLog::end_offset(std::int64_t timeout_ms) {
-  const auto known = co_await cluster_.topic(config_.topic, timeout_ms);
-  if (!known) co_return std::unexpected(known.error());
-  const std::int32_t leader = cluster_.metadata().leader_of((*known)->partitions.front());
+  DOHLE_CO_ASSIGN(const auto known, co_await cluster_.topic(config_.topic, timeout_ms));
+  const std::int32_t leader = cluster_.metadata().leader_of(known->partitions.front());
   protocol::ListOffsetsRequest request;
   request.replica_id = -1;
   auto& topic = request.topics.emplace_back();
@@ -268,9 +262,8 @@ Task<Answer<std::int64_t>> TopicLog::end_offset(std::int64_t timeout_ms) {
 
 Task<Answer<bool>> TopicLog::catch_up(std::int64_t timeout_ms) {
   const std::int64_t before = applied_;
-  const auto end = co_await end_offset(timeout_ms);
-  if (!end) co_return std::unexpected(end.error());
-  if (const auto reached = co_await wait_for(*end, timeout_ms); !reached) co_return std::unexpected(reached.error());
+  DOHLE_CO_ASSIGN(const auto end, co_await end_offset(timeout_ms));
+  DOHLE_CO_TRY(co_await wait_for(end, timeout_ms));
   co_return applied_ > before;
 }
 
@@ -287,10 +280,9 @@ Slice TopicLog::make_batch(const Turn& turn, const std::vector<TopicRecord>& rec
 }
 
 Task<Answer<std::int64_t>> TopicLog::produce_once(Slice batch, std::int64_t timeout_ms) {
-  const auto known = co_await cluster_.topic(config_.topic, timeout_ms);
-  if (!known) co_return std::unexpected(known.error());
-  const std::int32_t leader = cluster_.metadata().leader_of((*known)->partitions.front());
-  const Uuid id = (*known)->id;
+  DOHLE_CO_ASSIGN(const auto known, co_await cluster_.topic(config_.topic, timeout_ms));
+  const std::int32_t leader = cluster_.metadata().leader_of(known->partitions.front());
+  const Uuid id = known->id;
   protocol::ProduceRequest request;
   request.acks = -1;
   request.timeout_ms = static_cast<std::int32_t>(timeout_ms);
@@ -322,18 +314,16 @@ Task<Answer<std::int64_t>> TopicLog::produce(Slice batch, std::int64_t timeout_m
 }
 
 Task<Answer<std::vector<TopicLog::Turn>>> TopicLog::others(Turn own, std::int64_t timeout_ms) {
-  const auto known = co_await cluster_.topic(config_.topic, timeout_ms);
-  if (!known) co_return std::unexpected(known.error());
+  DOHLE_CO_ASSIGN(const auto known, co_await cluster_.topic(config_.topic, timeout_ms));
   protocol::DescribeProducersRequest request;
   auto& topic = request.topics.emplace_back();
   topic.name = Text(config_.topic);
   topic.partition_indexes = {0};
-  const std::int32_t leader = cluster_.metadata().leader_of((*known)->partitions.front());
-  const auto reply = co_await cluster_.send(leader, std::move(request), {.timeout_ms = timeout_ms});
-  if (!reply) co_return std::unexpected(reply.error());
+  const std::int32_t leader = cluster_.metadata().leader_of(known->partitions.front());
+  DOHLE_CO_ASSIGN(const auto reply, co_await cluster_.send(leader, std::move(request), {.timeout_ms = timeout_ms}));
   std::vector<Turn> out;
   bool has_own_noop = false;
-  for (const auto& answer : reply->body.topics) {
+  for (const auto& answer : reply.body.topics) {
     for (const auto& partition : answer.partitions) {
       if (partition.error_code != 0) {
         cluster_.forget_topic(config_.topic);
@@ -380,11 +370,10 @@ Task<Answer<TopicLog::Turn>> TopicLog::new_producer() {
   if (coordinator || coordinator.error().code != ErrorCode::kCoordinatorNotAvailable) co_return co_await next_epoch({});
   protocol::InitProducerIdRequest request;
   request.transactional_id.reset();
-  const auto reply = co_await admin_.call(std::move(request));
-  if (!reply) co_return std::unexpected(reply.error());
-  if (reply->body.error_code != 0) co_return failure(reply->body.error_code);
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin_.call(std::move(request)));
+  if (reply.body.error_code != 0) co_return failure(reply.body.error_code);
   // Its next epoch is the last, so it needs to be fenced only once.
-  co_return Turn{.producer_id = ProducerId(reply->body.producer_id),
+  co_return Turn{.producer_id = ProducerId(reply.body.producer_id),
                  .epoch = kLastEpoch - 1,
                  .is_coordinated = false,
                  .expires_ms = cluster_.now().ms() + kUncoordinatedTurnMs};
@@ -407,8 +396,7 @@ Task<Answer<TopicLog::Turn>> TopicLog::fence(std::vector<Turn> producers, Turn o
   for (Turn& other : producers) {
     // Only the coordinator knows that an id will not be given out again.
     other.epoch = own.is_coordinated ? kLastEpoch : static_cast<std::int16_t>(other.epoch + 1);
-    const auto fenced = co_await produce(make_batch(other, noops, ""), timeout_ms);
-    if (!fenced) co_return std::unexpected(fenced.error());
+    DOHLE_CO_TRY(co_await produce(make_batch(other, noops, ""), timeout_ms));
   }
   co_return own;
 }
@@ -429,10 +417,9 @@ Task<Answer<>> TopicLog::take_turn(std::int64_t timeout_ms) {
   if (!turn) co_return std::unexpected(turn.error());
   auto offset = co_await append_noop(*turn, timeout_ms);
   if (!offset) co_return std::unexpected(offset.error());
-  const auto left = co_await others(*turn, timeout_ms);
-  if (!left) co_return std::unexpected(left.error());
-  if (!left->empty()) {
-    turn = co_await fence(*left, *turn, timeout_ms);
+  DOHLE_CO_ASSIGN(const auto left, co_await others(*turn, timeout_ms));
+  if (!left.empty()) {
+    turn = co_await fence(left, *turn, timeout_ms);
     if (!turn) co_return std::unexpected(turn.error());
     offset = co_await append_noop(*turn, timeout_ms);
     if (!offset) co_return std::unexpected(offset.error());
@@ -456,16 +443,14 @@ Task<Answer<bool>> TopicLog::append(const std::vector<TopicRecord>& records, std
     turn_.reset();
     if (!is_lost_turn(offset.error().code)) co_return std::unexpected(offset.error());
     // It may be stored all the same, if the answer to an earlier try was lost.
-    if (const auto caught_up = co_await catch_up(timeout_ms); !caught_up) co_return std::unexpected(caught_up.error());
+    DOHLE_CO_TRY(co_await catch_up(timeout_ms));
     co_return mark_seen_;
   }
   if (turn_) {
     turn_->next_sequence += count;
     turn_->end = *offset + count;
   }
-  if (const auto reached = co_await wait_for(*offset + count, timeout_ms); !reached) {
-    co_return std::unexpected(reached.error());
-  }
+  DOHLE_CO_TRY(co_await wait_for(*offset + count, timeout_ms));
   co_return true;
 }
 

@@ -54,9 +54,8 @@ Checked<std::optional<JsonPlace>> JsonPlace::find(std::string_view name) const {
 }
 
 Checked<JsonPlace> JsonPlace::member(std::string_view name) const {
-  auto found = find(name);
-  if (!found) return std::unexpected(std::move(found).error());
-  if (*found) return std::move(**found);
+  DOHLE_ASSIGN(auto found, find(name));
+  if (found) return std::move(*found);
   return complain(fmt::format("{} has no \"{}\"", path_.empty() ? "The object" : path_, name));
 }
 
@@ -85,14 +84,12 @@ namespace {
 // What `read` makes of each element.
 template <typename T>
 Checked<std::vector<T>> each(const JsonPlace& list, Checked<T> (JsonPlace::*read)() const) {
-  const auto elements = list.elements();
-  if (!elements) return std::unexpected(elements.error());
+  DOHLE_ASSIGN(const auto elements, list.elements());
   std::vector<T> out;
-  out.reserve(elements->size());
-  for (const JsonPlace& element : *elements) {
-    auto value = (element.*read)();
-    if (!value) return std::unexpected(std::move(value).error());
-    out.push_back(std::move(*value));
+  out.reserve(elements.size());
+  for (const JsonPlace& element : elements) {
+    DOHLE_ASSIGN(auto value, (element.*read)());
+    out.push_back(std::move(value));
   }
   return out;
 }
@@ -103,15 +100,11 @@ Checked<std::vector<std::int32_t>> JsonPlace::numbers() const { return each(*thi
 Checked<std::vector<std::string>> JsonPlace::texts() const { return each(*this, &JsonPlace::text); }
 
 Checked<TopicPartition> partition_of(const JsonPlace& object) {
-  const auto topic = object.member("topic");
-  if (!topic) return std::unexpected(topic.error());
-  const auto partition = object.member("partition");
-  if (!partition) return std::unexpected(partition.error());
-  auto name = topic->text();
-  if (!name) return std::unexpected(std::move(name).error());
-  const auto index = partition->number();
-  if (!index) return std::unexpected(index.error());
-  return TopicPartition{std::move(*name), *index};
+  DOHLE_ASSIGN(const auto topic, object.member("topic"));
+  DOHLE_ASSIGN(const auto partition, object.member("partition"));
+  DOHLE_ASSIGN(auto name, topic.text());
+  DOHLE_ASSIGN(const auto index, partition.number());
+  return TopicPartition{std::move(name), index};
 }
 
 }  // namespace dohle::app

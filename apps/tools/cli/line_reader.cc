@@ -105,16 +105,14 @@ std::expected<LineRecord, std::string> LineReader::read(std::string_view line) {
   LineRecord out;
   std::string_view rest = line;
   if (parse_headers_) {
-    const auto headers = take(line, rest, headers_delimiter_, "headers delimiter");
-    if (!headers) return std::unexpected(headers.error());
-    if (*headers && !is_null(**headers)) {
-      if (auto read = read_headers(**headers, out); !read) return std::unexpected(read.error());
+    DOHLE_ASSIGN(const auto headers, take(line, rest, headers_delimiter_, "headers delimiter"));
+    if (headers && !is_null(*headers)) {
+      DOHLE_TRY(read_headers(*headers, out));
     }
   }
   if (parse_key_) {
-    auto key = take(line, rest, key_separator_, "key separator");
-    if (!key) return std::unexpected(key.error());
-    if (*key && !is_null(**key)) out.key = std::move(**key);
+    DOHLE_ASSIGN(auto key, take(line, rest, key_separator_, "key separator"));
+    if (key && !is_null(*key)) out.key = std::move(*key);
   }
   if (!is_null(rest)) out.value = std::string(rest);
   return out;

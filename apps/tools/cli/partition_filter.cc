@@ -9,9 +9,8 @@ namespace dohle::app {
 Checked<PartitionFilter::Rule> PartitionFilter::parse_rule(const std::string& text) {
   const auto colon = text.find(':');
   const std::string topic = text.substr(0, colon);
-  auto pattern = TopicPattern::parse(topic.empty() ? ".*" : topic);
-  if (!pattern) return std::unexpected(pattern.error());
-  Rule rule{.topic = std::move(*pattern), .only = {}};
+  DOHLE_ASSIGN(auto pattern, TopicPattern::parse(topic.empty() ? ".*" : topic));
+  Rule rule{.topic = std::move(pattern), .only = {}};
   const std::string range = colon == std::string::npos ? "" : text.substr(colon + 1);
   if (range.empty()) return rule;
   if (range.find_first_not_of("0123456789-") != std::string::npos || std::ranges::count(range, '-') > 1) {
@@ -30,17 +29,15 @@ Checked<PartitionFilter::Rule> PartitionFilter::parse_rule(const std::string& te
 Checked<PartitionFilter> PartitionFilter::parse_rules(std::string_view text) {
   PartitionFilter out;
   for (const std::string& one : split(text, ',')) {
-    auto rule = parse_rule(one);
-    if (!rule) return std::unexpected(rule.error());
-    out.rules_.push_back(std::move(*rule));
+    DOHLE_ASSIGN(auto rule, parse_rule(one));
+    out.rules_.push_back(std::move(rule));
   }
   return out;
 }
 
 Checked<PartitionFilter> PartitionFilter::of(std::string_view topic, std::string_view partitions) {
-  auto pattern = TopicPattern::parse(topic);
-  if (!pattern) return std::unexpected(pattern.error());
-  Rule rule{.topic = std::move(*pattern), .only = {}};
+  DOHLE_ASSIGN(auto pattern, TopicPattern::parse(topic));
+  Rule rule{.topic = std::move(pattern), .only = {}};
   for (const std::string& one : split(partitions, ',')) {
     const auto index = parse_number(one);
     if (!index) {

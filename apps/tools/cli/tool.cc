@@ -191,9 +191,8 @@ Checked<std::string> load_text(const std::string& path) {
 }
 
 Checked<client::Properties> load_properties(const std::string& path) {
-  const auto text = load_text(path);
-  if (!text) return std::unexpected(text.error());
-  auto properties = parse_java_properties(*text);
+  DOHLE_ASSIGN(const auto text, load_text(path));
+  auto properties = parse_java_properties(text);
   if (!properties) return complain(path + ": " + properties.error().message);
   return std::move(*properties);
 }
@@ -239,7 +238,7 @@ Checked<int> with_cluster(const client::Properties& properties, const std::funct
                           std::function<void(int)> on_signal) {
   auto config = client::ClientConfig::from(properties);
   if (!config) return complain(config.error());
-  if (auto known = check_servers(*config); !known) return std::unexpected(known.error());
+  DOHLE_TRY(check_servers(*config));
   if (on_signal) {
     on_signal = [on_signal, asked = false](int signal) mutable {
       if (std::exchange(asked, true)) leave(kSignalExit + signal);
@@ -270,10 +269,9 @@ Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
   }
   const auto unquoted = text.find_first_not_of("\"'");
   text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
-  auto matches = name_matcher(text);
-  if (!matches) return std::unexpected(matches.error());
+  DOHLE_ASSIGN(auto matches, name_matcher(text));
   TopicPattern out;
-  out.matches_ = std::move(*matches);
+  out.matches_ = std::move(matches);
   return out;
 }
 

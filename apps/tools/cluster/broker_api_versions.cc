@@ -18,14 +18,13 @@ OptionParser parser() {
 
 int run_broker_api_versions(const Arguments& arguments) {
   return run_tool(parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
-    if (auto checked = require(options, {"bootstrap-server"}); !checked) return std::unexpected(checked.error());
-    auto properties = admin_properties(options);
-    if (!properties) return std::unexpected(properties.error());
-    properties->try_emplace("request.timeout.ms", "5000");
+    DOHLE_TRY(require(options, {"bootstrap-server"}));
+    DOHLE_ASSIGN(auto properties, admin_properties(options));
+    properties.try_emplace("request.timeout.ms", "5000");
     // Containers ask whether the broker is there now; the other tools go on trying.
-    properties->try_emplace("default.api.timeout.ms", "1000");
-    properties->try_emplace("socket.connection.setup.timeout.ms", "5000");
-    return with_admin(*properties, show_api_versions);
+    properties.try_emplace("default.api.timeout.ms", "1000");
+    properties.try_emplace("socket.connection.setup.timeout.ms", "5000");
+    return with_admin(properties, show_api_versions);
   });
 }
 

@@ -144,9 +144,8 @@ Checked<int> look_up(std::string_view command, const ParsedOptions& options) {
   metadata::StorageTool tool{*files, *random, *clock, std::cout, std::cerr};
   if (command == "version-mapping") return tool.version_mapping(options.text("release-version"));
   for (const std::string& text : options.all("feature")) {
-    const auto asked = feature_and_level(text);
-    if (!asked) return std::unexpected(asked.error());
-    const auto& [name, level] = *asked;
+    DOHLE_ASSIGN(const auto asked, feature_and_level(text));
+    const auto& [name, level] = asked;
     const metadata::Feature* feature = metadata::find_feature(name);
     if (feature != nullptr && feature->find(level) == nullptr) {
       return complain(fmt::format("No feature:{} with feature level {}", name, level));
@@ -161,19 +160,16 @@ Checked<int> run(std::string_view command, const ParsedOptions& options) {
   if (options.count({"bootstrap-server", "bootstrap-controller"}) == 0) {
     return complain_with_usage("You must specify either --bootstrap-controller or --bootstrap-server.");
   }
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
   if (command == "describe") {
     const auto node = options.number("node-id");
     if (node && *node < 0) return complain(fmt::format("Invalid node id {}: must be non-negative.", *node));
-    return with_admin(*properties, [&](Admin& admin) { return describe(admin, node); });
+    return with_admin(properties, [&](Admin& admin) { return describe(admin, node); });
   }
-  auto updates = feature_updates(command, options);
-  if (!updates) return std::unexpected(updates.error());
+  DOHLE_ASSIGN(auto updates, feature_updates(command, options));
   const std::int8_t downgrade = options.has("unsafe") ? kUnsafeDowngrade : kSafeDowngrade;
-  const Change change{command, std::move(*updates), command == "upgrade" ? kUpgrade : downgrade,
-                      options.has("dry-run")};
-  return with_admin(*properties, [&](Admin& admin) { return update(admin, change); });
+  const Change change{command, std::move(updates), command == "upgrade" ? kUpgrade : downgrade, options.has("dry-run")};
+  return with_admin(properties, [&](Admin& admin) { return update(admin, change); });
 }
 
 }  // namespace

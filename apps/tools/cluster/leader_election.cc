@@ -75,19 +75,15 @@ Checked<> check(const ParsedOptions& options) {
 Checked<std::set<TopicPartition>> read_partitions(const std::string& path) {
   const auto text = load_text(path);
   if (!text) return complain("Unable to read file " + path);
-  const auto json = parse_json_file(*text);
-  if (!json) return std::unexpected(json.error());
-  const auto list = JsonPlace(*json).find("partitions");
-  if (!list) return std::unexpected(list.error());
-  if (!*list) return complain("Replica election data is missing \"partitions\" field");
-  const auto elements = (*list)->elements();
-  if (!elements) return std::unexpected(elements.error());
+  DOHLE_ASSIGN(const auto json, parse_json_file(*text));
+  DOHLE_ASSIGN(const auto list, JsonPlace(json).find("partitions"));
+  if (!list) return complain("Replica election data is missing \"partitions\" field");
+  DOHLE_ASSIGN(const auto elements, list->elements());
   std::set<TopicPartition> out;
   std::set<std::string> twice;
-  for (const JsonPlace& element : *elements) {
-    const auto partition = partition_of(element);
-    if (!partition) return std::unexpected(partition.error());
-    if (!out.insert(*partition).second) twice.insert(name_of(*partition));
+  for (const JsonPlace& element : elements) {
+    DOHLE_ASSIGN(const auto partition, partition_of(element));
+    if (!out.insert(partition).second) twice.insert(name_of(partition));
   }
   if (twice.empty()) return out;
   return complain(fmt::format("Replica election data contains duplicate partitions: [{}]",
@@ -96,15 +92,11 @@ Checked<std::set<TopicPartition>> read_partitions(const std::string& path) {
 
 Checked<Election> election_of(const ParsedOptions& options) {
   Election out;
-  const auto type = type_of(options);
-  if (!type) return std::unexpected(type.error());
-  out.type = *type;
+  DOHLE_ASSIGN(out.type, type_of(options));
   if (options.has("topic")) {
     out.partitions = {{options.text("topic", ""), static_cast<std::int32_t>(options.number("partition", 0))}};
   } else if (const auto path = options.text("path-to-json-file")) {
-    auto partitions = read_partitions(*path);
-    if (!partitions) return std::unexpected(partitions.error());
-    out.partitions = std::move(*partitions);
+    DOHLE_ASSIGN(out.partitions, read_partitions(*path));
   }
   return out;
 }
@@ -174,20 +166,18 @@ Task<int> elect(Admin& admin, Election election) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto election = election_of(options);
-  if (!election) return std::unexpected(election.error());
-  const auto config = spelling(options, "command-config", "admin.config",
-                               "Option --admin.config has been deprecated and will be removed in a future version. Use "
-                               "--command-config instead.");
-  if (!config) return std::unexpected(config.error());
-  auto properties = file_properties(options, *config);
-  if (!properties) return std::unexpected(properties.error());
-  properties->erase("bootstrap.controllers");
-  (*properties)["bootstrap.servers"] = options.text("bootstrap-server", "");
-  properties->try_emplace("default.api.timeout.ms", kTimeoutMs);
-  properties->try_emplace("request.timeout.ms", kRequestTimeoutMs);
-  return with_admin(*properties, [&](Admin& admin) { return elect(admin, *election); });
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto election, election_of(options));
+  DOHLE_ASSIGN(const auto config,
+               spelling(options, "command-config", "admin.config",
+                        "Option --admin.config has been deprecated and will be removed in a future version. Use "
+                        "--command-config instead."));
+  DOHLE_ASSIGN(auto properties, file_properties(options, config));
+  properties.erase("bootstrap.controllers");
+  properties["bootstrap.servers"] = options.text("bootstrap-server", "");
+  properties.try_emplace("default.api.timeout.ms", kTimeoutMs);
+  properties.try_emplace("request.timeout.ms", kRequestTimeoutMs);
+  return with_admin(properties, [&](Admin& admin) { return elect(admin, election); });
 }
 
 }  // namespace

@@ -84,9 +84,7 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server", "describe"}); !checked) {
-    return std::unexpected(checked.error());
-  }
+  DOHLE_TRY(require(options, {"bootstrap-server", "describe"}));
   const auto topics = split(options.text("topic-list", ""), ',');
   std::set<std::int32_t> brokers;
   for (const std::string& text : split(options.text("broker-list", ""), ',')) {
@@ -94,10 +92,9 @@ Checked<int> run(const ParsedOptions& options) {
     if (!id) return complain(fmt::format("For input string: \"{}\"", text));
     brokers.insert(static_cast<std::int32_t>(*id));
   }
-  auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  properties->try_emplace("client.id", "log-dirs-tool");
-  return with_admin(*properties, [&](Admin& admin) {
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties.try_emplace("client.id", "log-dirs-tool");
+  return with_admin(properties, [&](Admin& admin) {
     return show(admin, {topics.begin(), topics.end()}, {brokers.begin(), brokers.end()});
   });
 }

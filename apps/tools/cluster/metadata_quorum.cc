@@ -115,22 +115,20 @@ Checked<int> run_add(const client::Properties& properties, const ParsedOptions& 
     return complain(
         "You must supply the configuration file of the controller you are adding when using add-controller.");
   }
-  const auto controller = new_controller(properties);
-  if (!controller) return std::unexpected(controller.error());
+  DOHLE_ASSIGN(const auto controller, new_controller(properties));
   const auto files = runtime::make_system_files();
-  const auto meta = storage::read_meta_properties(*files, controller->metadata_directory);
-  if (!meta) return complain("Unable to read meta.properties from " + controller->metadata_directory);
-  if (!meta->directory_id) return complain("No directory id found in " + controller->metadata_directory);
+  const auto meta = storage::read_meta_properties(*files, controller.metadata_directory);
+  if (!meta) return complain("Unable to read meta.properties from " + controller.metadata_directory);
+  if (!meta->directory_id) return complain("No directory id found in " + controller.metadata_directory);
   const bool dry_run = options.has("dry-run");
   if (!dry_run) {
-    const auto code =
-        with_admin(properties, [&](Admin& admin) { return add(admin, *controller, *meta->directory_id); });
+    const auto code = with_admin(properties, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
     if (!code || *code != 0) return code;
   }
   std::vector<std::string> listeners;
-  for (const auto& listener : controller->listeners) listeners.push_back(listener.text());
+  for (const auto& listener : controller.listeners) listeners.push_back(listener.text());
   fmt::print("{} controller {} with directory id {} and endpoints: {}\n", dry_run ? "DRY RUN of adding" : "Added",
-             controller->id, meta->directory_id->to_string(), join(listeners, ", "));
+             controller.id, meta->directory_id->to_string(), join(listeners, ", "));
   return 0;
 }
 
@@ -184,10 +182,9 @@ Checked<int> run_remove(const client::Properties& properties, const ParsedOption
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  if (command == "describe") return run_describe(*properties, options);
-  return command == "add-controller" ? run_add(*properties, options) : run_remove(*properties, options);
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  if (command == "describe") return run_describe(properties, options);
+  return command == "add-controller" ? run_add(properties, options) : run_remove(properties, options);
 }
 
 }  // namespace

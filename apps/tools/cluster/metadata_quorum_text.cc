@@ -87,9 +87,8 @@ std::string table(const std::vector<Row>& rows) {
 }  // namespace
 
 Checked<std::string> quorum_status(const std::string& cluster_id, const DescribeQuorumResponse& answer) {
-  const auto found = leader_of(answer);
-  if (!found) return std::unexpected(found.error());
-  const ReplicaState& leader = **found;
+  DOHLE_ASSIGN(const auto found, leader_of(answer));
+  const ReplicaState& leader = *found;
   const auto& partition = partition_of(answer);
   const ReplicaState& last = *std::ranges::min_element(partition.current_voters, {}, &ReplicaState::log_end_offset);
   std::string out;
@@ -109,9 +108,8 @@ Checked<std::string> quorum_status(const std::string& cluster_id, const Describe
 
 Checked<std::string> quorum_replication(const DescribeQuorumResponse& answer, bool human_readable,
                                         std::int64_t now_ms) {
-  const auto found = leader_of(answer);
-  if (!found) return std::unexpected(found.error());
-  const ReplicaState& leader = **found;
+  DOHLE_ASSIGN(const auto found, leader_of(answer));
+  const ReplicaState& leader = *found;
   std::vector<Row> rows = {
       {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}};
   const auto add = [&](const ReplicaState& replica, std::string_view status) {
@@ -191,17 +189,15 @@ Checked<NewController> new_controller(const client::Properties& properties) {
   if (roles == nullptr || roles->find("controller") == std::string::npos) {
     return complain(fmt::format("process.roles did not contain 'controller' in configuration file. {}", kAsk));
   }
-  auto directory = metadata_directory(properties);
-  if (!directory) return std::unexpected(directory.error());
-  const auto listeners = advertised(properties);
-  if (!listeners) return std::unexpected(listeners.error());
+  DOHLE_ASSIGN(auto directory, metadata_directory(properties));
+  DOHLE_ASSIGN(const auto listeners, advertised(properties));
   if (find(properties, "controller.listener.names") == nullptr) {
     return complain(fmt::format("controller.listener.names was not found. {}", kAsk));
   }
-  NewController out{static_cast<std::int32_t>(*number), std::move(*directory), {}};
+  NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};
   for (const std::string& name : list_of(properties, "controller.listener.names")) {
-    const auto found = listeners->find(broker::config::upper(name));
-    if (found == listeners->end()) {
+    const auto found = listeners.find(broker::config::upper(name));
+    if (found == listeners.end()) {
       return complain(
           fmt::format("Cannot find information about controller listener name: {}", broker::config::upper(name)));
     }

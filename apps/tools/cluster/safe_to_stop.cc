@@ -58,10 +58,9 @@ Task<client::Answer<std::map<std::string, std::int32_t>>> describe_min_isr(clien
     resource.resource_name = Text(topic.name->str());
     resource.configuration_keys.emplace().emplace_back("min.insync.replicas");
   }
-  const auto replies = co_await admin.describe_configs(std::move(request));
-  if (!replies) co_return std::unexpected(replies.error());
+  DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   std::map<std::string, std::int32_t> out;
-  for (const auto& reply : *replies) {
+  for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
       if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
       for (const auto& config : result.configs) {
@@ -179,20 +178,17 @@ Task<int> report_stop_safety(client::Admin& admin, StopQuestion question) {
 
 int run_safe_to_stop(const Arguments& arguments) {
   return run_tool(safe_to_stop_parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
-    if (const auto given = require(options, {"bootstrap-server", "node-id"}); !given) {
-      return std::unexpected(given.error());
-    }
+    DOHLE_TRY(require(options, {"bootstrap-server", "node-id"}));
     const StopQuestion question{.node_id = static_cast<std::int32_t>(options.number("node-id", -1)),
                                 .ignore_unavoidable = options.has("ignore-unavoidable"),
                                 .wait = std::chrono::seconds(options.number("wait", 0))};
     if (question.wait.count() < 0) return complain("--wait must not be negative.");
-    auto properties = admin_properties(options);
-    if (!properties) return std::unexpected(properties.error());
+    DOHLE_ASSIGN(auto properties, admin_properties(options));
     if (question.wait.count() > 0) {
       const std::chrono::milliseconds timeout = std::clamp(question.wait, kMinRequestTimeout, kMaxRequestTimeout);
-      properties->try_emplace("default.api.timeout.ms", std::to_string(timeout.count()));
+      properties.try_emplace("default.api.timeout.ms", std::to_string(timeout.count()));
     }
-    return with_admin(*properties, [&](client::Admin& admin) { return report_stop_safety(admin, question); });
+    return with_admin(properties, [&](client::Admin& admin) { return report_stop_safety(admin, question); });
   });
 }
 

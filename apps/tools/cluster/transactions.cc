@@ -119,8 +119,7 @@ std::int64_t now_ms(Admin& admin) { return admin.cluster().shard().clock().wall_
 
 Task<Answer<std::int32_t>> leader_of(Admin& admin, TopicPartition partition) {
   const auto timeout_ms = admin.cluster().config().default_api_timeout_ms;
-  const auto topic = co_await admin.cluster().topic(partition.topic, timeout_ms, false, partition.partition);
-  if (!topic) co_return std::unexpected(topic.error());
+  DOHLE_CO_TRY(co_await admin.cluster().topic(partition.topic, timeout_ms, false, partition.partition));
   const auto* info = admin.cluster().metadata().partition(partition.topic, partition.partition);
   if (info == nullptr || info->leader == client::kNoNode) co_return client::failure(ErrorCode::kLeaderNotAvailable);
   co_return info->leader;
@@ -137,10 +136,9 @@ Task<Answer<Producers>> producers_on(Admin& admin, std::int32_t node, std::vecto
     }
     request.topics.back().partition_indexes.push_back(each.partition);
   }
-  const auto answer = co_await admin.call_node(node, std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call_node(node, std::move(request)));
   Producers out;
-  for (const auto& topic : answer->body.topics) {
+  for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != 0) {
         co_return std::unexpected(item_error(partition.error_code, partition.error_message));
@@ -156,9 +154,8 @@ Task<Answer<Producers>> producers_of(Admin& admin, std::optional<std::int32_t> b
                                      std::vector<TopicPartition> partitions) {
   std::map<std::int32_t, std::vector<TopicPartition>> by_node;
   for (auto& each : partitions) {
-    const auto node = broker ? Answer<std::int32_t>(*broker) : co_await leader_of(admin, each);
-    if (!node) co_return std::unexpected(node.error());
-    by_node[*node].push_back(std::move(each));
+    DOHLE_CO_ASSIGN(const auto node, broker ? Answer<std::int32_t>(*broker) : co_await leader_of(admin, each));
+    by_node[node].push_back(std::move(each));
   }
   Producers all;
   for (const auto& [node, asked] : by_node) {
@@ -198,14 +195,12 @@ using Listed = std::map<std::int32_t, client::Reply<protocol::ListTransactionsRe
 
 Task<Answer<Listed>> list_transactions(Admin& admin, protocol::ListTransactionsRequest request,
                                        std::int16_t min_version = 0) {
-  const auto brokers = co_await admin.brokers();
-  if (!brokers) co_return std::unexpected(brokers.error());
+  DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
   Listed out;
-  for (const std::int32_t broker : *brokers) {
-    auto answer = co_await admin.call_node(broker, request, {.min_version = min_version});
-    if (!answer) co_return std::unexpected(answer.error());
-    if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
-    out.emplace(broker, std::move(*answer));
+  for (const std::int32_t broker : brokers) {
+    DOHLE_CO_ASSIGN(auto answer, co_await admin.call_node(broker, request, {.min_version = min_version}));
+    if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
+    out.emplace(broker, std::move(answer));
   }
   co_return out;
 }
@@ -299,11 +294,9 @@ Task<int> abort(Admin& admin, Doomed doomed) {
   topic.partition_indexes = {doomed.partition.partition};
   const auto timeout_ms = admin.cluster().config().default_api_timeout_ms;
   const auto done = co_await admin.cluster().retry(timeout_ms, [&]() -> Task<Answer<>> {
-    const auto leader = co_await leader_of(admin, doomed.partition);
-    if (!leader) co_return std::unexpected(leader.error());
-    const auto answer = co_await admin.cluster().send(*leader, request);
-    if (!answer) co_return std::unexpected(answer.error());
-    for (const auto& row : answer->body.markers) {
+    DOHLE_CO_ASSIGN(const auto leader, co_await leader_of(admin, doomed.partition));
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.cluster().send(leader, request));
+    for (const auto& row : answer.body.markers) {
       for (const auto& answered : row.topics) {
         for (const auto& each : answered.partitions) {
           if (each.error_code == 0) co_return Answer<>{};
@@ -394,10 +387,9 @@ Task<Answer<std::vector<TopicPartition>>> partitions_to_search(Admin& admin, con
   if (search.partition) co_return std::vector<TopicPartition>{{*search.topic, *search.partition}};
   std::optional<std::vector<std::string>> topics;
   if (search.topic) topics = {*search.topic};
-  const auto known = co_await admin.describe_topics(topics);
-  if (!known) co_return std::unexpected(known.error());
+  DOHLE_CO_ASSIGN(const auto known, co_await admin.describe_topics(topics));
   std::vector<TopicPartition> out;
-  for (const auto& topic : known->body.topics) {
+  for (const auto& topic : known.body.topics) {
     if (topic.error_code != 0) co_return client::failure(topic.error_code);
     for (const auto& partition : topic.partitions) {
       const auto& replicas = partition.replica_nodes;
@@ -430,17 +422,15 @@ Task<Answer<std::vector<Open>>> hanging(Admin& admin, std::vector<Open> candidat
   std::set<std::int64_t> producers;
   for (const Open& each : candidates) producers.insert(each.producer.producer_id);
   request.producer_id_filters.assign(producers.begin(), producers.end());
-  const auto listed = co_await list_transactions(admin, std::move(request));
-  if (!listed) co_return std::unexpected(listed.error());
+  DOHLE_CO_ASSIGN(const auto listed, co_await list_transactions(admin, std::move(request)));
   std::map<std::int64_t, std::string> ids;
-  for (const auto& [broker, answer] : *listed) {
+  for (const auto& [broker, answer] : listed) {
     for (const auto& each : answer.body.transaction_states) ids[each.producer_id] = each.transactional_id.str();
   }
   std::vector<Open> out;
   for (Open& each : candidates) {
-    const auto will_end = co_await has_coordinator(admin, ids, each);
-    if (!will_end) co_return std::unexpected(will_end.error());
-    if (!*will_end) out.push_back(std::move(each));
+    DOHLE_CO_ASSIGN(const auto will_end, co_await has_coordinator(admin, ids, each));
+    if (!will_end) out.push_back(std::move(each));
   }
   co_return out;
 }
@@ -499,24 +489,23 @@ Checked<int> run_find_hanging(const client::Properties& properties, const Parsed
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
   if (command == "list") {
-    return with_admin(*properties, [&](Admin& admin) {
+    return with_admin(properties, [&](Admin& admin) {
       return list(admin, options.number("duration-filter"), options.text("transactional-id-pattern"));
     });
   }
   if (command == "describe") {
-    return with_admin(*properties, [&](Admin& admin) { return describe(admin, options.text("transactional-id", "")); });
+    return with_admin(properties, [&](Admin& admin) { return describe(admin, options.text("transactional-id", "")); });
   }
   if (command == "forceTerminateTransaction") {
-    return with_admin(*properties,
+    return with_admin(properties,
                       [&](Admin& admin) { return force_terminate(admin, options.text("transactionalId", "")); });
   }
-  if (command == "find-hanging") return run_find_hanging(*properties, options);
+  if (command == "find-hanging") return run_find_hanging(properties, options);
   const TopicPartition partition{options.text("topic", ""), int_of(options, "partition").value_or(0)};
-  if (command == "abort") return run_abort(*properties, options, partition);
-  return with_admin(*properties,
+  if (command == "abort") return run_abort(properties, options, partition);
+  return with_admin(properties,
                     [&](Admin& admin) { return describe_producers(admin, int_of(options, "broker-id"), partition); });
 }
 

@@ -47,11 +47,10 @@ int fail_with(const KafkaError& error) {
 Task<Answer<std::vector<std::string>>> names(Admin& admin) {
   protocol::ListConfigResourcesRequest request;
   request.resource_types = {kClientMetrics};
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
   std::vector<std::string> out;
-  for (const auto& resource : answer->body.config_resources) out.push_back(resource.resource_name.str());
+  for (const auto& resource : answer.body.config_resources) out.push_back(resource.resource_name.str());
   co_return out;
 }
 
@@ -63,10 +62,9 @@ Task<Answer<Settings>> settings_of(Admin& admin, const std::string& name) {
   resource.resource_type = kClientMetrics;
   resource.resource_name = name;
   resource.configuration_keys.reset();
-  const auto answers = co_await admin.describe_configs(std::move(request));
-  if (!answers) co_return std::unexpected(answers.error());
+  DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
   Settings out;
-  for (const auto& answer : *answers) {
+  for (const auto& answer : answers) {
     for (const auto& result : answer->results) {
       if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
       for (const auto& config : result.configs) {
@@ -89,9 +87,8 @@ Task<Answer<>> change(Admin& admin, const std::string& name, const Settings& set
     config.config_operation = value.empty() ? kDelete : kSet;
     config.value = value;
   }
-  const auto answers = co_await admin.incremental_alter_configs(std::move(request));
-  if (!answers) co_return std::unexpected(answers.error());
-  for (const auto& answer : *answers) {
+  DOHLE_CO_ASSIGN(const auto answers, co_await admin.incremental_alter_configs(std::move(request)));
+  for (const auto& answer : answers) {
     for (const auto& one : answer->responses) {
       if (one.error_code != 0) co_return std::unexpected(item_error(one.error_code, one.error_message));
     }
@@ -171,10 +168,9 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  return with_admin(*properties, [&](Admin& admin) {
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  return with_admin(properties, [&](Admin& admin) {
     if (options.has("alter")) return alter(admin, options);
     if (options.has("delete")) return remove(admin, options.text("name", ""));
     return options.has("list") ? list(admin) : describe(admin, options.text("name"));

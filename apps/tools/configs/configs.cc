@@ -134,7 +134,7 @@ Checked<std::vector<Entity>> entities_of(const ParsedOptions& options, const Arg
   if (found.size() > generic && options.count({"entity-name", "entity-type", "entity-default"}) > 0) {
     return complain("--entity-{type,name,default} should not be used in conjunction with specific entity flags");
   }
-  if (auto checked = check_types(found); !checked) return std::unexpected(checked.error());
+  DOHLE_TRY(check_types(found));
   const auto names = generic_names(arguments);
   // Several names belong to several types; one type takes the first.
   for (std::size_t i = 0; i < generic && i < names.size(); ++i) found[i].name = names[i];
@@ -324,11 +324,10 @@ void print_configs(const std::vector<Config>& all, std::optional<std::int8_t> on
 Task<Answer<std::set<std::string>>> configured(Admin& admin, std::int8_t resource) {
   protocol::ListConfigResourcesRequest request;
   request.resource_types = {resource};
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
   std::set<std::string> out;
-  for (const auto& one : answer->body.config_resources) out.insert(one.resource_name.str());
+  for (const auto& one : answer.body.config_resources) out.insert(one.resource_name.str());
   co_return out;
 }
 
@@ -336,24 +335,19 @@ Task<Answer<std::set<std::string>>> configured(Admin& admin, std::int8_t resourc
 Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const Entity& entity) {
   std::vector<std::string> out;
   if (entity.type->name == "topics") {
-    if (const auto refreshed = co_await admin.refresh_metadata(); !refreshed) {
-      co_return std::unexpected(refreshed.error());
-    }
+    DOHLE_CO_TRY(co_await admin.refresh_metadata());
     for (const auto& [name, topic] : admin.cluster().metadata().topics) out.push_back(name);
   } else if (entity.type->name == "brokers" || entity.type->name == "broker-loggers") {
-    const auto brokers = co_await admin.brokers();
-    if (!brokers) co_return std::unexpected(brokers.error());
-    for (const std::int32_t id : *brokers) out.push_back(std::to_string(id));
+    DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
+    for (const std::int32_t id : brokers) out.push_back(std::to_string(id));
     out.emplace_back();
   } else {
-    auto names = co_await configured(admin, entity.type->resource);
-    if (!names) co_return std::unexpected(names.error());
+    DOHLE_CO_ASSIGN(auto names, co_await configured(admin, entity.type->resource));
     if (entity.type->name == "groups") {
-      const auto groups = co_await list_consumer_groups(admin, {}, {});
-      if (!groups) co_return std::unexpected(groups.error());
-      for (const ListRow& row : *groups) names->insert(row.group);
+      DOHLE_CO_ASSIGN(const auto groups, co_await list_consumer_groups(admin, {}, {}));
+      for (const ListRow& row : groups) names.insert(row.group);
     }
-    out.assign(names->begin(), names->end());
+    out.assign(names.begin(), names.end());
   }
   co_return out;
 }
@@ -398,33 +392,27 @@ Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
   if (options.count({"alter", "describe"}) != 1) {
     return complain_with_usage("Command must include exactly one action: --describe, --alter");
   }
-  if (auto checked = forbid(options, "describe", {"alter", "add-config", "delete-config"}); !checked) {
-    return std::unexpected(checked.error());
-  }
+  DOHLE_TRY(forbid(options, "describe", {"alter", "add-config", "delete-config"}));
   if (options.count({"bootstrap-server", "bootstrap-controller"}) == 0) {
     return complain("Either --bootstrap-server or --bootstrap-controller must be specified.");
   }
-  const auto entities = entities_of(options, arguments);
-  if (!entities) return std::unexpected(entities.error());
-  if (auto checked = check(options, entities->front()); !checked) return std::unexpected(checked.error());
+  DOHLE_ASSIGN(const auto entities, entities_of(options, arguments));
+  DOHLE_TRY(check(options, entities.front()));
   const std::string command_line = join(arguments, " ");
-  auto add = additions(options, command_line);
-  if (!add) return std::unexpected(add.error());
-  Change change{entities->front(), {}, std::move(*add), {}, command_line};
+  DOHLE_ASSIGN(auto add, additions(options, command_line));
+  Change change{entities.front(), {}, std::move(add), {}, command_line};
   for (const std::string& list : options.all("delete-config")) {
     for (const std::string& name : split(list, ',')) change.remove.emplace_back(trim(name));
   }
   if (is_quota_type(change.entity)) {
-    for (const Entity& one : *entities) change.quotas.push_back({std::string(one.type->name), one.name});
+    for (const Entity& one : entities) change.quotas.push_back({std::string(one.type->name), one.name});
     if (options.has("alter")) {
-      if (!entities->back().name) return complain("An entity name must be specified for every entity type");
-      const auto checked = check_quota_change({change.quotas, change.add, change.remove});
-      if (!checked) return std::unexpected(checked.error());
+      if (!entities.back().name) return complain("An entity name must be specified for every entity type");
+      DOHLE_TRY(check_quota_change({change.quotas, change.add, change.remove}));
     }
   }
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  return with_admin(*properties, [&](Admin& admin) {
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  return with_admin(properties, [&](Admin& admin) {
     if (!change.quotas.empty()) {
       return options.has("alter") ? alter_quota_configs(admin, change) : describe_quota_configs(admin, change);
     }

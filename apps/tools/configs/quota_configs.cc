@@ -141,9 +141,8 @@ Task<Answer<Checked<>>> alter_scram(Admin& admin, const QuotaChange& change) {
     upsertion.salted_password = metadata::salt_password(mechanism, secret->password, salt, secret->iterations);
     upsertion.salt = salt;
   }
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  for (const auto& result : answer->body.results) {
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  for (const auto& result : answer.body.results) {
     if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
   }
   co_return Checked<>();
@@ -170,9 +169,8 @@ Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<QuotaSubject>& su
 Task<Answer<>> describe_scram(Admin& admin, const QuotaSubject& user) {
   protocol::DescribeUserScramCredentialsRequest request;
   if (user.name) request.users->emplace_back().name = *user.name;
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  for (const auto& result : answer->body.results) {
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  for (const auto& result : answer.body.results) {
     if (result.error_code == number(protocol::ErrorCode::kResourceNotFound)) continue;
     if (result.error_code != 0) {
       const std::string text = exception_text(item_error(result.error_code, result.error_message));
@@ -213,8 +211,7 @@ Task<Answer<Checked<>>> alter_quotas(Admin& admin, const QuotaChange& change) {
   const bool has_scram =
       std::ranges::any_of(names_of(change.add), is_scram) || std::ranges::any_of(change.remove, is_scram);
   if (has_scram) co_return co_await alter_scram(admin, change);
-  const auto before = co_await quotas_of(admin, change.subjects);
-  if (!before) co_return std::unexpected(before.error());
+  DOHLE_CO_ASSIGN(const auto before, co_await quotas_of(admin, change.subjects));
   protocol::AlterClientQuotasRequest request;
   auto& entry = request.entries.emplace_back();
   for (const QuotaSubject& subject : change.subjects) {
@@ -225,7 +222,7 @@ Task<Answer<Checked<>>> alter_quotas(Admin& admin, const QuotaChange& change) {
   }
   std::vector<std::string> missing;
   for (const std::string& name : change.remove) {
-    const bool is_set = std::ranges::any_of(before->body.entries.value(), [&name](const auto& row) {
+    const bool is_set = std::ranges::any_of(before.body.entries.value(), [&name](const auto& row) {
       return std::ranges::any_of(row.values, [&name](const auto& value) { return value.key.get() == name; });
     });
     if (!is_set) missing.push_back(name);
@@ -242,18 +239,16 @@ Task<Answer<Checked<>>> alter_quotas(Admin& admin, const QuotaChange& change) {
       co_return Checked<>(complain(fmt::format("Cannot parse quota configuration value for {}: {}", name, text)));
     }
   }
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  for (const auto& row : answer->body.entries) {
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  for (const auto& row : answer.body.entries) {
     if (row.error_code != 0) co_return std::unexpected(item_error(row.error_code, row.error_message));
   }
   co_return Checked<>();
 }
 
 Task<Answer<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& subjects) {
-  const auto quotas = co_await quotas_of(admin, subjects);
-  if (!quotas) co_return std::unexpected(quotas.error());
-  for (const auto& entry : quotas->body.entries.value()) {
+  DOHLE_CO_ASSIGN(const auto quotas, co_await quotas_of(admin, subjects));
+  for (const auto& entry : quotas.body.entries.value()) {
     std::vector<std::string> who;
     for (const SubjectType& type : kTypes) {
       for (const auto& part : entry.entity) {

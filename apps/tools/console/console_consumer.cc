@@ -95,15 +95,13 @@ Checked<> set_offset_reset(const ParsedOptions& options, Properties& properties)
 }
 
 Checked<Properties> consumer_properties(const ParsedOptions& options, const ConsumerPlugin& plugin) {
-  const auto property = spelling_of(options, plugin, "command-property", "consumer-property");
-  if (!property) return std::unexpected(property.error());
-  const auto config = spelling_of(options, plugin, "command-config", "consumer.config");
-  if (!config) return std::unexpected(config.error());
-  DOHLE_ASSIGN(Properties out, console_tool::client_properties(options, *config, *property, "consumer.config"));
+  DOHLE_ASSIGN(const auto property, spelling_of(options, plugin, "command-property", "consumer-property"));
+  DOHLE_ASSIGN(const auto config, spelling_of(options, plugin, "command-config", "consumer.config"));
+  DOHLE_ASSIGN(Properties out, console_tool::client_properties(options, config, property, "consumer.config"));
   if (out.contains("group.id") && options.has("partition")) {
     return complain_with_usage("Options group and partition cannot be specified together.");
   }
-  if (auto set = set_offset_reset(options, out); !set) return std::unexpected(set.error());
+  DOHLE_TRY(set_offset_reset(options, out));
   out.try_emplace("client.id", "console-consumer");
   if (options.has("isolation-level")) out["isolation.level"] = options.text("isolation-level", "");
   if (!out.contains("group.id")) {
@@ -140,16 +138,12 @@ Checked<Job> job_of(const ParsedOptions& options, const ConsumerPlugin& plugin) 
     DOHLE_ASSIGN(deserializer, plugin.make(properties));
     if (formatter_class.starts_with(plugin.formatter_package)) formatter_class = kDefaultFormatter;
   }
-  auto formatter = MessageFormatter::make(formatter_class, properties);
-  if (!formatter) return std::unexpected(formatter.error());
-  const auto offset = offset_of(options);
-  if (!offset) return std::unexpected(offset.error());
-  Job job{.topic = options.text("topic"), .offset = *offset, .formatter = std::move(*formatter)};
+  DOHLE_ASSIGN(auto formatter, MessageFormatter::make(formatter_class, properties));
+  DOHLE_ASSIGN(const auto offset, offset_of(options));
+  Job job{.topic = options.text("topic"), .offset = offset, .formatter = std::move(formatter)};
   job.deserializer = std::move(deserializer);
   if (const auto include = options.text("include")) {
-    auto matches = name_matcher(*include);
-    if (!matches) return std::unexpected(matches.error());
-    job.includes = std::move(*matches);
+    DOHLE_ASSIGN(job.includes, name_matcher(*include));
   }
   if (options.has("partition")) job.partition = static_cast<std::int32_t>(options.number("partition", 0));
   job.max_messages = options.number("max-messages", -1);
@@ -277,17 +271,15 @@ Task<int> consume(Session session, Job& job, client::ConsumerConfig config, Cons
 }
 
 Checked<int> run(const ParsedOptions& options, const ConsumerPlugin& plugin) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = consumer_properties(options, plugin);
-  if (!properties) return std::unexpected(properties.error());
-  auto job = job_of(options, plugin);
-  if (!job) return std::unexpected(job.error());
-  auto config = client::ConsumerConfig::from(*properties);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, consumer_properties(options, plugin));
+  DOHLE_ASSIGN(auto job, job_of(options, plugin));
+  auto config = client::ConsumerConfig::from(properties);
   if (!config) return complain(config.error());
   Consumer* running = nullptr;
   int signal = 0;
   const auto code = with_cluster(
-      *properties, [&](Session session) { return consume(session, *job, std::move(*config), running, signal); },
+      properties, [&](Session session) { return consume(session, job, std::move(*config), running, signal); },
       [&](int number) {
         signal = number;
         if (running != nullptr) running->wakeup();

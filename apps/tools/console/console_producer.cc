@@ -83,11 +83,9 @@ void merge_option(const ParsedOptions& options, Properties& properties, std::str
 }
 
 Checked<Properties> producer_properties(const ParsedOptions& options, const ProducerPlugin& plugin) {
-  const auto config = spelling_of(options, plugin, "command-config", "producer.config");
-  if (!config) return std::unexpected(config.error());
-  const auto property = spelling_of(options, plugin, "command-property", "producer-property");
-  if (!property) return std::unexpected(property.error());
-  auto out = merged_properties(options, *config, *property);
+  DOHLE_ASSIGN(const auto config, spelling_of(options, plugin, "command-config", "producer.config"));
+  DOHLE_ASSIGN(const auto property, spelling_of(options, plugin, "command-property", "producer-property"));
+  auto out = merged_properties(options, config, property);
   if (!out) return out;
   (*out)["bootstrap.servers"] = options.text("bootstrap-server", "");
   const bool compressed = options.has("compression-codec");
@@ -144,8 +142,7 @@ Task<Answer<>> send_line(Producer& producer, Job& job, const LineRecord& line) {
   };
   const client::ProducerRecord record{job.topic, {}, {}, bytes(line.key), bytes(line.value), headers};
   if (job.sync) {
-    const auto sent = co_await producer.send_and_wait(record);
-    if (!sent) co_return std::unexpected(sent.error());
+    DOHLE_CO_TRY(co_await producer.send_and_wait(record));
     co_return Answer<>{};
   }
   const std::string what =
@@ -223,12 +220,10 @@ Task<void> close_and_exit(Producer* producer, int signal) {
 }
 
 Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
-  if (auto checked = require(options, {"topic"}); !checked) return std::unexpected(checked.error());
-  if (auto checked = require(options, {"bootstrap-server"}); !checked) return std::unexpected(checked.error());
-  const auto properties = producer_properties(options, plugin);
-  if (!properties) return std::unexpected(properties.error());
-  const auto reader_option = spelling_of(options, plugin, "reader-property", "property");
-  if (!reader_option) return std::unexpected(reader_option.error());
+  DOHLE_TRY(require(options, {"topic"}));
+  DOHLE_TRY(require(options, {"bootstrap-server"}));
+  DOHLE_ASSIGN(const auto properties, producer_properties(options, plugin));
+  DOHLE_ASSIGN(const auto reader_option, spelling_of(options, plugin, "reader-property", "property"));
   if (options.has("max-partition-memory-bytes")) {
     std::puts(
         "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size "
@@ -237,22 +232,21 @@ Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
   if (const auto name = options.text("line-reader", plugin.line_reader); name != plugin.line_reader) {
     return complain("There is no line reader " + name + "; " + std::string(plugin.line_reader) + " is the only one.");
   }
-  auto reader_properties = merged_properties(options, "reader-config", *reader_option);
-  if (!reader_properties) return std::unexpected(reader_properties.error());
-  if (plugin.make && *reader_option != "property") reader_properties->merge(key_values(options.all("property")));
-  auto reader = LineReader::from(*reader_properties);
+  DOHLE_ASSIGN(auto reader_properties, merged_properties(options, "reader-config", reader_option));
+  if (plugin.make && reader_option != "property") reader_properties.merge(key_values(options.all("property")));
+  auto reader = LineReader::from(reader_properties);
   if (!reader) return complain(reader.error());
-  auto config = client::ProducerConfig::from(*properties);
+  auto config = client::ProducerConfig::from(properties);
   if (!config) return complain(config.error());
 
   std::ios::sync_with_stdio(false);
   Job job{options.text("topic", ""), options.has("sync"), runtime::is_interactive(), std::move(*reader)};
   if (plugin.make) {
-    DOHLE_ASSIGN(job.serializer, plugin.make(*reader_properties));
+    DOHLE_ASSIGN(job.serializer, plugin.make(reader_properties));
   }
   Producer* running = nullptr;
   return with_cluster(
-      *properties, [&](Session session) { return produce(session, job, std::move(*config), running); },
+      properties, [&](Session session) { return produce(session, job, std::move(*config), running); },
       [&](int signal) { runtime::spawn(close_and_exit(std::exchange(running, nullptr), signal)); });
 }
 

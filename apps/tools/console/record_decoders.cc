@@ -197,11 +197,9 @@ Checked<RecordDecoder> decoder_of_classes(std::string_view key_class, std::strin
                     key == nullptr ? key_class : value_class, kDecoderPackage));
   }
   return [key, value](const records::RecordView& record) -> Checked<DecodedRecord> {
-    auto key_text = decoded(key, record.key, record.offset);
-    if (!key_text) return std::unexpected(key_text.error());
-    auto value_text = decoded(value, record.value, record.offset);
-    if (!value_text) return std::unexpected(value_text.error());
-    return DecodedRecord{std::move(*key_text), std::move(*value_text)};
+    DOHLE_ASSIGN(auto key_text, decoded(key, record.key, record.offset));
+    DOHLE_ASSIGN(auto value_text, decoded(value, record.value, record.offset));
+    return DecodedRecord{std::move(key_text), std::move(value_text)};
   };
 }
 

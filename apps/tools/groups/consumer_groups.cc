@@ -157,10 +157,9 @@ Task<Answer<std::vector<std::string>>> groups_of(Admin& admin, const ParsedOptio
     names.erase(std::ranges::unique(names).begin(), names.end());
     co_return names;
   }
-  const auto rows = co_await list_consumer_groups(admin, {}, {});
-  if (!rows) co_return std::unexpected(rows.error());
+  DOHLE_CO_ASSIGN(const auto rows, co_await list_consumer_groups(admin, {}, {}));
   std::vector<std::string> names;
-  for (const ListRow& row : *rows) names.push_back(row.group);
+  for (const ListRow& row : rows) names.push_back(row.group);
   co_return names;
 }
 
@@ -189,8 +188,7 @@ bool say_state(const DescribedGroup& group, std::size_t rows) {
 }
 
 Task<Answer<std::vector<OffsetRow>>> offset_rows(Admin& admin, const DescribedGroup& group) {
-  const auto committed = co_await committed_offsets(admin, group.id);
-  if (!committed) co_return std::unexpected(committed.error());
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group.id));
   auto members = group.members;
   std::ranges::sort(members, [](const DescribedMember& a, const DescribedMember& b) {
     return a.assignment.size() != b.assignment.size() ? a.assignment.size() > b.assignment.size() : a.id < b.id;
@@ -208,14 +206,14 @@ Task<Answer<std::vector<OffsetRow>>> offset_rows(Admin& admin, const DescribedGr
                       .client_id = member.client_id});
     }
   }
-  for (const auto& [partition, offset] : *committed) {
+  for (const auto& [partition, offset] : committed) {
     if (!assigned.contains(partition)) rows.push_back({.group = group.id, .partition = partition});
   }
   std::map<TopicPartition, std::int64_t> wanted;
   for (const OffsetRow& row : rows) wanted[row.partition] = client::kLatestTimestamp;
   const auto ends = co_await admin.list_offsets(std::move(wanted));
   for (OffsetRow& row : rows) {
-    if (const auto found = committed->find(row.partition); found != committed->end()) {
+    if (const auto found = committed.find(row.partition); found != committed.end()) {
       row.offset = found->second.offset;
       if (found->second.leader_epoch >= 0) row.leader_epoch = found->second.leader_epoch;
     }
@@ -244,9 +242,8 @@ Task<Answer<>> describe_one(Admin& admin, const DescribedGroup& group, const Par
     fmt::print("{}", members_text(rows, verbose));
     co_return Answer<>{};
   }
-  const auto rows = co_await offset_rows(admin, group);
-  if (!rows) co_return std::unexpected(rows.error());
-  if (say_state(group, rows->size())) fmt::print("{}", offsets_text(*rows, verbose));
+  DOHLE_CO_ASSIGN(const auto rows, co_await offset_rows(admin, group));
+  if (say_state(group, rows.size())) fmt::print("{}", offsets_text(rows, verbose));
   co_return Answer<>{};
 }
 
@@ -317,13 +314,10 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   }
   Partitions partitions;
   if (options.has("all-topics")) {
-    const auto committed = co_await committed_offsets(admin, group);
-    if (!committed) co_return std::unexpected(committed.error());
-    for (const auto& [partition, offset] : *committed) partitions.push_back(partition);
+    DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
+    for (const auto& [partition, offset] : committed) partitions.push_back(partition);
   } else {
-    auto named = co_await partitions_of(admin, options.all("topic"));
-    if (!named) co_return std::unexpected(named.error());
-    partitions = std::move(*named);
+    DOHLE_CO_ASSIGN(partitions, co_await partitions_of(admin, options.all("topic")));
   }
   co_return co_await group_tool::reset_offsets(admin, options, std::move(group), std::move(partitions), file_plan);
 }
@@ -368,38 +362,32 @@ struct Prepared {
 Checked<Prepared> prepare(const ParsedOptions& options) {
   Prepared out;
   if (options.has("list")) {
-    auto states =
-        group_tool::choose(options.text("state", ""), "state", "states",
-               {"Assigning", "CompletingRebalance", "Dead", "Empty", "PreparingRebalance", "Reconciling", "Stable"});
-    if (!states) return std::unexpected(states.error());
-    auto types = group_tool::choose(options.text("type", ""), "types", "types", {"Classic", "Consumer"});
-    if (!types) return std::unexpected(types.error());
-    out.states = std::move(*states);
-    out.types = std::move(*types);
+    DOHLE_ASSIGN(auto states, group_tool::choose(options.text("state", ""), "state", "states",
+                                                 {"Assigning", "CompletingRebalance", "Dead", "Empty",
+                                                  "PreparingRebalance", "Reconciling", "Stable"}));
+    DOHLE_ASSIGN(auto types, group_tool::choose(options.text("type", ""), "types", "types", {"Classic", "Consumer"}));
+    out.states = std::move(states);
+    out.types = std::move(types);
   }
-  auto input = group_tool::read_reset_input(options);
-  if (!input) return std::unexpected(input.error());
-  out.reset = std::move(*input);
+  DOHLE_ASSIGN(out.reset, group_tool::read_reset_input(options));
   return out;
 }
 
 Checked<int> run(const ParsedOptions& options) {
   if (const auto regex = options.text("validate-regex")) return validate_regex(*regex);
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto prepared = prepare(options);
-  if (!prepared) return std::unexpected(prepared.error());
-  if (prepared->reset.failure) return fail_with(*prepared->reset.failure);
-  auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
-  return with_admin(*properties, [&](Admin& admin) -> Task<int> {
-    if (options.has("list")) return list(admin, options, prepared->states, prepared->types);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto prepared, prepare(options));
+  if (prepared.reset.failure) return fail_with(*prepared.reset.failure);
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  return with_admin(properties, [&](Admin& admin) -> Task<int> {
+    if (options.has("list")) return list(admin, options, prepared.states, prepared.types);
     if (options.has("describe")) return describe(admin, options);
     if (options.has("delete")) return remove(admin, options);
     if (options.has("delete-offsets")) {
       return group_tool::delete_offsets(admin, options.text("group", ""), options.all("topic"));
     }
-    return reset(admin, options, prepared->reset.file_plan);
+    return reset(admin, options, prepared.reset.file_plan);
   });
 }
 

@@ -162,12 +162,10 @@ Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& op
       co_return PartitionOffsets{};
     }
     for (const auto& [partition, offset] : found->second) partitions.push_back(partition);
-    if (auto checked = co_await check_partitions(admin, partitions); !checked) {
-      co_return std::unexpected(checked.error());
-    }
+    DOHLE_CO_TRY(co_await check_partitions(admin, partitions));
     co_return co_await into_range(admin, found->second);
   }
-  if (auto checked = co_await check_partitions(admin, partitions); !checked) co_return std::unexpected(checked.error());
+  DOHLE_CO_TRY(co_await check_partitions(admin, partitions));
   if (options.has("to-earliest")) co_return co_await offsets_at(admin, partitions, client::kEarliestTimestamp);
   if (options.has("to-latest")) co_return co_await offsets_at(admin, partitions, client::kLatestTimestamp);
   if (const auto text = options.text("to-datetime")) {
@@ -182,13 +180,12 @@ Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& op
     for (const auto& partition : partitions) wanted[partition] = *offset;
     co_return co_await into_range(admin, std::move(wanted));
   }
-  const auto committed = co_await committed_offsets(admin, group);
-  if (!committed) co_return std::unexpected(committed.error());
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
   Partitions without;
   const auto shift = options.number("shift-by");
   for (const auto& partition : partitions) {
-    const auto found = committed->find(partition);
-    if (found != committed->end()) {
+    const auto found = committed.find(partition);
+    if (found != committed.end()) {
       wanted[partition] = found->second.offset + shift.value_or(0);
     } else if (shift) {
       co_return refuse(fmt::format("Cannot shift offset for partition {}-{} since there is no current committed offset",
@@ -198,9 +195,8 @@ Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& op
     }
   }
   if (shift) co_return co_await into_range(admin, std::move(wanted));
-  const auto ends = co_await offsets_at(admin, std::move(without), client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
-  wanted.insert(ends->begin(), ends->end());
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(without), client::kLatestTimestamp));
+  wanted.insert(ends.begin(), ends.end());
   co_return wanted;
 }
 
@@ -210,9 +206,8 @@ Task<Answer<PartitionOffsets>> reset_offsets(Admin& admin, const ParsedOptions& 
   if (!offsets || !options.has("execute") || offsets->empty()) co_return offsets;
   std::map<TopicPartition, CommittedOffset> commits;
   for (const auto& [partition, offset] : *offsets) commits[partition] = {.offset = offset, .metadata = ""};
-  const auto altered = co_await admin.alter_group_offsets(group, std::move(commits));
-  if (!altered) co_return std::unexpected(altered.error());
-  for (const auto& [partition, done] : *altered) {
+  DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(group, std::move(commits)));
+  for (const auto& [partition, done] : altered) {
     if (!done) co_return std::unexpected(done.error());
   }
   co_return offsets;

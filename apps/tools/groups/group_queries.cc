@@ -66,9 +66,7 @@ Task<Answer<DescribedGroup>> describe_classic_group(Admin& admin, std::string gr
   if (out.state == "Dead" && answer->version < 6) {
     co_return client::failure(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
   }
-  auto coordinator = co_await coordinator_text(admin, answer->node);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
-  out.coordinator = std::move(*coordinator);
+  DOHLE_CO_ASSIGN(out.coordinator, co_await coordinator_text(admin, answer->node));
   for (const auto& member : described.members) {
     auto assignment = client::decode_assignment(member.member_assignment.get());
     auto& row = out.members.emplace_back();
@@ -93,7 +91,7 @@ Partitions partitions_in(const protocol::ConsumerGroupDescribeResponse::Assignme
 
 // Finding a coordinator does not ask for the nodes.
 Task<Answer<std::string>> coordinator_text(Admin& admin, std::int32_t coordinator) {
-  if (const auto known = co_await admin.brokers(); !known) co_return std::unexpected(known.error());
+  DOHLE_CO_TRY(co_await admin.brokers());
   const auto& nodes = admin.cluster().metadata().nodes;
   const auto node = nodes.find(client::Cluster::node_of(coordinator));
   if (node == nodes.end()) co_return std::string();
@@ -116,12 +114,11 @@ Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group) {
   if (!answer) co_return std::unexpected(answer.error());
   const auto& described = answer->body.groups.front();
   if (error != ErrorCode::kNone) co_return std::unexpected(item_error(described.error_code, described.error_message));
-  auto coordinator = co_await coordinator_text(admin, answer->node);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
+  DOHLE_CO_ASSIGN(auto coordinator, co_await coordinator_text(admin, answer->node));
   DescribedGroup out{.id = std::move(group),
                      .state = described.group_state.str(),
                      .protocol = described.assignor_name.str(),
-                     .coordinator = std::move(*coordinator),
+                     .coordinator = std::move(coordinator),
                      .epoch = described.group_epoch,
                      .target_epoch = described.assignment_epoch};
   for (const auto& member : described.members) {
@@ -178,14 +175,11 @@ Task<Answer<Partitions>> partitions_of(Admin& admin, std::vector<std::string> to
       whole.push_back(topic);
       continue;
     }
-    const auto some = parse_topic_partitions(topic);
-    if (!some) co_return std::unexpected(some.error());
-    out.insert(out.end(), some->begin(), some->end());
+    DOHLE_CO_ASSIGN(const auto some, parse_topic_partitions(topic));
+    out.insert(out.end(), some.begin(), some.end());
   }
   if (whole.empty()) co_return out;
-  if (const auto refreshed = co_await admin.refresh_metadata(whole); !refreshed) {
-    co_return std::unexpected(refreshed.error());
-  }
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(whole));
   for (const std::string& name : whole) {
     const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
     if (topic == nullptr || topic->error != ErrorCode::kNone) {
@@ -197,10 +191,9 @@ Task<Answer<Partitions>> partitions_of(Admin& admin, std::vector<std::string> to
 }
 
 Task<Answer<std::map<TopicPartition, client::CommittedOffset>>> committed_offsets(Admin& admin, std::string group) {
-  const auto answer = co_await admin.list_group_offsets(std::move(group), std::nullopt);
-  if (!answer) co_return std::unexpected(answer.error());
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.list_group_offsets(std::move(group), std::nullopt));
   std::map<TopicPartition, client::CommittedOffset> out;
-  for (const auto& [partition, offset] : *answer) {
+  for (const auto& [partition, offset] : answer) {
     if (!offset) co_return std::unexpected(offset.error());
     if (offset->offset >= 0) out[partition] = *offset;
   }
@@ -229,22 +222,19 @@ Task<Answer<PartitionOffsets>> offsets_at_time(Admin& admin, Partitions partitio
     fmt::print("\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
                partition.partition, partition.topic);
   }
-  const auto ends = co_await offsets_at(admin, std::move(empty), client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
-  for (const auto& [partition, offset] : *ends) (*out)[partition] = offset;
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(empty), client::kLatestTimestamp));
+  for (const auto& [partition, offset] : ends) (*out)[partition] = offset;
   co_return out;
 }
 
 Task<Answer<PartitionOffsets>> into_range(Admin& admin, PartitionOffsets offsets) {
   Partitions partitions;
   for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  const auto starts = co_await offsets_at(admin, partitions, client::kEarliestTimestamp);
-  if (!starts) co_return std::unexpected(starts.error());
-  const auto ends = co_await offsets_at(admin, partitions, client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
+  DOHLE_CO_ASSIGN(const auto starts, co_await offsets_at(admin, partitions, client::kEarliestTimestamp));
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
   for (auto& [partition, offset] : offsets) {
-    const std::int64_t start = starts->at(partition);
-    const std::int64_t end = ends->at(partition);
+    const std::int64_t start = starts.at(partition);
+    const std::int64_t end = ends.at(partition);
     if (offset >= start && offset <= end) continue;
     const bool high = offset > end;
     fmt::print(stderr, "WARN New offset ({}) is {} than {} offset for topic partition {}. Value will be set to {}.\n",
@@ -259,9 +249,7 @@ Task<Answer<>> check_partitions(Admin& admin, Partitions partitions) {
   for (const auto& partition : partitions) topics.push_back(partition.topic);
   std::ranges::sort(topics);
   topics.erase(std::ranges::unique(topics).begin(), topics.end());
-  if (const auto refreshed = co_await admin.refresh_metadata(topics); !refreshed) {
-    co_return std::unexpected(refreshed.error());
-  }
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(topics));
   std::vector<std::string> missing;
   std::vector<std::string> leaderless;
   for (const auto& partition : partitions) {

@@ -242,10 +242,9 @@ std::string reset_csv(const ResetPlan& plan, bool single_group) {
 }
 
 std::expected<ResetPlan, std::string> parse_reset_csv(std::string_view text, const std::optional<std::string>& group) {
-  const auto rows = parse_offset_table(text);
-  if (!rows) return std::unexpected(rows.error());
+  DOHLE_ASSIGN(const auto rows, parse_offset_table(text));
   ResetPlan out;
-  for (const TableRow& row : *rows) {
+  for (const TableRow& row : rows) {
     if (!row.group && !group) {
       return std::unexpected(
           fmt::format("line {}: it names no group; write group,topic,partition,offset, or one --group", row.line));

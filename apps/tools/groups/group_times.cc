@@ -39,16 +39,14 @@ Task<Answer<Places>> look(Admin& admin, std::vector<std::string> groups) {
   Places out;
   Partitions partitions;
   for (const std::string& group : groups) {
-    const auto committed = co_await committed_offsets(admin, group);
-    if (!committed) co_return std::unexpected(committed.error());
-    for (const auto& [partition, offset] : *committed) {
+    DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
+    for (const auto& [partition, offset] : committed) {
       out[{group, partition}].offset = offset.offset;
       partitions.push_back(partition);
     }
   }
-  const auto ends = co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
-  for (auto& [key, place] : out) place.lag = std::max<std::int64_t>(ends->at(key.second) - place.offset, 0);
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp));
+  for (auto& [key, place] : out) place.lag = std::max<std::int64_t>(ends.at(key.second) - place.offset, 0);
   co_return out;
 }
 
@@ -101,23 +99,21 @@ std::string times_text(const std::vector<TimesRow>& rows, std::int64_t seconds, 
 }
 
 Task<Answer<std::vector<TimesRow>>> group_times(Admin& admin, std::vector<std::string> groups, std::int64_t seconds) {
-  const auto before = co_await look(admin, groups);
-  if (!before) co_return std::unexpected(before.error());
+  DOHLE_CO_ASSIGN(const auto before, co_await look(admin, groups));
   co_await runtime::sleep_for(std::chrono::seconds(seconds));
-  const auto after = co_await look(admin, groups);
-  if (!after) co_return std::unexpected(after.error());
+  DOHLE_CO_ASSIGN(const auto after, co_await look(admin, groups));
   std::map<std::string, PartitionOffsets> behind;
-  for (const auto& [key, place] : *after) {
+  for (const auto& [key, place] : after) {
     if (place.lag > 0) behind[key.first][key.second] = place.offset;
   }
   std::map<std::string, std::map<TopicPartition, std::int64_t>> written;
   for (const auto& [group, offsets] : behind) written[group] = co_await timestamps_at(admin, offsets);
   std::vector<TimesRow> out;
-  for (const auto& [key, place] : *after) {
+  for (const auto& [key, place] : after) {
     const auto& [group, partition] = key;
-    const auto earlier = before->find(key);
+    const auto earlier = before.find(key);
     TimesRow& row = out.emplace_back(TimesRow{.group = group, .partition = partition, .lag = place.lag});
-    row.lag_before = earlier == before->end() ? place.lag : earlier->second.lag;
+    row.lag_before = earlier == before.end() ? place.lag : earlier->second.lag;
     const auto& times = written[group];
     if (const auto at = times.find(partition); at != times.end()) row.written_ms = at->second;
   }

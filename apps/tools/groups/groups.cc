@@ -82,10 +82,9 @@ Task<int> list(Admin& admin, const ParsedOptions& options) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  return with_admin(*properties, [&](Admin& admin) { return list(admin, options); });
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  return with_admin(properties, [&](Admin& admin) { return list(admin, options); });
 }
 
 }  // namespace

@@ -105,9 +105,8 @@ Checked<Job> job_of(const ParsedOptions& options, std::int64_t now_ms) {
     job.at_ms = now_ms - *ago_ms;
   }
   if (const auto path = options.text("from-file")) {
-    const auto text = load_text(*path);
-    if (!text) return std::unexpected(text.error());
-    auto plan = parse_reset_csv(*text, job.group);
+    DOHLE_ASSIGN(const auto text, load_text(*path));
+    auto plan = parse_reset_csv(text, job.group);
     if (!plan) return complain(fmt::format("ERROR: {}, {}", *path, plan.error()));
     job.from_file = (*plan)[job.group];
   }
@@ -166,13 +165,11 @@ std::vector<std::string> known_topics(const Job& job, const std::vector<std::str
 Task<Answer<PartitionOffsets>> offsets_within(Admin& admin, PartitionOffsets wanted) {
   Partitions partitions;
   for (const auto& [partition, offset] : wanted) partitions.push_back(partition);
-  const auto starts = co_await offsets_at(admin, partitions, client::kEarliestTimestamp);
-  if (!starts) co_return std::unexpected(starts.error());
-  const auto ends = co_await offsets_at(admin, partitions, client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
+  DOHLE_CO_ASSIGN(const auto starts, co_await offsets_at(admin, partitions, client::kEarliestTimestamp));
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
   for (auto& [partition, offset] : wanted) {
-    const std::int64_t start = starts->at(partition);
-    const std::int64_t end = ends->at(partition);
+    const std::int64_t start = starts.at(partition);
+    const std::int64_t end = ends.at(partition);
     if (offset > start && offset < end) continue;
     const bool is_high = offset >= end;
     fmt::print("New offset ({}) is {} offset. Value will be set to {}\n", offset,
@@ -198,12 +195,11 @@ Task<Answer<PartitionOffsets>> offsets_since(Admin& admin, Partitions partitions
 }
 
 Task<Answer<PartitionOffsets>> shifted(Admin& admin, const Job& job, Partitions partitions, std::int64_t by) {
-  const auto committed = co_await committed_offsets(admin, job.group);
-  if (!committed) co_return std::unexpected(committed.error());
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, job.group));
   auto out = co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp);
   if (!out) co_return out;
   for (auto& [partition, offset] : *out) {
-    if (const auto at = committed->find(partition); at != committed->end()) offset = at->second.offset;
+    if (const auto at = committed.find(partition); at != committed.end()) offset = at->second.offset;
     offset += by;
   }
   co_return co_await offsets_within(admin, std::move(*out));
@@ -249,30 +245,25 @@ Task<Answer<int>> reset_offsets(Admin& admin, const ParsedOptions& options, cons
   PartitionOffsets all;
   if (!input.empty()) {
     fmt::print("Following input topics offsets will be reset to (for consumer group {})\n", job.group);
-    auto partitions = co_await partitions_of(admin, input);
-    if (!partitions) co_return std::unexpected(partitions.error());
-    const auto offsets = co_await input_offsets(admin, options, job, std::move(*partitions));
-    if (!offsets) co_return std::unexpected(offsets.error());
-    for (const auto& [partition, offset] : *offsets) {
+    DOHLE_CO_ASSIGN(auto partitions, co_await partitions_of(admin, input));
+    DOHLE_CO_ASSIGN(const auto offsets, co_await input_offsets(admin, options, job, std::move(partitions)));
+    for (const auto& [partition, offset] : offsets) {
       fmt::print("Topic: {} Partition: {} Offset: {}\n", partition.topic, partition.partition, offset);
       all[partition] = offset;
     }
   }
   if (!intermediate.empty()) {
     fmt::print("Following intermediate topics offsets will be reset to end (for consumer group {})\n", job.group);
-    auto partitions = co_await partitions_of(admin, intermediate);
-    if (!partitions) co_return std::unexpected(partitions.error());
-    for (const auto& partition : *partitions) fmt::print("Topic: {}\n", partition.topic);
-    const auto ends = co_await offsets_at(admin, std::move(*partitions), client::kLatestTimestamp);
-    if (!ends) co_return std::unexpected(ends.error());
-    all.insert(ends->begin(), ends->end());
+    DOHLE_CO_ASSIGN(auto partitions, co_await partitions_of(admin, intermediate));
+    for (const auto& partition : partitions) fmt::print("Topic: {}\n", partition.topic);
+    DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp));
+    all.insert(ends.begin(), ends.end());
   }
   if (!job.is_dry) {
     std::map<TopicPartition, client::CommittedOffset> commits;
     for (const auto& [partition, offset] : all) commits[partition] = {.offset = offset, .metadata = ""};
-    const auto altered = co_await admin.alter_group_offsets(job.group, std::move(commits));
-    if (!altered) co_return std::unexpected(altered.error());
-    for (const auto& [partition, done] : *altered) {
+    DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(job.group, std::move(commits)));
+    for (const auto& [partition, done] : altered) {
       if (!done) co_return std::unexpected(done.error());
     }
   }
@@ -312,9 +303,8 @@ Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
       request.topic_names.emplace_back(topic);
     }
     request.timeout_ms = 30'000;
-    const auto answer = co_await admin.call(std::move(request));
-    if (!answer) co_return std::unexpected(answer.error());
-    for (const auto& result : answer->body.responses) {
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+    for (const auto& result : answer.body.responses) {
       if (result.error_code == 0) continue;
       has_failed = true;
       fmt::print(stderr, "ERROR: deleting topic {}\n{}\n", result.name ? result.name->str() : "",
@@ -344,20 +334,18 @@ Task<int> reset(Admin& admin, const ParsedOptions& options, Job job) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
+  DOHLE_TRY(check(options));
   const bool is_old = options.has("config-file");
   if (is_old) {
     std::puts(
         "Option --config-file has been deprecated and will be removed in a future version. Use --command-config "
         "instead.");
   }
-  auto properties = admin_properties(options, is_old ? "config-file" : "command-config");
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["bootstrap.servers"] = options.text("bootstrap-server", "localhost:9092");
+  DOHLE_ASSIGN(auto properties, admin_properties(options, is_old ? "config-file" : "command-config"));
+  properties["bootstrap.servers"] = options.text("bootstrap-server", "localhost:9092");
   const auto now_ms = runtime::make_system_clock()->wall_ms();
-  const auto job = job_of(options, now_ms);
-  if (!job) return std::unexpected(job.error());
-  return with_admin(*properties, [&](Admin& admin) { return reset(admin, options, *job); });
+  DOHLE_ASSIGN(const auto job, job_of(options, now_ms));
+  return with_admin(properties, [&](Admin& admin) { return reset(admin, options, job); });
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ Task<Answer<StreamsGroupView>> describe_streams_group(Admin& admin, std::string 
   if (described.error_code != 0) co_return std::unexpected(item_error(described.error_code, described.error_message));
   if (!described.topology) described.topology.emplace();
   if (!described.topology->subtopologies) described.topology->subtopologies.emplace();
-  if (const auto known = co_await admin.brokers(); !known) co_return std::unexpected(known.error());
+  DOHLE_CO_TRY(co_await admin.brokers());
   const auto& nodes = admin.cluster().metadata().nodes;
   std::string coordinator;
   if (const auto at = nodes.find(client::Cluster::node_of(reply->node)); at != nodes.end()) {
@@ -147,17 +147,13 @@ std::string streams_members_text(const StreamsGroupView& view, bool verbose) {
 Task<Answer<std::string>> streams_offsets_text(Admin& admin, const StreamsGroupView& view, bool verbose) {
   const auto& group = view.group();
   if (group.members.empty()) co_return std::string();
-  const auto partitions = co_await active_inputs(admin, group);
-  if (!partitions) co_return std::unexpected(partitions.error());
-  const auto committed = co_await committed_offsets(admin, group.group_id.str());
-  if (!committed) co_return std::unexpected(committed.error());
-  const auto starts = co_await offsets_at(admin, *partitions, client::kEarliestTimestamp);
-  if (!starts) co_return std::unexpected(starts.error());
-  const auto ends = co_await offsets_at(admin, *partitions, client::kLatestTimestamp);
-  if (!ends) co_return std::unexpected(ends.error());
+  DOHLE_CO_ASSIGN(const auto partitions, co_await active_inputs(admin, group));
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group.group_id.str()));
+  DOHLE_CO_ASSIGN(const auto starts, co_await offsets_at(admin, partitions, client::kEarliestTimestamp));
+  DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
 
   std::size_t topic_width = kColumnWidth;
-  for (const auto& partition : *partitions) topic_width = std::max(topic_width, partition.topic.size());
+  for (const auto& partition : partitions) topic_width = std::max(topic_width, partition.topic.size());
   const auto line = [&](std::string_view id, std::string_view topic, auto partition, std::string_view offset,
                         std::string_view leader_epoch, auto end, auto lag) {
     return fmt::format(
@@ -166,14 +162,14 @@ Task<Answer<std::string>> streams_offsets_text(Admin& admin, const StreamsGroupV
   };
   std::string out =
       line("GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LEADER-EPOCH", "LOG-END-OFFSET", "OFFSET-LAG");
-  for (const auto& partition : *partitions) {
-    const auto at = committed->find(partition);
-    const bool has_offset = at != committed->end();
-    const std::int64_t end = ends->at(partition);
+  for (const auto& partition : partitions) {
+    const auto at = committed.find(partition);
+    const bool has_offset = at != committed.end();
+    const std::int64_t end = ends.at(partition);
     out +=
         line(group.group_id, partition.topic, partition.partition, has_offset ? std::to_string(at->second.offset) : "-",
              has_offset && at->second.leader_epoch >= 0 ? std::to_string(at->second.leader_epoch) : "-", end,
-             end - (has_offset ? at->second.offset : starts->at(partition)));
+             end - (has_offset ? at->second.offset : starts.at(partition)));
   }
   co_return out;
 }

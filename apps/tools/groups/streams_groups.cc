@@ -188,9 +188,8 @@ Task<Answer<>> delete_topics(Admin& admin, Names topics) {
     request.topics.emplace_back().name = Text(topic);
     request.topic_names.emplace_back(topic);
   }
-  const auto reply = co_await admin.call(std::move(request));
-  if (!reply) co_return std::unexpected(reply.error());
-  for (const auto& result : reply->body.responses) {
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  for (const auto& result : reply.body.responses) {
     if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
   }
   co_return Answer<>{};
@@ -255,11 +254,10 @@ Task<int> delete_groups(Admin& admin, const ParsedOptions& options, Names groups
 
 // The partitions of the topology's source topics that have a committed offset.
 Task<Answer<Partitions>> committed_inputs(Admin& admin, const StreamsGroupView& view) {
-  const auto committed = co_await committed_offsets(admin, view.group().group_id.str());
-  if (!committed) co_return std::unexpected(committed.error());
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, view.group().group_id.str()));
   const auto sources = view.source_topics();
   Partitions partitions;
-  for (const auto& [partition, offset] : *committed) {
+  for (const auto& [partition, offset] : committed) {
     if (sources.contains(partition.topic)) partitions.push_back(partition);
   }
   co_return partitions;
@@ -283,9 +281,8 @@ Task<int> delete_offsets(Admin& admin, const ParsedOptions& options, std::string
 Task<Answer<Partitions>> named_inputs(Admin& admin, const ParsedOptions& options, std::string group) {
   auto partitions = co_await partitions_of(admin, options.all("input-topic"));
   if (!partitions) co_return partitions;
-  const auto committed = co_await committed_offsets(admin, group);
-  if (!committed) co_return std::unexpected(committed.error());
-  if (std::ranges::all_of(*partitions, [&](const auto& each) { return committed->contains(each); }))
+  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
+  if (std::ranges::all_of(*partitions, [&](const auto& each) { return committed.contains(each); }))
     co_return partitions;
   print_error(fmt::format("One or more topics are not part of the group '{}'.", group));
   co_return Partitions{};
@@ -303,11 +300,10 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
     co_return PartitionOffsets{};
   }
   auto inputs = options.has("all-input-topics") ? committed_inputs(admin, *view) : named_inputs(admin, options, group);
-  const auto partitions = co_await std::move(inputs);
-  if (!partitions) co_return std::unexpected(partitions.error());
-  auto offsets = co_await group_tool::reset_offsets(admin, options, group, *partitions, file_plan);
+  DOHLE_CO_ASSIGN(const auto partitions, co_await std::move(inputs));
+  auto offsets = co_await group_tool::reset_offsets(admin, options, group, partitions, file_plan);
   // A mistyped input topic must not cost the application its state.
-  const bool was_rejected = partitions->empty() && options.has("input-topic");
+  const bool was_rejected = partitions.empty() && options.has("input-topic");
   if (!offsets || !view || was_rejected || !options.has("execute")) co_return offsets;
   Names topics =
       options.has("delete-all-internal-topics") ? deletable_topics(*view) : options.all("delete-internal-topic");
@@ -361,17 +357,15 @@ Task<int> execute(Admin& admin, const ParsedOptions& options, const Names& state
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto states = group_tool::choose(options.text("state", ""), "state", "states",
-                                         {"Assigning", "Dead", "Empty", "NotReady", "Reconciling", "Stable"});
-  if (!states) return std::unexpected(states.error());
-  const auto input = group_tool::read_reset_input(options);
-  if (!input) return std::unexpected(input.error());
-  if (input->failure) return report_failure(*input->failure);
-  auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
-  return with_admin(*properties, [&](Admin& admin) { return execute(admin, options, *states, input->file_plan); });
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto states,
+               group_tool::choose(options.text("state", ""), "state", "states",
+                                  {"Assigning", "Dead", "Empty", "NotReady", "Reconciling", "Stable"}));
+  DOHLE_ASSIGN(const auto input, group_tool::read_reset_input(options));
+  if (input.failure) return report_failure(*input.failure);
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
 }
 
 }  // namespace

@@ -58,9 +58,7 @@ Checked<Job> job_of(const ParsedOptions& options) {
   Job job{consumer_perf_job(options)};
   job.topic = options.text("topic");
   if (const auto include = options.text("include")) {
-    auto matches = name_matcher(*include);
-    if (!matches) return std::unexpected(matches.error());
-    job.includes = std::move(*matches);
+    DOHLE_ASSIGN(job.includes, name_matcher(*include));
   }
   return job;
 }
@@ -142,15 +140,13 @@ Task<int> consume(client::Cluster& cluster, const Job& job, client::ConsumerConf
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = properties_of(options);
-  if (!properties) return std::unexpected(properties.error());
-  const auto job = job_of(options);
-  if (!job) return std::unexpected(job.error());
-  const auto config = client::ConsumerConfig::from(*properties);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, properties_of(options));
+  DOHLE_ASSIGN(const auto job, job_of(options));
+  const auto config = client::ConsumerConfig::from(properties);
   if (!config) return complain(config.error());
-  if (!options.has("hide-header")) fmt::print("{}\n", consumer_header(job->detailed));
-  return with_cluster(*properties, [&](Session session) { return consume(session.cluster, *job, *config); });
+  if (!options.has("hide-header")) fmt::print("{}\n", consumer_header(job.detailed));
+  return with_cluster(properties, [&](Session session) { return consume(session.cluster, job, *config); });
 }
 
 }  // namespace

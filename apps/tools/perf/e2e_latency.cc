@@ -145,8 +145,7 @@ std::string difference(const Sent& sent, const client::ConsumerRecords& records)
 }
 
 Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string topic) {
-  if (const auto known = co_await admin.refresh_metadata(std::vector<std::string>{topic}); !known)
-    co_return std::unexpected(known.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector<std::string>{topic}));
   const client::TopicInfo* const info = admin.cluster().metadata().topic(topic);
   if (info != nullptr && info->error == protocol::ErrorCode::kNone) co_return client::Answer<>{};
   fmt::print("Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n", topic);
@@ -156,9 +155,8 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
   creation.num_partitions = 1;
   creation.replication_factor = 1;
   request.timeout_ms = 30'000;
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  const auto& created = answer->body.topics.at(0);
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  const auto& created = answer.body.topics.at(0);
   if (created.error_code != 0) {
     fmt::print("Creation of topic {} failed\n", topic);
     co_return std::unexpected(item_error(created.error_code, created.error_message));
@@ -168,8 +166,7 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
 
 // At the end of each partition.
 Task<client::Answer<>> stand_at_end(client::Admin& admin, Consumer& consumer, std::string topic) {
-  const auto info = co_await admin.cluster().topic(topic, 30'000, false, 0);
-  if (!info) co_return std::unexpected(info.error());
+  DOHLE_CO_TRY(co_await admin.cluster().topic(topic, 30'000, false, 0));
   std::vector<TopicPartition> partitions;
   for (const auto& partition : admin.cluster().metadata().topic(topic)->partitions) {
     partitions.push_back({topic, partition.index});
@@ -177,8 +174,7 @@ Task<client::Answer<>> stand_at_end(client::Admin& admin, Consumer& consumer, st
   consumer.assign(partitions);
   consumer.seek_to_end(partitions);
   for (const auto& partition : partitions) {
-    const auto position = co_await consumer.position(partition, 30'000);
-    if (!position) co_return std::unexpected(position.error());
+    DOHLE_CO_TRY(co_await consumer.position(partition, 30'000));
   }
   co_return client::Answer<>{};
 }
@@ -241,14 +237,13 @@ Task<int> measure(Session session, const ParsedOptions& options, client::Produce
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  auto properties = file_properties(options, "command-config");
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["bootstrap.servers"] = options.text("bootstrap-server", "");
-  Properties for_producer = *properties;
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(auto properties, file_properties(options, "command-config"));
+  properties["bootstrap.servers"] = options.text("bootstrap-server", "");
+  Properties for_producer = properties;
   for_producer["linger.ms"] = "0";
   for_producer["acks"] = options.text("producer-acks", "");
-  Properties for_consumer = *properties;
+  Properties for_consumer = properties;
   for_consumer["enable.auto.commit"] = "false";
   for_consumer["auto.offset.reset"] = "latest";
   for_consumer["fetch.max.wait.ms"] = "0";
@@ -256,7 +251,7 @@ Checked<int> run(const ParsedOptions& options) {
   if (!producer) return complain(producer.error());
   const auto consumer = client::ConsumerConfig::from(for_consumer);
   if (!consumer) return complain(consumer.error());
-  return with_cluster(*properties, [&](Session session) { return measure(session, options, *producer, *consumer); });
+  return with_cluster(properties, [&](Session session) { return measure(session, options, *producer, *consumer); });
 }
 
 }  // namespace

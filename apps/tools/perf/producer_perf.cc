@@ -155,14 +155,13 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<Job> job_of(const ParsedOptions& options) {
-  auto payloads = load_payloads(options);
-  if (!payloads) return std::unexpected(payloads.error());
+  DOHLE_ASSIGN(auto payloads, load_payloads(options));
   Job job;
   job.topic = options.text("topic", "");
   job.records = options.number("num-records", 0);
   job.warmup = std::max<std::int64_t>(options.number("warmup-records", 0), 0);
   job.record_size = options.number("record-size", 0);
-  job.payloads = std::move(*payloads);
+  job.payloads = std::move(payloads);
   const std::string throughput = options.text("throughput", "");
   const auto [end, error] = std::from_chars(throughput.data(), throughput.data() + throughput.size(), job.throughput);
   if (error != std::errc{} || end != throughput.data() + throughput.size()) {
@@ -180,16 +179,15 @@ Checked<Job> job_of(const ParsedOptions& options) {
 Checked<Properties> properties_of(const ParsedOptions& options) {
   constexpr std::string_view kWarning =
       "Option --{} has been deprecated and will be removed in a future version. Use --{} instead.";
-  const auto property = spelling(options, "command-property", "producer-props",
-                                 fmt::format(fmt::runtime(kWarning), "producer-props", "command-property"));
-  if (!property) return std::unexpected(property.error());
-  const auto config = spelling(options, "command-config", "producer.config",
-                               fmt::format(fmt::runtime(kWarning), "producer.config", "command-config"));
-  if (!config) return std::unexpected(config.error());
-  for (const std::string& text : options.all(*property)) {
+  DOHLE_ASSIGN(const auto property,
+               spelling(options, "command-property", "producer-props",
+                        fmt::format(fmt::runtime(kWarning), "producer-props", "command-property")));
+  DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "producer.config",
+                                           fmt::format(fmt::runtime(kWarning), "producer.config", "command-config")));
+  for (const std::string& text : options.all(property)) {
     if (std::ranges::count(text, '=') != 1) return complain("Invalid property: " + text);
   }
-  auto merged = merged_properties(options, *config, *property);
+  auto merged = merged_properties(options, config, property);
   if (!merged) return merged;
   Properties out = std::move(*merged);
   if (const auto id = options.text("transactional-id")) {
@@ -330,14 +328,12 @@ Task<int> produce(client::Cluster& cluster, const Job& job, client::ProducerConf
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = properties_of(options);
-  if (!properties) return std::unexpected(properties.error());
-  const auto job = job_of(options);
-  if (!job) return std::unexpected(job.error());
-  const auto config = client::ProducerConfig::from(*properties);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, properties_of(options));
+  DOHLE_ASSIGN(const auto job, job_of(options));
+  const auto config = client::ProducerConfig::from(properties);
   if (!config) return complain(config.error());
-  return with_cluster(*properties, [&](Session session) { return produce(session.cluster, *job, *config); });
+  return with_cluster(properties, [&](Session session) { return produce(session.cluster, job, *config); });
 }
 
 }  // namespace

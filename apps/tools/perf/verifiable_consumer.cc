@@ -180,15 +180,14 @@ class Run {
 };
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = properties_of(options);
-  if (!properties) return std::unexpected(properties.error());
-  const auto config = client::ConsumerConfig::from(*properties);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, properties_of(options));
+  const auto config = client::ConsumerConfig::from(properties);
   if (!config) return complain(config.error());
   Run* running = nullptr;
   int signal = 0;
   return with_cluster(
-      *properties,
+      properties,
       [&](Session session) -> Task<int> {
         Run all(session.cluster, *config, options);
         running = &all;

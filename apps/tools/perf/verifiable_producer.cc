@@ -165,15 +165,14 @@ class Run {
 };
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto properties = properties_of(options);
-  if (!properties) return std::unexpected(properties.error());
-  const auto config = client::ProducerConfig::from(*properties);
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto properties, properties_of(options));
+  const auto config = client::ProducerConfig::from(properties);
   if (!config) return complain(config.error());
   const Job job = job_of(options);
   int signal = 0;
   return with_cluster(
-      *properties,
+      properties,
       [&](Session session) -> Task<int> {
         Run all(session.cluster, *config, job);
         co_await all.all(signal);

@@ -112,7 +112,7 @@ Checked<const Action*> check(const ParsedOptions& options) {
   const std::size_t ways = options.count({"bootstrap-server", "bootstrap-controller"});
   if (ways == 2) return complain_with_usage("Please don't specify both --bootstrap-server and --bootstrap-controller");
   if (ways == 0) return complain_with_usage("Please specify either --bootstrap-server or --bootstrap-controller");
-  if (auto checked = require(options, action->required); !checked) return std::unexpected(checked.error());
+  DOHLE_TRY(require(options, action->required));
   for (const std::string& name : options.names()) {
     const auto is_name = [&name](std::string_view other) { return other == name; };
     if (name == action->name || name == "command-config" || std::ranges::any_of(action->required, is_name) ||
@@ -134,9 +134,8 @@ Checked<std::string> read_option(const ParsedOptions& options, std::string_view 
 // What `parse` makes of the file that an option names.
 template <typename T>
 Checked<T> parse_option(const ParsedOptions& options, std::string_view name, Checked<T> (*parse)(std::string_view)) {
-  const auto text = read_option(options, name);
-  if (!text) return std::unexpected(text.error());
-  auto parsed = parse(*text);
+  DOHLE_ASSIGN(const auto text, read_option(options, name));
+  auto parsed = parse(text);
   if (!parsed) return failed(parsed.error().message);
   return parsed;
 }
@@ -174,20 +173,15 @@ Checked<std::vector<std::int32_t>> broker_list(const ParsedOptions& options) {
 }
 
 Task<Checked<>> generate(Admin& admin, const ParsedOptions& options) {
-  const auto brokers = broker_list(options);
-  if (!brokers) co_return std::unexpected(brokers.error());
-  const auto topics = parse_option(options, "topics-to-move-json-file", parse_topics);
-  if (!topics) co_return std::unexpected(topics.error());
-  const auto current = co_await current_assignment(admin, {topics->begin(), topics->end()});
-  if (!current) co_return std::unexpected(current.error());
-  const auto directories = co_await directories_of(admin, *current);
-  if (!directories) co_return std::unexpected(directories.error());
-  const auto racks = co_await live_brokers(admin, !options.has("disable-rack-aware"), *brokers);
-  if (!racks) co_return std::unexpected(racks.error());
+  DOHLE_CO_ASSIGN(const auto brokers, broker_list(options));
+  DOHLE_CO_ASSIGN(const auto topics, parse_option(options, "topics-to-move-json-file", parse_topics));
+  DOHLE_CO_ASSIGN(const auto current, co_await current_assignment(admin, {topics.begin(), topics.end()}));
+  DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
+  DOHLE_CO_ASSIGN(const auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware"), brokers));
   std::vector<metadata::UsableBroker> usable;
-  for (const auto& [id, rack] : *racks) usable.push_back({id, rack, false});
+  for (const auto& [id, rack] : racks) usable.push_back({id, rack, false});
   std::map<std::string, std::vector<std::size_t>> factors;
-  for (const auto& [partition, replicas] : *current) factors[partition.topic].push_back(replicas.size());
+  for (const auto& [partition, replicas] : current) factors[partition.topic].push_back(replicas.size());
   Assignment proposed;
   for (const auto& [topic, sizes] : factors) {
     const auto placed =
@@ -196,7 +190,7 @@ Task<Checked<>> generate(Admin& admin, const ParsedOptions& options) {
     if (!placed) co_return failed(placed.error().message);
     for (std::size_t i = 0; i < placed->size(); ++i) proposed[{topic, static_cast<std::int32_t>(i)}] = (*placed)[i];
   }
-  fmt::print("Current partition replica assignment\n{}\n\n", plan_json(*current, *directories));
+  fmt::print("Current partition replica assignment\n{}\n\n", plan_json(current, directories));
   fmt::print("Proposed partition reassignment configuration\n{}\n", plan_json(proposed, {}));
   co_return Checked<>{};
 }
@@ -225,9 +219,8 @@ Task<Checked<>> start_directories(Admin& admin, Directories wanted, std::int64_t
   const std::int64_t deadline_ms = admin.cluster().now().ms() + timeout_ms;
   for (;;) {
     for (const auto& [replica, result] : co_await admin.alter_replica_directories(wanted)) {
-      const auto started = co_await start_directory(admin, replica, wanted.at(replica), result);
-      if (!started) co_return std::unexpected(started.error());
-      if (!*started) continue;
+      DOHLE_CO_ASSIGN(const auto started, co_await start_directory(admin, replica, wanted.at(replica), result));
+      if (!started) continue;
       fmt::print("Successfully started moving log directory to {} for replica {} with broker {} \n", wanted.at(replica),
                  name_of(replica.partition), replica.broker);
       wanted.erase(replica);
@@ -287,9 +280,8 @@ Task<Checked<>> throttle(Admin& admin, const ParsedOptions& options, const Moves
 }
 
 Task<Checked<>> execute(Admin& admin, const ParsedOptions& options) {
-  const auto file = parse_option(options, "reassignment-json-file", parse_plan);
-  if (!file) co_return std::unexpected(file.error());
-  const auto plan = carry_out(*file);
+  DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
+  const auto plan = carry_out(file);
   if (!plan) co_return failed(plan.error().message);
   const auto ongoing = co_await admin.list_reassignments();
   if (!ongoing) co_return failed(ongoing.error());
@@ -299,23 +291,21 @@ Task<Checked<>> execute(Admin& admin, const ParsedOptions& options) {
         "create a new partition assignment in addition to the existing one. The --additional flag can also be used to "
         "change the throttle by resubmitting the current reassignment.");
   }
-  const auto current = co_await replaced_by(admin, *plan);
-  if (!current) co_return std::unexpected(current.error());
-  const auto directories = co_await directories_of(admin, *current);
-  if (!directories) co_return std::unexpected(directories.error());
+  DOHLE_CO_ASSIGN(const auto current, co_await replaced_by(admin, *plan));
+  DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
   fmt::print(
       "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during "
       "rollback\n",
-      plan_json(*current, *directories));
-  const Moves moves = moves_of(*ongoing, *plan, *current);
-  if (auto throttled = co_await throttle(admin, options, moves, file->directories); !throttled) co_return throttled;
+      plan_json(current, directories));
+  const Moves moves = moves_of(*ongoing, *plan, current);
+  if (auto throttled = co_await throttle(admin, options, moves, file.directories); !throttled) co_return throttled;
   const bool may_change = !options.has("disallow-replication-factor-change");
   if (auto started = co_await start_reassignment(admin, *plan, may_change); !started) co_return started;
   std::vector<std::string> names;
   for (const auto& [partition, replicas] : *plan) names.push_back(name_of(partition));
   fmt::print("Successfully started partition reassignment{} for {}\n", names.size() == 1 ? "" : "s", join(names, ","));
-  if (file->directories.empty()) co_return Checked<>{};
-  co_return co_await start_directories(admin, file->directories, options.number("timeout", kStartDirectoriesMs));
+  if (file.directories.empty()) co_return Checked<>{};
+  co_return co_await start_directories(admin, file.directories, options.number("timeout", kStartDirectoriesMs));
 }
 
 // ---- --verify, --cancel, --list
@@ -339,28 +329,26 @@ Task<Checked<std::map<Replica, ReplicaDirectory>>> find_directories(Admin& admin
 }
 
 Task<Checked<>> verify(Admin& admin, const ParsedOptions& options) {
-  const auto file = parse_option(options, "reassignment-json-file", parse_plan);
-  if (!file) co_return std::unexpected(file.error());
+  DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
   const auto ongoing = co_await admin.list_reassignments();
   if (!ongoing) co_return failed(ongoing.error());
   std::set<std::string> topics;
-  for (const auto& [partition, replicas] : file->partitions) topics.insert(partition.topic);
+  for (const auto& [partition, replicas] : file.partitions) topics.insert(partition.topic);
   const auto refreshed = co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end()));
   if (!refreshed) co_return failed(refreshed.error());
   std::map<TopicPartition, Arrival> arrivals;
-  for (const auto& [partition, target] : file->partitions) {
+  for (const auto& [partition, target] : file.partitions) {
     const auto moving = ongoing->find(partition);
     const auto* there = admin.cluster().metadata().partition(partition.topic, partition.partition);
     arrivals[partition] = {there == nullptr ? std::vector<std::int32_t>{} : there->replicas, target,
                            moving != ongoing->end()};
   }
   fmt::print("{}\n", arrivals_text(arrivals));
-  const auto found = co_await find_directories(admin, file->directories);
-  if (!found) co_return std::unexpected(found.error());
-  fmt::print("{}\n", directories_text(file->directories, *found));
-  const bool settled = std::ranges::all_of(*found, [](const auto& entry) { return has_settled(entry.second); });
+  DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
+  fmt::print("{}\n", directories_text(file.directories, found));
+  const bool settled = std::ranges::all_of(found, [](const auto& entry) { return has_settled(entry.second); });
   if (!ongoing->empty() || !settled || options.has("preserve-throttles")) co_return Checked<>{};
-  co_return co_await clear_throttles_of(admin, *file);
+  co_return co_await clear_throttles_of(admin, file);
 }
 
 Task<Checked<>> cancel_moves(Admin& admin, const std::vector<TopicPartition>& partitions) {
@@ -392,15 +380,13 @@ Task<Checked<>> cancel_moves(Admin& admin, const std::vector<TopicPartition>& pa
 }
 
 Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
-  const auto file = parse_option(options, "reassignment-json-file", parse_plan);
-  if (!file) co_return std::unexpected(file.error());
+  DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
   std::vector<TopicPartition> partitions;
-  for (const auto& [partition, replicas] : file->partitions) partitions.push_back(partition);
+  for (const auto& [partition, replicas] : file.partitions) partitions.push_back(partition);
   if (auto cancelled = co_await cancel_moves(admin, partitions); !cancelled) co_return cancelled;
-  const auto found = co_await find_directories(admin, file->directories);
-  if (!found) co_return std::unexpected(found.error());
+  DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
   Directories back;
-  for (const auto& [replica, directory] : *found) {
+  for (const auto& [replica, directory] : found) {
     if (!directory.future.empty()) back.emplace(replica, directory.current);
   }
   if (back.empty()) {
@@ -410,7 +396,7 @@ Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
     if (auto started = co_await start_directories(admin, std::move(back), timeout_ms); !started) co_return started;
   }
   if (options.has("preserve-throttles")) co_return Checked<>{};
-  co_return co_await clear_throttles_of(admin, *file);
+  co_return co_await clear_throttles_of(admin, file);
 }
 
 Task<Checked<>> list(Admin& admin) {
@@ -441,12 +427,10 @@ Task<int> run_action(Admin& admin, const Action& action, const ParsedOptions& op
 
 int run_reassign_partitions(const Arguments& arguments) {
   return run_tool(parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
-    const auto action = check(options);
-    if (!action) return std::unexpected(action.error());
-    auto properties = admin_properties(options);
-    if (!properties) return std::unexpected(properties.error());
-    properties->try_emplace("client.id", "reassign-partitions-tool");
-    return with_admin(*properties, [&](Admin& admin) { return run_action(admin, **action, options); });
+    DOHLE_ASSIGN(const auto action, check(options));
+    DOHLE_ASSIGN(auto properties, admin_properties(options));
+    properties.try_emplace("client.id", "reassign-partitions-tool");
+    return with_admin(properties, [&](Admin& admin) { return run_action(admin, *action, options); });
   });
 }
 

@@ -109,8 +109,7 @@ Task<Checked<Racks>> live_brokers(Admin& admin, bool rack_aware, std::optional<s
 }
 
 Task<Checked<>> throttle_moves(Admin& admin, const Moves& moves, std::int64_t rate) {
-  const auto live = co_await live_brokers(admin, false, std::nullopt);
-  if (!live) co_return std::unexpected(live.error());
+  DOHLE_CO_ASSIGN(const auto live, co_await live_brokers(admin, false, std::nullopt));
   protocol::IncrementalAlterConfigsRequest replicas;
   for (const auto& [topic, throttled] : throttled_replicas(moves)) {
     add(replicas, kTopicResource, topic,
@@ -120,7 +119,7 @@ Task<Checked<>> throttle_moves(Admin& admin, const Moves& moves, std::int64_t ra
   protocol::IncrementalAlterConfigsRequest rates;
   for (const std::int32_t broker : brokers_of(moves)) {
     // Its settings cannot be changed, and it sends nothing.
-    if (!admin.cluster().config().bootstrap_controllers && !live->contains(broker)) {
+    if (!admin.cluster().config().bootstrap_controllers && !live.contains(broker)) {
       fmt::print("Warning: broker {} is down and is not throttled.\n", broker);
       continue;
     }

@@ -26,14 +26,12 @@ struct DrainRound {
 // `done` have left the broker, although the metadata of the broker that responds may not show it yet.
 Task<Checked<DrainRound>> plan_drain(Admin& admin, const ParsedOptions& options, std::int32_t broker,
                                      const std::set<TopicPartition>& done) {
-  auto racks = co_await live_brokers(admin, !options.has("disable-rack-aware"));
-  if (!racks) co_return std::unexpected(racks.error());
+  DOHLE_CO_ASSIGN(auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware")));
   const auto ongoing = co_await admin.list_reassignments();
   if (!ongoing) co_return failed(ongoing.error());
-  auto all = co_await settled_assignment(admin, *ongoing);
-  if (!all) co_return std::unexpected(all.error());
-  std::erase_if(*all, [&done](const auto& entry) { return done.contains(entry.first); });
-  auto plan = without_broker(*all, *racks, broker);
+  DOHLE_CO_ASSIGN(auto all, co_await settled_assignment(admin, *ongoing));
+  std::erase_if(all, [&done](const auto& entry) { return done.contains(entry.first); });
+  auto plan = without_broker(all, racks, broker);
   if (!plan) {
     co_return failed(
         fmt::format("No other live broker can take the replica of {} from broker {}. Add a broker, or "
@@ -42,7 +40,7 @@ Task<Checked<DrainRound>> plan_drain(Admin& admin, const ParsedOptions& options,
   }
   DrainRound round;
   round.plan = std::move(*plan);
-  for (const auto& [partition, replicas] : *all) {
+  for (const auto& [partition, replicas] : all) {
     const auto moving = ongoing->find(partition);
     const bool leaving = moving != ongoing->end() && std::ranges::count(moving->second.removing, broker) > 0;
     if (round.plan.contains(partition)) round.current.emplace(partition, replicas);
@@ -96,22 +94,21 @@ Task<Checked<>> drain_broker(Admin& admin, const ParsedOptions& options) {
   }
   // Topics that are created meanwhile may get replicas on the broker too.
   for (std::set<TopicPartition> done;;) {
-    const auto round = co_await plan_drain(admin, options, broker, done);
-    if (!round) co_return std::unexpected(round.error());
+    DOHLE_CO_ASSIGN(const auto round, co_await plan_drain(admin, options, broker, done));
     if (options.has("dry-run")) {
-      fmt::print("Proposed partition reassignment configuration\n{}\n", plan_json(round->plan, {}));
+      fmt::print("Proposed partition reassignment configuration\n{}\n", plan_json(round.plan, {}));
       co_return Checked<>{};
     }
-    if (round->partitions.empty()) break;
-    if (auto started = co_await start_drain(admin, options, broker, *round); !started) co_return started;
+    if (round.partitions.empty()) break;
+    if (auto started = co_await start_drain(admin, options, broker, round); !started) co_return started;
     if (!options.has("wait")) co_return Checked<>{};
     std::set<std::string> topics;
-    for (const TopicPartition& partition : round->partitions) topics.insert(partition.topic);
-    if (auto ended = co_await finish_reassignment(admin, options, topics, round->partitions); !ended) co_return ended;
+    for (const TopicPartition& partition : round.partitions) topics.insert(partition.topic);
+    if (auto ended = co_await finish_reassignment(admin, options, topics, round.partitions); !ended) co_return ended;
     // A reassignment also ends when somebody cancels it.
-    const auto after = co_await moved_off(admin, broker, round->partitions);
+    const auto after = co_await moved_off(admin, broker, round.partitions);
     if (!after) co_return after;
-    done.insert(round->partitions.begin(), round->partitions.end());
+    done.insert(round.partitions.begin(), round.partitions.end());
   }
   fmt::print("Broker {} has no replicas.\n", broker);
   co_return Checked<>{};

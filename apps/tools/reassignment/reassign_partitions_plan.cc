@@ -16,44 +16,36 @@ namespace {
 constexpr std::string_view kAnyDirectory = "any";
 
 Checked<> check_version(const JsonPlace& root) {
-  const auto found = root.find("version");
-  if (!found) return std::unexpected(found.error());
-  if (!*found) return {};
-  const auto version = (*found)->number();
-  if (!version) return std::unexpected(version.error());
-  if (*version != 1) return complain(fmt::format("Not supported version field value {}", *version));
+  DOHLE_ASSIGN(const auto found, root.find("version"));
+  if (!found) return {};
+  DOHLE_ASSIGN(const auto version, found->number());
+  if (version != 1) return complain(fmt::format("Not supported version field value {}", version));
   return {};
 }
 
 // The members of a list, which may be missing.
 Checked<std::vector<JsonPlace>> list_of(const JsonPlace& object, std::string_view name) {
-  const auto found = object.find(name);
-  if (!found) return std::unexpected(found.error());
-  return *found ? (*found)->elements() : std::vector<JsonPlace>{};
+  DOHLE_ASSIGN(const auto found, object.find(name));
+  return found ? found->elements() : std::vector<JsonPlace>{};
 }
 
 Checked<> add_partition(const JsonPlace& object, PlanFile& out) {
-  auto key = partition_of(object);
-  if (!key) return std::unexpected(key.error());
-  const auto brokers = object.member("replicas");
-  if (!brokers) return std::unexpected(brokers.error());
-  auto replicas = brokers->numbers();
-  if (!replicas) return std::unexpected(replicas.error());
-  const auto given = object.find("log_dirs");
-  if (!given) return std::unexpected(given.error());
-  if (*given) {
-    const auto directories = (*given)->texts();
-    if (!directories) return std::unexpected(directories.error());
-    if (directories->size() != replicas->size()) {
+  DOHLE_ASSIGN(auto key, partition_of(object));
+  DOHLE_ASSIGN(const auto brokers, object.member("replicas"));
+  DOHLE_ASSIGN(auto replicas, brokers.numbers());
+  DOHLE_ASSIGN(const auto given, object.find("log_dirs"));
+  if (given) {
+    DOHLE_ASSIGN(const auto directories, given->texts());
+    if (directories.size() != replicas.size()) {
       return complain(
           fmt::format("Size of replicas list [{}] is different from size of log dirs list [{}] for partition {}",
-                      fmt::join(*replicas, ", "), join(*directories, ", "), name_of(*key)));
+                      fmt::join(replicas, ", "), join(directories, ", "), name_of(key)));
     }
-    for (std::size_t i = 0; i < replicas->size(); ++i) {
-      if ((*directories)[i] != kAnyDirectory) out.directories[{(*replicas)[i], *key}] = (*directories)[i];
+    for (std::size_t i = 0; i < replicas.size(); ++i) {
+      if (directories[i] != kAnyDirectory) out.directories[{replicas[i], key}] = directories[i];
     }
   }
-  out.partitions.emplace_back(std::move(*key), std::move(*replicas));
+  out.partitions.emplace_back(std::move(key), std::move(replicas));
   return {};
 }
 
@@ -71,15 +63,13 @@ std::vector<T> duplicates(const std::vector<T>& items) {
 }  // namespace
 
 Checked<PlanFile> parse_plan(std::string_view text) {
-  const auto json = parse_json_file(text);
-  if (!json) return std::unexpected(json.error());
-  const JsonPlace root(*json);
-  if (auto checked = check_version(root); !checked) return std::unexpected(checked.error());
-  const auto partitions = list_of(root, "partitions");
-  if (!partitions) return std::unexpected(partitions.error());
+  DOHLE_ASSIGN(const auto json, parse_json_file(text));
+  const JsonPlace root(json);
+  DOHLE_TRY(check_version(root));
+  DOHLE_ASSIGN(const auto partitions, list_of(root, "partitions"));
   PlanFile out;
-  for (const JsonPlace& partition : *partitions) {
-    if (auto added = add_partition(partition, out); !added) return std::unexpected(added.error());
+  for (const JsonPlace& partition : partitions) {
+    DOHLE_TRY(add_partition(partition, out));
   }
   return out;
 }
@@ -107,19 +97,15 @@ Checked<Assignment> carry_out(const PlanFile& plan) {
 }
 
 Checked<std::vector<std::string>> parse_topics(std::string_view text) {
-  const auto json = parse_json_file(text);
-  if (!json) return std::unexpected(json.error());
-  const JsonPlace root(*json);
-  if (auto checked = check_version(root); !checked) return std::unexpected(checked.error());
-  const auto topics = list_of(root, "topics");
-  if (!topics) return std::unexpected(topics.error());
+  DOHLE_ASSIGN(const auto json, parse_json_file(text));
+  const JsonPlace root(json);
+  DOHLE_TRY(check_version(root));
+  DOHLE_ASSIGN(const auto topics, list_of(root, "topics"));
   std::vector<std::string> out;
-  for (const JsonPlace& topic : *topics) {
-    const auto member = topic.member("topic");
-    if (!member) return std::unexpected(member.error());
-    auto name = member->text();
-    if (!name) return std::unexpected(name.error());
-    out.push_back(std::move(*name));
+  for (const JsonPlace& topic : topics) {
+    DOHLE_ASSIGN(const auto member, topic.member("topic"));
+    DOHLE_ASSIGN(auto name, member.text());
+    out.push_back(std::move(name));
   }
   if (const auto twice = duplicates(out); !twice.empty()) {
     return complain(fmt::format("List of topics to reassign contains duplicate entries: [{}]", join(twice, ", ")));

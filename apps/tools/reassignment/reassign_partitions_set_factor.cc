@@ -52,33 +52,28 @@ Checked<std::set<std::string>> chosen_topics(const ParsedOptions& options, const
 }  // namespace
 
 Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& options) {
-  const auto factor = check(options);
-  if (!factor) co_return std::unexpected(factor.error());
-  const auto racks = co_await live_brokers(admin, !options.has("disable-rack-aware"));
-  if (!racks) co_return std::unexpected(racks.error());
-  if (racks->size() < *factor) {
+  DOHLE_CO_ASSIGN(const auto factor, check(options));
+  DOHLE_CO_ASSIGN(const auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware")));
+  if (racks.size() < factor) {
     std::vector<std::int32_t> ids;
-    for (const auto& [id, rack] : *racks) ids.push_back(id);
-    co_return failed(fmt::format("{} replicas require as many brokers, and {} {} up: {}", *factor, ids.size(),
+    for (const auto& [id, rack] : racks) ids.push_back(id);
+    co_return failed(fmt::format("{} replicas require as many brokers, and {} {} up: {}", factor, ids.size(),
                                  ids.size() == 1 ? "is" : "are", fmt::join(ids, ",")));
   }
   const auto ongoing = co_await admin.list_reassignments();
   if (!ongoing) co_return failed(ongoing.error());
-  const auto all = co_await settled_assignment(admin, *ongoing);
-  if (!all) co_return std::unexpected(all.error());
-  const auto topics = chosen_topics(options, *all, *factor);
-  if (!topics) co_return std::unexpected(topics.error());
-  const Assignment plan = with_replication_factor(*all, *topics, *racks, *factor);
+  DOHLE_CO_ASSIGN(const auto all, co_await settled_assignment(admin, *ongoing));
+  DOHLE_CO_ASSIGN(const auto topics, chosen_topics(options, all, factor));
+  const Assignment plan = with_replication_factor(all, topics, racks, factor);
   if (options.has("dry-run")) {
     fmt::print("Proposed partition reassignment configuration\n{}\n", plan_json(plan, {}));
     co_return Checked<>{};
   }
   Assignment current;
   std::vector<TopicPartition> partitions;  // those that change, or do so already
-  for (const auto& [partition, replicas] : *all) {
+  for (const auto& [partition, replicas] : all) {
     if (plan.contains(partition)) current.emplace(partition, replicas);
-    const bool is_moving =
-        ongoing->contains(partition) && (!options.has("topics") || topics->contains(partition.topic));
+    const bool is_moving = ongoing->contains(partition) && (!options.has("topics") || topics.contains(partition.topic));
     if (plan.contains(partition) || is_moving) partitions.push_back(partition);
   }
   if (!plan.empty()) {
@@ -96,11 +91,11 @@ Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& option
     fmt::print("No partition needs other replicas.\n");
   } else {
     if (auto started = co_await start_reassignment(admin, plan, true); !started) co_return started;
-    fmt::print("Started reassigning {} partition{} to {} replica{} each\n", plan.size(),
-               plan.size() == 1 ? "" : "s", *factor, *factor == 1 ? "" : "s");
+    fmt::print("Started reassigning {} partition{} to {} replica{} each\n", plan.size(), plan.size() == 1 ? "" : "s",
+               factor, factor == 1 ? "" : "s");
   }
   if (!options.has("wait")) co_return Checked<>{};
-  co_return co_await finish_reassignment(admin, options, *topics, partitions);
+  co_return co_await finish_reassignment(admin, options, topics, partitions);
 }
 
 }  // namespace dohle::app

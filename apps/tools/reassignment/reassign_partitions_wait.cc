@@ -55,9 +55,8 @@ Task<Checked<>> wait_for_end(Admin& admin, const std::vector<TopicPartition>& pa
     const auto ongoing = co_await admin.list_reassignments(partitions);
     if (!ongoing) co_return failed(ongoing.error());
     if (ongoing->empty()) co_return Checked<>{};
-    const auto bytes = co_await bytes_to_copy(admin, *ongoing);
-    if (!bytes) co_return std::unexpected(bytes.error());
-    const std::string line = progress_line(partitions.size() - ongoing->size(), partitions.size(), *bytes);
+    DOHLE_CO_ASSIGN(const auto bytes, co_await bytes_to_copy(admin, *ongoing));
+    const std::string line = progress_line(partitions.size() - ongoing->size(), partitions.size(), bytes);
     if (line != shown) fmt::print("{}\n", line);
     std::fflush(stdout);
     shown = line;

@@ -136,11 +136,9 @@ std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern
 }
 
 Checked<Acls> acls_of(const ParsedOptions& options, AclPattern pattern) {
-  const auto allowed = parse_principals(options.all("allow-principal"));
-  if (!allowed) return std::unexpected(allowed.error());
-  const auto denied = parse_principals(options.all("deny-principal"));
-  if (!denied) return std::unexpected(denied.error());
-  const Who who{*allowed, *denied};
+  DOHLE_ASSIGN(const auto allowed, parse_principals(options.all("allow-principal")));
+  DOHLE_ASSIGN(const auto denied, parse_principals(options.all("deny-principal")));
+  const Who who{allowed, denied};
   const auto targets = acl_targets(options, pattern);
   if (targets.empty()) {
     return complain_with_usage(

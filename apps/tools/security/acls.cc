@@ -69,13 +69,12 @@ Task<Answer<Acls>> describe(Admin& admin, const AclTarget* target) {
   request.host_filter.reset();
   request.operation = kAny;
   request.permission_type = kAny;
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.error_code != 0) {
-    co_return std::unexpected(item_error(answer->body.error_code, answer->body.error_message));
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  if (answer.body.error_code != 0) {
+    co_return std::unexpected(item_error(answer.body.error_code, answer.body.error_message));
   }
   Acls out;
-  for (const auto& resource : answer->body.resources) {
+  for (const auto& resource : answer.body.resources) {
     auto& entries = out[{static_cast<AclResource>(resource.resource_type), resource.resource_name.str(),
                          static_cast<AclPattern>(resource.pattern_type)}];
     for (const auto& acl : resource.acls) {
@@ -102,13 +101,12 @@ Answer<> first_error(const Results& results) {
 
 Task<Answer<>> add(Admin& admin, const Acls& acls) {
   for (const auto& [target, entries] : acls) {
-    const auto existing = co_await describe(admin, &target);
-    if (!existing) co_return std::unexpected(existing.error());
-    const auto known = existing->find(target);
+    DOHLE_CO_ASSIGN(const auto existing, co_await describe(admin, &target));
+    const auto known = existing.find(target);
     protocol::CreateAclsRequest request;
     std::set<AclEntry> fresh;
     for (const AclEntry& entry : entries) {
-      if (known != existing->end() && known->second.contains(entry)) {
+      if (known != existing.end() && known->second.contains(entry)) {
         fmt::print("Acl (pattern={}, entry={}) already exists.\n", target.text(), entry.text());
         continue;
       }
@@ -124,9 +122,8 @@ Task<Answer<>> add(Admin& admin, const Acls& acls) {
     }
     if (fresh.empty()) continue;
     fmt::print("Adding ACLs for resource `{}`: \n {}\n\n", target.text(), lines(fresh));
-    const auto answer = co_await admin.call(std::move(request));
-    if (!answer) co_return std::unexpected(answer.error());
-    if (auto done = first_error(answer->body.results); !done) co_return done;
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+    if (auto done = first_error(answer.body.results); !done) co_return done;
   }
   co_return Answer<>();
 }
@@ -167,9 +164,8 @@ Task<Answer<>> remove(Admin& admin, const ParsedOptions& options, const Acls& ac
     protocol::DeleteAclsRequest request;
     for (const AclEntry& entry : entries) request.filters.push_back(filter_of(target, &entry));
     if (entries.empty()) request.filters.push_back(filter_of(target, nullptr));
-    const auto answer = co_await admin.call(std::move(request));
-    if (!answer) co_return std::unexpected(answer.error());
-    if (auto done = first_error(answer->body.filter_results); !done) co_return done;
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+    if (auto done = first_error(answer.body.filter_results); !done) co_return done;
   }
   co_return Answer<>();
 }
@@ -190,9 +186,8 @@ Task<Answer<>> list(Admin& admin, const std::set<AclTarget>& targets, const std:
   for (const AclTarget& target : targets) asked.push_back(&target);
   if (asked.empty()) asked.push_back(nullptr);
   for (const AclTarget* target : asked) {
-    auto found = co_await describe(admin, target);
-    if (!found) co_return std::unexpected(found.error());
-    for (auto& [resource, entries] : *found) all[resource].merge(entries);
+    DOHLE_CO_ASSIGN(auto found, co_await describe(admin, target));
+    for (auto& [resource, entries] : found) all[resource].merge(entries);
   }
   if (principals.empty()) print(all, nullptr);
   for (const Principal& principal : principals) {
@@ -244,16 +239,15 @@ Checked<int> fail_with(const Complaint& why) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto pattern = acl_pattern(options);
-  if (!pattern) return std::unexpected(pattern.error());
-  if (options.has("add") && *pattern != AclPattern::kLiteral && *pattern != AclPattern::kPrefixed) {
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto pattern, acl_pattern(options));
+  if (options.has("add") && pattern != AclPattern::kLiteral && pattern != AclPattern::kPrefixed) {
     return complain_with_usage(fmt::format("A '--resource-pattern-type' value of '{}' is not valid when adding acls.",
-                                           *pattern == AclPattern::kAny ? "ANY" : "MATCH"));
+                                           pattern == AclPattern::kAny ? "ANY" : "MATCH"));
   }
   Acls acls;
   if (!options.has("list")) {
-    auto asked = acls_of(options, *pattern);
+    auto asked = acls_of(options, pattern);
     if (!asked) return fail_with(asked.error());
     acls = std::move(*asked);
     if (options.has("add") && std::ranges::any_of(acls, [](const auto& row) { return row.second.empty(); })) {
@@ -263,16 +257,15 @@ Checked<int> run(const ParsedOptions& options) {
   }
   const auto principals = parse_principals(options.all("principal"));
   if (!principals) return fail_with(principals.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  return with_admin(*properties, [&](Admin& admin) -> Task<int> {
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  return with_admin(properties, [&](Admin& admin) -> Task<int> {
     Answer<> done;
     if (options.has("add")) {
       done = co_await add(admin, acls);
     } else if (options.has("remove")) {
       done = co_await remove(admin, options, acls);
     } else {
-      done = co_await list(admin, acl_targets(options, *pattern), *principals);
+      done = co_await list(admin, acl_targets(options, pattern), *principals);
     }
     if (done) co_return 0;
     co_return fail_with(exception_text(done.error()));

@@ -155,19 +155,16 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto owners = parse_principals(options.all("owner-principal"));
-  if (!owners) return std::unexpected(owners.error());
-  const auto renewers = parse_principals(options.all("renewer-principal"));
-  if (!renewers) return std::unexpected(renewers.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto owners, parse_principals(options.all("owner-principal")));
+  DOHLE_ASSIGN(const auto renewers, parse_principals(options.all("renewer-principal")));
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
   const std::string hmac_text = options.text("hmac", "");
   const auto hmac = base64_decode(hmac_text);
   if (!hmac) return complain("The HMAC is not valid base64: " + hmac_text);
-  return with_admin(*properties, [&](Admin& admin) -> Task<int> {
-    if (options.has("create")) return create(admin, options, *owners, *renewers);
-    if (options.has("describe")) return describe(admin, *owners);
+  return with_admin(properties, [&](Admin& admin) -> Task<int> {
+    if (options.has("create")) return create(admin, options, owners, renewers);
+    if (options.has("describe")) return describe(admin, owners);
     if (options.has("renew")) {
       const std::int64_t period_ms = options.number("renew-time-period", -1);
       fmt::print("Calling renew token operation with hmac :{} , renew-time-period :{}\n", hmac_text, period_ms);

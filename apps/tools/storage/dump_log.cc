@@ -83,9 +83,8 @@ Checked<> dump(LogDumper& dumper, const std::string& path, const ParsedOptions& 
   const std::string_view name = name_of_file(path);
   const auto suffix = name.substr(std::min(name.rfind('.'), name.size()));
   if (suffix == ".log" || suffix == ".checkpoint") {
-    const auto decoder = decoder_of(options);
-    if (!decoder) return std::unexpected(decoder.error());
-    return dumper.dump_log(path, *decoder);
+    DOHLE_ASSIGN(const auto decoder, decoder_of(options));
+    return dumper.dump_log(path, decoder);
   }
   if (suffix == ".index") return dumper.dump_offset_index(path);
   if (suffix == ".timeindex") return dumper.dump_time_index(path);
@@ -96,11 +95,11 @@ Checked<> dump(LogDumper& dumper, const std::string& path, const ParsedOptions& 
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = require(options, {"files"}); !checked) return std::unexpected(checked.error());
+  DOHLE_TRY(require(options, {"files"}));
   const auto files = runtime::make_system_files();
   LogDumper dumper(*files, dump_options(options));
   for (const std::string& path : split(options.text("files", ""), ',')) {
-    if (auto dumped = dump(dumper, tidy_path(path), options); !dumped) return std::unexpected(dumped.error());
+    DOHLE_TRY(dump(dumper, tidy_path(path), options));
   }
   std::fflush(stdout);
   dumper.findings().print();

@@ -44,33 +44,30 @@ std::int32_t first_sequence(std::int32_t last, std::int32_t delta) {
 }  // namespace
 
 Checked<> LogDumper::dump_offset_index(const std::string& path) {
-  const auto base = offset_of_file(path);
-  if (!base) return std::unexpected(base.error());
-  const auto log = open(sibling(path, ".log"));
-  if (!log) return std::unexpected(log.error());
-  const auto content = load_text(path);
-  if (!content) return std::unexpected(content.error());
-  const auto entries = storage::decode_offset_index(as_bytes(*content), Offset(*base));
+  DOHLE_ASSIGN(const auto base, offset_of_file(path));
+  DOHLE_ASSIGN(const auto log, open(sibling(path, ".log")));
+  DOHLE_ASSIGN(const auto content, load_text(path));
+  const auto entries = storage::decode_offset_index(as_bytes(content), Offset(base));
   if (entries.empty()) {
     fmt::print("{} is empty.\n", path);
     return {};
   }
   if (options_.sanity_only) {
-    if (entries.back().offset < Offset(*base)) {
+    if (entries.back().offset < Offset(base)) {
       return complain(
           fmt::format("Corrupt index found, index file ({}) has non-zero size but the last offset is {} "
                       "which is less than the base offset {}",
-                      absolute_path(path), entries.back().offset.value(), *base));
+                      absolute_path(path), entries.back().offset.value(), base));
     }
-    if (auto whole = whole_entries(path, content->size(), storage::kOffsetIndexEntryBytes); !whole) return whole;
+    if (auto whole = whole_entries(path, content.size(), storage::kOffsetIndexEntryBytes); !whole) return whole;
     fmt::print("{} passed sanity check.\n", path);
     return {};
   }
-  for (std::size_t i = 0; i < storage::written_entries(entries, Offset(*base)); ++i) {
+  for (std::size_t i = 0; i < storage::written_entries(entries, Offset(base)); ++i) {
     const auto& entry = entries[i];
     const auto end = std::min<std::uint64_t>(
-        log->size, std::uint64_t{entry.position} + static_cast<std::uint64_t>(std::max(0, options_.max_message_bytes)));
-    storage::BatchHeaderScanner scanner(log->file, entry.position, end);
+        log.size, std::uint64_t{entry.position} + static_cast<std::uint64_t>(std::max(0, options_.max_message_bytes)));
+    storage::BatchHeaderScanner scanner(log.file, entry.position, end);
     const auto batch = scanner.next();
     if (!batch) return complain(batch.error());
     if (!*batch) {
@@ -123,30 +120,26 @@ Checked<> check_time_index(const std::string& path, std::size_t bytes, Offset ba
 }  // namespace
 
 Checked<> LogDumper::dump_time_index(const std::string& path) {
-  const auto base = offset_of_file(path);
-  if (!base) return std::unexpected(base.error());
-  const auto log = open(sibling(path, ".log"));
-  if (!log) return std::unexpected(log.error());
-  const auto index_content = load_text(sibling(path, ".index"));
-  if (!index_content) return std::unexpected(index_content.error());
-  const auto content = load_text(path);
-  if (!content) return std::unexpected(content.error());
-  const auto index = storage::decode_offset_index(as_bytes(*index_content), Offset(*base));
-  const auto entries = storage::decode_time_index(as_bytes(*content), Offset(*base));
+  DOHLE_ASSIGN(const auto base, offset_of_file(path));
+  DOHLE_ASSIGN(const auto log, open(sibling(path, ".log")));
+  DOHLE_ASSIGN(const auto index_content, load_text(sibling(path, ".index")));
+  DOHLE_ASSIGN(const auto content, load_text(path));
+  const auto index = storage::decode_offset_index(as_bytes(index_content), Offset(base));
+  const auto entries = storage::decode_time_index(as_bytes(content), Offset(base));
   if (options_.sanity_only) {
-    if (auto sane = check_time_index(path, content->size(), Offset(*base), entries); !sane) return sane;
+    if (auto sane = check_time_index(path, content.size(), Offset(base), entries); !sane) return sane;
     fmt::print("{} passed sanity check.\n", path);
     return {};
   }
-  const auto indexed = storage::written_entries(index, Offset(*base));
+  const auto indexed = storage::written_entries(index, Offset(base));
   std::int64_t previous = records::kNoTimestamp;
-  for (std::size_t i = 0; i < storage::written_entries(entries, Offset(*base)); ++i) {
+  for (std::size_t i = 0; i < storage::written_entries(entries, Offset(base)); ++i) {
     const auto& entry = entries[i];
     const auto position = position_for(index, indexed, entry.offset);
-    if (position > log->size) {
+    if (position > log.size) {
       return complain(fmt::format("{} points to {}, beyond the end of its log", sibling(path, ".index"), position));
     }
-    storage::BatchHeaderScanner scanner(log->file, position, log->size);
+    storage::BatchHeaderScanner scanner(log.file, position, log.size);
     auto batch = scanner.next();
     while (batch && *batch && (*batch)->last_offset < entry.offset) batch = scanner.next();
     if (!batch) return complain(batch.error());
@@ -154,10 +147,9 @@ Checked<> LogDumper::dump_time_index(const std::string& path) {
       findings_.offsets_not_found[absolute_path(path)].emplace_back(entry.offset.value(),
                                                                     *batch ? (*batch)->last_offset.value() : -1);
     } else {
-      const auto largest = max_timestamp(*log, **batch);
-      if (!largest) return std::unexpected(largest.error());
-      if (*largest != entry.timestamp) {
-        findings_.timestamp_mismatches[absolute_path(path)].emplace_back(entry.timestamp, *largest);
+      DOHLE_ASSIGN(const auto largest, max_timestamp(log, **batch));
+      if (largest != entry.timestamp) {
+        findings_.timestamp_mismatches[absolute_path(path)].emplace_back(entry.timestamp, largest);
       }
       if (previous >= entry.timestamp) {
         findings_.timestamps_out_of_order[absolute_path(path)].emplace_back(entry.timestamp, previous);
@@ -170,9 +162,8 @@ Checked<> LogDumper::dump_time_index(const std::string& path) {
 }
 
 Checked<> LogDumper::dump_transaction_index(const std::string& path) {
-  const auto content = load_text(path);
-  if (!content) return std::unexpected(content.error());
-  const auto entries = storage::decode_transaction_index(as_bytes(*content));
+  DOHLE_ASSIGN(const auto content, load_text(path));
+  const auto entries = storage::decode_transaction_index(as_bytes(content));
   if (!entries) return complain(fmt::format("{}: {}", path, entries.error().message));
   for (const auto& entry : *entries) {
     fmt::print("version: 0 producerId: {} firstOffset: {} lastOffset: {} lastStableOffset: {}\n",
@@ -183,9 +174,8 @@ Checked<> LogDumper::dump_transaction_index(const std::string& path) {
 }
 
 Checked<> LogDumper::dump_producer_snapshot(const std::string& path) {
-  const auto content = load_text(path);
-  if (!content) return std::unexpected(content.error());
-  const auto producers = storage::decode_producer_snapshot(as_bytes(*content));
+  DOHLE_ASSIGN(const auto content, load_text(path));
+  const auto producers = storage::decode_producer_snapshot(as_bytes(content));
   if (!producers) {  // told, and no failure
     fmt::print(stderr, "{}\n", producers.error().message);
     return {};

@@ -98,9 +98,8 @@ Checked<> print_snapshot_title(const std::string& path) {
 
 Checked<> print_title(const std::string& path) {
   if (path.ends_with(kSnapshotSuffix)) return print_snapshot_title(path);
-  const auto start = offset_of_file(path);
-  if (!start) return std::unexpected(start.error());
-  fmt::print("Log starting offset: {}\n", *start);
+  DOHLE_ASSIGN(const auto start, offset_of_file(path));
+  fmt::print("Log starting offset: {}\n", start);
   return {};
 }
 
@@ -143,11 +142,10 @@ Checked<LogDumper::Segment> LogDumper::open(const std::string& path) {
 
 Checked<> LogDumper::dump_log(const std::string& path, const RecordDecoder& decoder) {
   if (auto title = print_title(path); !title) return title;
-  const auto log = open(path);
-  if (!log) return std::unexpected(log.error());
+  DOHLE_ASSIGN(const auto log, open(path));
   if (options_.max_bytes < 0) return complain(fmt::format("Invalid size: {}", options_.max_bytes));
-  const auto end = std::min<std::uint64_t>(log->size, static_cast<std::uint64_t>(options_.max_bytes));
-  storage::BatchFileReader reader(log->file, 0, end);
+  const auto end = std::min<std::uint64_t>(log.size, static_cast<std::uint64_t>(options_.max_bytes));
+  storage::BatchFileReader reader(log.file, 0, end);
   std::int64_t last_offset = -1;
   for (;;) {
     const std::uint64_t position = reader.position();
@@ -184,10 +182,9 @@ Checked<> LogDumper::dump_records(const std::string& path, const BatchView& batc
     last_offset = offset;
     if (!options_.skip_metadata) fmt::print("{}", record_text(batch, record, checksums, index));
     if (options_.contents && !batch.is_control()) {
-      const auto decoded = decoder(record);
-      if (!decoded) return std::unexpected(decoded.error());
+      DOHLE_ASSIGN(const auto decoded, decoder(record));
       std::string_view lead = options_.skip_metadata ? "| " : " ";
-      for (const auto& [name, text] : {std::pair{"key", &decoded->key}, std::pair{"payload", &decoded->value}}) {
+      for (const auto& [name, text] : {std::pair{"key", &decoded.key}, std::pair{"payload", &decoded.value}}) {
         if (!*text) continue;
         fmt::print("{}{}: {}", lead, name, **text);
         lead = " ";

@@ -78,9 +78,8 @@ metadata::FormatOptions format_options(const ParsedOptions& options) {
 }
 
 Checked<metadata::StorageSettings> load_settings(const std::string& path) {
-  const auto text = load_text(path);
-  if (!text) return std::unexpected(text.error());
-  auto properties = broker::config::parse_properties(*text);
+  DOHLE_ASSIGN(const auto text, load_text(path));
+  auto properties = broker::config::parse_properties(text);
   if (!properties) return complain(properties.error());
   auto resolved = resolve_variables(std::move(*properties));
   if (!resolved) return complain(resolved.error());
@@ -97,9 +96,8 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   if (command == "random-uuid") return tool.random_uuid();
   if (command == "version-mapping") return tool.version_mapping(options.text("release-version"));
   if (command == "feature-dependencies") return tool.feature_dependencies(options.all("feature"));
-  const auto settings = load_settings(options.text("config", ""));
-  if (!settings) return std::unexpected(settings.error());
-  return command == "info" ? tool.info(*settings) : tool.format(*settings, format_options(options));
+  DOHLE_ASSIGN(const auto settings, load_settings(options.text("config", "")));
+  return command == "info" ? tool.info(settings) : tool.format(settings, format_options(options));
 }
 
 }  // namespace

@@ -37,17 +37,13 @@ Task<int> remove(Admin& admin, Before before) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server", "offset-json-file"}); !checked) {
-    return std::unexpected(checked.error());
-  }
+  DOHLE_TRY(require(options, {"bootstrap-server", "offset-json-file"}));
   const std::string path = options.text("offset-json-file", "");
   const auto text = load_text(path);
   if (!text) return complain("Unable to read file " + path);
-  const auto before = parse_offset_json(*text);
-  if (!before) return std::unexpected(before.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  return with_admin(*properties, [&](Admin& admin) { return remove(admin, *before); });
+  DOHLE_ASSIGN(const auto before, parse_offset_json(*text));
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
+  return with_admin(properties, [&](Admin& admin) { return remove(admin, before); });
 }
 
 }  // namespace

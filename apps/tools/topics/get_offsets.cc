@@ -89,16 +89,13 @@ Checked<PartitionFilter> filter_of(const ParsedOptions& options) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server"}); !checked) return std::unexpected(checked.error());
-  auto filter = filter_of(options);
-  if (!filter) return std::unexpected(filter.error());
-  const auto time = timestamp_of(options.text("time", "latest"));
-  if (!time) return std::unexpected(time.error());
-  auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["client.id"] = "GetOffsetShell";
-  return with_admin(*properties,
-                    [&](Admin& admin) { return show(admin, *filter, *time, !options.has("exclude-internal-topics")); });
+  DOHLE_TRY(require(options, {"bootstrap-server"}));
+  DOHLE_ASSIGN(auto filter, filter_of(options));
+  DOHLE_ASSIGN(const auto time, timestamp_of(options.text("time", "latest")));
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["client.id"] = "GetOffsetShell";
+  return with_admin(properties,
+                    [&](Admin& admin) { return show(admin, filter, time, !options.has("exclude-internal-topics")); });
 }
 
 }  // namespace

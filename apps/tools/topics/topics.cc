@@ -130,7 +130,7 @@ int fail_with(std::string message) { return fail_with(KafkaError{ErrorCode::kInv
 Task<Answer<std::vector<std::string>>> matching_topics(Admin& admin, const ParsedOptions& options) {
   const auto pattern = TopicPattern::parse(options.text("topic", ".*"));
   if (!pattern) co_return client::failure(ErrorCode::kInvalidRequest, pattern.error().message);
-  if (auto refreshed = co_await admin.refresh_metadata(); !refreshed) co_return std::unexpected(refreshed.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata());
   std::vector<std::string> out;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (options.has("exclude-internal") && is_internal_topic(name)) continue;
@@ -307,9 +307,8 @@ Task<Answer<>> describe_settings(Admin& admin, std::map<std::string, TopicText>&
     resource.resource_name = Text(name);
     resource.configuration_keys.reset();
   }
-  const auto answers = co_await admin.describe_configs(std::move(request));
-  if (!answers) co_return std::unexpected(answers.error());
-  for (const auto& answer : *answers) {
+  DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
+  for (const auto& answer : answers) {
     for (const auto& resource : answer->results) {
       if (resource.error_code != 0) {
         co_return std::unexpected(item_error(resource.error_code, resource.error_message));
@@ -372,7 +371,7 @@ Task<Answer<std::vector<std::string>>> described_topics(Admin& admin, const Pars
   const auto id = Uuid::parse(id_text);
   if (id_text.empty() || (id && id->is_zero())) co_return co_await matching_topics(admin, options);
   if (!id) co_return client::failure(ErrorCode::kInvalidRequest, id.error().message);
-  if (auto refreshed = co_await admin.refresh_metadata(); !refreshed) co_return std::unexpected(refreshed.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata());
   if (const auto* topic = admin.cluster().metadata().topic(*id)) co_return std::vector{topic->name};
   if (options.has("if-exists")) co_return std::vector<std::string>{};
   co_return client::failure(ErrorCode::kUnknownTopicId,
@@ -417,10 +416,9 @@ Task<int> act(Admin& admin, const ParsedOptions& options) {
 
 int run_topics(const Arguments& arguments) {
   return run_tool(parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
-    if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-    const auto properties = admin_properties(options);
-    if (!properties) return std::unexpected(properties.error());
-    return with_admin(*properties, [&](Admin& admin) { return act(admin, options); });
+    DOHLE_TRY(check(options));
+    DOHLE_ASSIGN(const auto properties, admin_properties(options));
+    return with_admin(properties, [&](Admin& admin) { return act(admin, options); });
   });
 }
 

@@ -121,8 +121,7 @@ Task<Answer<Reply<protocol::MetadataResponse>>> Admin::describe_topics(std::opti
 }
 
 Task<Answer<std::vector<std::int32_t>>> Admin::brokers() {
-  auto refreshed = co_await refresh_metadata(std::vector<std::string>{});
-  if (!refreshed) co_return std::unexpected(std::move(refreshed).error());
+  DOHLE_CO_TRY(co_await refresh_metadata(std::vector<std::string>{}));
   std::vector<std::int32_t> ids;
   for (const auto& [id, node] : cluster_->metadata().nodes) ids.push_back(id);
   co_return ids;
@@ -140,9 +139,9 @@ Task<Answer<std::vector<Reply<protocol::DescribeConfigsResponse>>>> Admin::descr
   }
   std::vector<Reply<protocol::DescribeConfigsResponse>> out;
   for (auto& [node, part] : parts) {
-    auto answer = node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part));
-    if (!answer) co_return std::unexpected(std::move(answer).error());
-    out.push_back(std::move(*answer));
+    DOHLE_CO_ASSIGN(auto answer,
+                    node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part)));
+    out.push_back(std::move(answer));
   }
   co_return out;
 }
@@ -158,9 +157,9 @@ Task<Answer<std::vector<Reply<protocol::IncrementalAlterConfigsResponse>>>> Admi
   }
   std::vector<Reply<protocol::IncrementalAlterConfigsResponse>> out;
   for (auto& [node, part] : parts) {
-    auto answer = node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part));
-    if (!answer) co_return std::unexpected(std::move(answer).error());
-    out.push_back(std::move(*answer));
+    DOHLE_CO_ASSIGN(auto answer,
+                    node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part)));
+    out.push_back(std::move(answer));
   }
   co_return out;
 }
@@ -295,11 +294,10 @@ Task<Answer<PerPartition<CommittedOffset>>> Admin::list_group_offsets(
   const auto asks_again = [](const protocol::OffsetFetchResponse& body) {
     return body.groups.empty() ? std::int16_t{0} : body.groups.front().error_code;
   };
-  auto reply = co_await call_coordinator(CoordinatorType::kGroup, group, std::move(request), asks_again,
-                                         {.min_version = 8, .max_version = kLastOffsetFetchByName});
-  if (!reply) co_return std::unexpected(std::move(reply).error());
-  if (reply->body.groups.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
-  const auto& answered = reply->body.groups.front();
+  DOHLE_CO_ASSIGN(auto reply, co_await call_coordinator(CoordinatorType::kGroup, group, std::move(request), asks_again,
+                                                        {.min_version = 8, .max_version = kLastOffsetFetchByName}));
+  if (reply.body.groups.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
+  const auto& answered = reply.body.groups.front();
   if (answered.error_code != 0) co_return failure(answered.error_code);
   PerPartition<CommittedOffset> out;
   for (const auto& topic : answered.topics) {
@@ -334,11 +332,10 @@ Task<Answer<PerPartition<void>>> Admin::alter_group_offsets(std::string group,
     }
     return std::int16_t{0};
   };
-  auto reply = co_await call_coordinator(CoordinatorType::kGroup, group, std::move(request), asks_again,
-                                         {.max_version = kLastOffsetCommitByName});
-  if (!reply) co_return std::unexpected(std::move(reply).error());
+  DOHLE_CO_ASSIGN(auto reply, co_await call_coordinator(CoordinatorType::kGroup, group, std::move(request), asks_again,
+                                                        {.max_version = kLastOffsetCommitByName}));
   PerPartition<void> out;
-  for (const auto& topic : reply->body.topics) {
+  for (const auto& topic : reply.body.topics) {
     for (const auto& got : topic.partitions) {
       const TopicPartition key{topic.name.str(), got.partition_index};
       out.insert_or_assign(key, got.error_code == 0 ? Answer<>{} : Answer<>(failure(got.error_code)));

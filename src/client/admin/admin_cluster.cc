@@ -67,9 +67,7 @@ Task<Answer<Reply<protocol::DescribeClusterResponse>>> Admin::describe_cluster(b
     co_return failure(answer->body.error_code, message ? message->str() : std::string());
   }
   if (answer || first > 0 || answer.error().code != ErrorCode::kUnsupportedVersion) co_return answer;
-  if (auto refreshed = co_await refresh_metadata(std::vector<std::string>{}); !refreshed) {
-    co_return std::unexpected(std::move(refreshed).error());
-  }
+  DOHLE_CO_TRY(co_await refresh_metadata(std::vector<std::string>{}));
   co_return Reply<protocol::DescribeClusterResponse>{.frame = {}, .body = from_metadata(cluster_->metadata())};
 }
 
@@ -103,14 +101,13 @@ Task<Answer<std::map<TopicPartition, Reassignment>>> Admin::list_reassignments(
     request.topics.emplace();
     for (auto& [name, indexes] : asked) request.topics->push_back({Text(name), std::move(indexes), {}});
   }
-  const auto answer = co_await call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.error_code != 0) {
-    const auto& message = answer->body.error_message;
-    co_return failure(answer->body.error_code, message ? message->str() : std::string());
+  DOHLE_CO_ASSIGN(const auto answer, co_await call(std::move(request)));
+  if (answer.body.error_code != 0) {
+    const auto& message = answer.body.error_message;
+    co_return failure(answer.body.error_code, message ? message->str() : std::string());
   }
   std::map<TopicPartition, Reassignment> out;
-  for (const auto& topic : answer->body.topics) {
+  for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
       out[{topic.name.str(), partition.partition_index}] = {partition.replicas, partition.adding_replicas,
                                                             partition.removing_replicas};
@@ -134,9 +131,8 @@ Task<Answer<PerPartition<void>>> Admin::alter_reassignments(
   }
   // An older broker would change the number of replicas all the same.
   const CallOptions options{.min_version = static_cast<std::int16_t>(allow_replication_factor_change ? 0 : 1)};
-  const auto answer = co_await call(std::move(request), options);
-  if (!answer) co_return std::unexpected(answer.error());
-  const auto& body = answer->body;
+  DOHLE_CO_ASSIGN(const auto answer, co_await call(std::move(request), options));
+  const auto& body = answer.body;
   if (body.error_code != 0) {
     co_return failure(body.error_code, body.error_message ? body.error_message->str() : std::string());
   }
@@ -167,10 +163,9 @@ Task<Answer<std::map<Replica, ReplicaDirectory>>> Admin::replica_directories(std
     protocol::DescribeLogDirsRequest request;
     request.topics.emplace();
     for (auto& [name, indexes] : topics) request.topics->push_back({Text(name), std::move(indexes), {}});
-    const auto answer = co_await call_node(broker, std::move(request));
-    if (!answer) co_return std::unexpected(answer.error());
-    if (answer->body.error_code != 0) co_return failure(answer->body.error_code);
-    for (const auto& directory : answer->body.results) {
+    DOHLE_CO_ASSIGN(const auto answer, co_await call_node(broker, std::move(request)));
+    if (answer.body.error_code != 0) co_return failure(answer.body.error_code);
+    for (const auto& directory : answer.body.results) {
       if (directory.error_code != 0) continue;  // it is offline, and nobody knows what is in it
       for (const auto& topic : directory.topics) {
         for (const auto& partition : topic.partitions) {

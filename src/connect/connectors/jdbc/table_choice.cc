@@ -101,9 +101,8 @@ std::expected<TableChoice, ConfigError> TableChoice::of(const Config& config) {
                                      {"table.exclude.list", &out.excluded_},
                                      {"timestamp.columns.mapping", &out.timestamp_mappings_},
                                      {"incrementing.column.mapping", &out.incrementing_mappings_}}) {
-    auto found = read(config, key);
-    if (!found) return std::unexpected(std::move(found).error());
-    *entries = std::move(*found);
+    DOHLE_ASSIGN(auto found, read(config, key));
+    *entries = std::move(found);
   }
   for (const std::string& type : config.list("table.types")) {
     const std::string& wanted = out.types_.emplace_back(ascii_lower(type));

@@ -58,13 +58,11 @@ Task<client::Answer<>> visit_polls(client::Consumer& consumer, const TopicPartit
     return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
   };
   for (int empty_polls = 0; empty_polls < kMaxEmptyPolls;) {
-    const auto position = co_await consumer.position(partition, 10'000);
-    if (!position) co_return std::unexpected(position.error());
-    if (*position >= end) co_return client::Answer<>{};
-    const auto polled = co_await consumer.poll(200);
-    if (!polled) co_return std::unexpected(polled.error());
+    DOHLE_CO_ASSIGN(const auto position, co_await consumer.position(partition, 10'000));
+    if (position >= end) co_return client::Answer<>{};
+    DOHLE_CO_ASSIGN(const auto polled, co_await consumer.poll(200));
     std::vector<RecordContent> records;
-    for (const auto& record : *polled) records.push_back({record.timestamp_ms, text(record.key), text(record.value)});
+    for (const auto& record : polled) records.push_back({record.timestamp_ms, text(record.key), text(record.value)});
     empty_polls = records.empty() ? empty_polls + 1 : 0;
     if (!records.empty() && !visit(std::move(records))) co_return client::Answer<>{};
   }
@@ -73,17 +71,16 @@ Task<client::Answer<>> visit_polls(client::Consumer& consumer, const TopicPartit
 
 Task<client::Answer<>> read_from_timestamp(DuplicateCheck::Side side, TopicPartition partition, std::int64_t timestamp,
                                            const PollVisitor& visit) {
-  const auto range = co_await list_range(side.admin, partition, timestamp);
-  if (!range) co_return std::unexpected(range.error());
-  if (range->start >= range->end) co_return client::Answer<>{};
+  DOHLE_CO_ASSIGN(const auto range, co_await list_range(side.admin, partition, timestamp));
+  if (range.start >= range.end) co_return client::Answer<>{};
   client::ConsumerConfig config;
   config.auto_offset_reset = client::OffsetReset::kEarliest;
   config.enable_auto_commit = config.allow_auto_create_topics = false;
   config.fetch_max_wait_ms = 10;
   client::Consumer consumer(side.reader, std::move(config));
   consumer.assign({partition});
-  consumer.seek(partition, range->start);
-  const auto outcome = co_await visit_polls(consumer, partition, range->end, visit);
+  consumer.seek(partition, range.start);
+  const auto outcome = co_await visit_polls(consumer, partition, range.end, visit);
   co_await consumer.close();
   co_return outcome;
 }

@@ -103,9 +103,7 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
   std::optional<std::string_view> instance_id;
   if (request.group_instance_id) instance_id = request.group_instance_id->get();
   const std::string member_id = is_new ? random_.uuid().to_string() : request.member_id.str();
-  if (auto fits = group.check_capacity(member_id, instance_id, config_.consumer.max_size); !fits) {
-    return std::unexpected(fits.error());
-  }
+  DOHLE_TRY(group.check_capacity(member_id, instance_id, config_.consumer.max_size));
   auto protocols = protocols_of(request);
   if (!group.supports(request.protocol_type, protocols)) return refuse(ErrorCode::kInconsistentGroupProtocol);
   if (is_new && !instance_id && context.api_version >= kFirstVersionWithKnownIds) {
@@ -117,24 +115,21 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
   Change change;
   change.group = &group;
   const Identity identity{member_id, instance_id, !instance_id || is_new, true, 0, nullptr};
-  if (auto found = find_member(identity, change); !found) return std::unexpected(found.error());
+  DOHLE_TRY(find_member(identity, change));
   // The last member of the consumer protocol may go with this one, which takes its place.
   const MemberRef replaced = instance_id ? group.find_static(*instance_id) : nullptr;
   const bool downgrades = replaced != nullptr && !replaced->classic && may_downgrade(group, {replaced}, 1);
   change.after = updated(change.before, context, request, std::move(protocols), *subscription);
 
   bool changed = note_member(change);
-  const auto pattern = update_pattern(turn, context, change);
-  if (!pattern) return std::unexpected(pattern.error());
-  changed |= *pattern != PatternChange::kNone;
+  DOHLE_ASSIGN(const auto pattern, update_pattern(turn, context, change));
+  changed |= pattern != PatternChange::kNone;
   const std::int32_t epoch = next_epoch(turn, change, changed);
   const bool stale = downgrades && group.assignment_epoch() < epoch;
   if (!stale) {
     const Target target = downgrades ? Target{group.assignment_epoch(), group.target_of(*change.after)}
                                      : update_target(turn, change, epoch);
-    if (auto done = reconcile(turn, change, target, changed, subscription->owned); !done) {
-      return std::unexpected(done.error());
-    }
+    DOHLE_TRY(reconcile(turn, change, target, changed, subscription->owned));
   }
   finish(turn, change);
   const ConsumerMember& member = *change.after;

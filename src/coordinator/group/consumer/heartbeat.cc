@@ -84,30 +84,26 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   const bool joins = request.member_epoch == kJoiningEpoch;
   const auto owned = owned_by(request);
   Change change;
-  if (auto opened = open(request.group_id, joins, change); !opened) return std::unexpected(opened.error());
+  DOHLE_TRY(open(request.group_id, joins, change));
   const auto instance_id = optional_view(request.instance_id);
-  if (auto fits = change.group->check_capacity(request.member_id, instance_id, config_.consumer.max_size); !fits)
-    return std::unexpected(fits.error());
+  DOHLE_TRY(change.group->check_capacity(request.member_id, instance_id, config_.consumer.max_size));
   const std::string member_id = request.member_id.empty() ? random_.uuid().to_string() : request.member_id.str();
   const Identity identity{member_id, instance_id, joins, false, request.member_epoch, &owned};
-  if (auto found = find_member(identity, change); !found) return std::unexpected(found.error());
+  DOHLE_TRY(find_member(identity, change));
   change.after = updated(change.before, context, request);
   const MemberRef asked = change.after;
 
   bool changed = note_member(change);
-  const auto pattern = update_pattern(turn, context, change);
-  if (!pattern) return std::unexpected(pattern.error());
-  const bool subscription_changed = changed || *pattern != PatternChange::kNone;
-  changed |= *pattern == PatternChange::kResolved;
+  DOHLE_ASSIGN(const auto pattern, update_pattern(turn, context, change));
+  const bool subscription_changed = changed || pattern != PatternChange::kNone;
+  changed |= pattern == PatternChange::kResolved;
   if (asked->assignor != change.before->assignor) {
     const std::string& usual = config_.consumer.assignors.front();
     changed |= change.group->wanted_assignor(nullptr, nullptr).value_or(usual) !=
                change.group->wanted_assignor(change.before.get(), asked.get()).value_or(usual);
   }
   const Target target = update_target(turn, change, next_epoch(turn, change, changed));
-  if (auto done = reconcile(turn, change, target, subscription_changed, owned); !done) {
-    return std::unexpected(done.error());
-  }
+  DOHLE_TRY(reconcile(turn, change, target, subscription_changed, owned));
   finish(turn, change);
   const std::string group_id = request.group_id.str();
   schedule_session(turn, group_id, member_id, session_timeout_ms(group_id));
@@ -163,7 +159,7 @@ GroupResult<> ConsumerGroups::find_static_member(const Identity& identity, Chang
   const std::string_view instance_id = *identity.instance_id;
   const MemberRef existing = group.find_static(instance_id);
   if (!identity.joins) {
-    if (auto owner = group.require(identity.id, instance_id); !owner) return std::unexpected(owner.error());
+    DOHLE_TRY(group.require(identity.id, instance_id));
     change.before = existing;
     return identity.classic ? GroupResult<>{} : check_epoch(*existing, identity.epoch, *identity.owned);
   }
@@ -216,9 +212,8 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;
-  const auto found = group->require(request.member_id, optional_view(request.instance_id));
-  if (!found) return std::unexpected(found.error());
-  const MemberRef& member = *found;
+  DOHLE_ASSIGN(const auto found, group->require(request.member_id, optional_view(request.instance_id)));
+  const MemberRef& member = found;
   if (request.member_epoch != kStaticLeavingEpoch || !request.instance_id) {
     log::info("coordinator", "group {}: member {} leaves", group->id(), member->id);
     remove_members(turn, *group, {member});

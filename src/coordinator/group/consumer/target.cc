@@ -103,12 +103,11 @@ GroupResult<> ConsumerGroups::reconcile(Turn& turn, Change& change, const Target
                             .subscribed = topics_of(*change.group, member),
                             .subscription_changed = subscription_changed,
                             .owned = owned};
-  auto next = step.apply(member);
-  if (!next) return std::unexpected(next.error());
-  if (*next == member) return {};
+  DOHLE_ASSIGN(auto next, step.apply(member));
+  if (next == member) return {};
   const std::string& group_id = change.group->id();
-  change.records.push_back(current_assignment_record(group_id, *next));
-  change.after = std::make_shared<const ConsumerMember>(std::move(*next));
+  change.records.push_back(current_assignment_record(group_id, next));
+  change.after = std::make_shared<const ConsumerMember>(std::move(next));
   // Classic members have their own time-out: that of their next JoinGroup.
   if (!change.after->classic) schedule_revocation(turn, group_id, *change.after);
   return {};

@@ -95,8 +95,7 @@ Decision<protocol::OffsetCommitResponse> GroupMachine::commit_offsets(Turn& turn
   Committer committer = committer_of(request);
   committer.knows_member_epochs = context.api_version >= kFirstVersionWithMemberEpochs;
   const ErrorCode no_group = committer.knows_member_epochs ? ErrorCode::kGroupIdNotFound : ErrorCode::kIllegalGeneration;
-  const auto right = validate_commit(request.group_id, committer, no_group);
-  if (!right) return std::unexpected(right.error());
+  DOHLE_ASSIGN(const auto right, validate_commit(request.group_id, committer, no_group));
   if (ClassicGroup* group = groups_.find(request.group_id)) {
     if (ClassicMember* member = group->find(request.member_id)) classic_.touch(turn, *group, *member);
   }
@@ -109,7 +108,7 @@ Decision<protocol::OffsetCommitResponse> GroupMachine::commit_offsets(Turn& turn
     committed.expire_timestamp_ms =
         request.retention_time_ms > kEndOfTime - now ? kEndOfTime : now + request.retention_time_ms;
   }
-  return add_offsets<protocol::OffsetCommitResponse>(turn, request, committed, config_, *right);
+  return add_offsets<protocol::OffsetCommitResponse>(turn, request, committed, config_, right);
 }
 
 namespace {

@@ -76,7 +76,7 @@ GroupResult<HeartbeatResult> ShareGroups::heartbeat(Turn& turn, const RequestCon
                                                     const HeartbeatRequest& request) {
   if (request.member_epoch == kLeavingEpoch) return leave(turn, request);
   Heartbeat beat{request};
-  if (auto found = find_member(beat); !found) return std::unexpected(std::move(found.error()));
+  DOHLE_TRY(find_member(beat));
   update_member(turn, beat, context);
   update_epoch(turn, beat);
   update_target(turn, beat);
@@ -206,12 +206,11 @@ GroupResult<HeartbeatResult> ShareGroups::leave(Turn& turn, const HeartbeatReque
   if (group == nullptr) {
     return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(request.group_id, GroupType::kShare));
   }
-  const auto member = group->require(request.member_id, std::nullopt);
-  if (!member) return std::unexpected(member.error());
-  log::info("coordinator", "share group {}: member {} left", group->id(), (*member)->id);
-  remove_member(turn, *group, (*member)->id);
+  DOHLE_ASSIGN(const auto member, group->require(request.member_id, std::nullopt));
+  log::info("coordinator", "share group {}: member {} left", group->id(), member->id);
+  remove_member(turn, *group, member->id);
   HeartbeatResult result;
-  result.response.member_id = Text((*member)->id);
+  result.response.member_id = Text(member->id);
   result.response.member_epoch = kLeavingEpoch;
   return result;
 }

@@ -140,9 +140,9 @@ InitializeRequest ShareGroups::begin_initialization(Turn& turn, std::string_view
 GroupResult<OffsetAlteration> ShareGroups::begin_alteration(Turn& turn,
                                                             const protocol::AlterShareGroupOffsetsRequest& request) {
   ShareGroup created(request.group_id.str());
-  const auto found = groups_.find_any(request.group_id) == nullptr ? &created : require_empty(request.group_id);
-  if (!found) return std::unexpected(found.error());
-  ShareGroup& group = **found;
+  DOHLE_ASSIGN(const auto found,
+               groups_.find_any(request.group_id) == nullptr ? &created : require_empty(request.group_id));
+  ShareGroup& group = *found;
 
   OffsetAlteration out;
   StatePartitions state = group.state();
@@ -200,9 +200,8 @@ void ShareGroups::finish_initialization(Turn& turn, const InitializeRequest& req
 
 GroupResult<OffsetDeletion> ShareGroups::begin_offset_deletion(
     Turn& turn, const protocol::DeleteShareGroupOffsetsRequest& request) const {
-  const auto found = require_empty(request.group_id);
-  if (!found) return std::unexpected(found.error());
-  const ShareGroup& group = **found;
+  DOHLE_ASSIGN(const auto found, require_empty(request.group_id));
+  const ShareGroup& group = *found;
   OffsetDeletion out;
   if (!group.has_state_record()) return out;
 
@@ -233,9 +232,8 @@ void ShareGroups::finish_offset_deletion(Turn& turn, std::string_view group_id, 
 }
 
 GroupResult<DeleteRequest> ShareGroups::begin_group_deletion(Turn& turn, std::string_view group_id) const {
-  const auto found = require_empty(group_id);
-  if (!found) return std::unexpected(found.error());
-  const ShareGroup& group = **found;
+  DOHLE_ASSIGN(const auto found, require_empty(group_id));
+  const ShareGroup& group = *found;
   std::set<Uuid> ids;
   for (const auto& [id, topic] : group.state().initializing) ids.insert(id);
   for (const auto& [id, topic] : group.state().initialized) ids.insert(id);

@@ -92,14 +92,14 @@ class Configurator {
   GroupResult<ConfiguredTopology> run() && {
     out_.problem = check_sources();
     if (out_.problem) return std::move(out_);
-    if (auto derived = derive_repartition_counts(); !derived) return std::unexpected(derived.error());
+    DOHLE_TRY(derive_repartition_counts());
     for (const Subtopology* subtopology : order_) {
       for (const CopartitionGroup& group : subtopology->copartition_groups) {
         out_.problem = copartition(*subtopology, group);
         if (out_.problem) return std::move(out_);
       }
     }
-    if (auto counted = count_tasks(); !counted) return std::unexpected(counted.error());
+    DOHLE_TRY(count_tasks());
     out_.problem = check_internal_topics();
     return std::move(out_);
   }
@@ -261,7 +261,7 @@ class Configurator {
 }  // namespace
 
 GroupResult<ConfiguredTopology> configure(const Topology& topology, const MetadataView& metadata) {
-  if (auto checked = check_structure(topology); !checked) return std::unexpected(checked.error());
+  DOHLE_TRY(check_structure(topology));
   auto configured = Configurator(topology, metadata).run();
   if (configured) configured->metadata_hash = hash_of_topics(topology.required_topics(), metadata);
   return configured;

@@ -104,7 +104,7 @@ GroupResult<StreamsHeartbeatResult> StreamsGroups::heartbeat(Turn& turn, const R
   beat.update_soft_state();
   update_epoch(beat);
   update_target(turn, beat);
-  if (auto reconciled = reconcile(turn, beat); !reconciled) return std::unexpected(reconciled.error());
+  DOHLE_TRY(reconcile(turn, beat));
   for (auto& record : beat.records) turn.add(std::move(record));
   timers_.start_session(turn, beat.group->id(), beat.after->id, beat.config.session_timeout_ms);
 
@@ -148,9 +148,7 @@ GroupResult<> StreamsGroups::find_member(Heartbeat& beat) const {
   const auto instance_id = optional_view(request.instance_id);
   beat.stored_id = request.member_id.str();
   if (!beat.joins()) {
-    auto found = group.require(request.member_id, instance_id);
-    if (!found) return std::unexpected(found.error());
-    beat.before = std::move(*found);
+    DOHLE_ASSIGN(beat.before, group.require(request.member_id, instance_id));
     return check_member_epoch(GroupType::kStreams, *beat.before, request.member_epoch,
                               [&] { return owns_only(request, beat.before->assigned); });
   }
@@ -230,9 +228,8 @@ GroupResult<> StreamsGroups::configure_topology(Heartbeat& beat) const {
   SoftState& soft = beat.group->soft();
   beat.configured = soft.configured;
   if (beat.configured == nullptr || soft.configured_at != metadata_.topics_changed_at()) {
-    auto configured = configure(*beat.topology, metadata_);
-    if (!configured) return std::unexpected(configured.error());
-    beat.configured = std::make_shared<const ConfiguredTopology>(std::move(*configured));
+    DOHLE_ASSIGN(auto configured, configure(*beat.topology, metadata_));
+    beat.configured = std::make_shared<const ConfiguredTopology>(std::move(configured));
     if (beat.topology == beat.group->topology()) {
       soft.configured = beat.configured;
       soft.configured_at = metadata_.topics_changed_at();
@@ -295,10 +292,9 @@ GroupResult<> StreamsGroups::reconcile(Turn& turn, Heartbeat& beat) {
   if (beat.after->has_reached(beat.target_epoch)) return {};
   const TaskReconciliation step{*beat.group,       *beat.after,  beat.stored_id,
                                 beat.target_epoch, *beat.target, beat.request};
-  auto next = step.next();
-  if (!next) return std::unexpected(next.error());
-  if (*next == beat.after->assignment()) return {};
-  beat.after = std::make_shared<const Member>(Member{beat.after->metadata(), std::move(*next)});
+  DOHLE_ASSIGN(auto next, step.next());
+  if (next == beat.after->assignment()) return {};
+  beat.after = std::make_shared<const Member>(Member{beat.after->metadata(), std::move(next)});
   const Member& member = *beat.after;
   beat.records.push_back(assignment_record(beat.group->id(), member));
   if (member.state == MemberState::kUnrevokedTasks) {

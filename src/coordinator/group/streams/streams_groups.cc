@@ -83,19 +83,18 @@ GroupResult<StreamsHeartbeatResult> StreamsGroups::leave(Turn& turn, const Heart
   if (request.shutdown_application && !group->is_empty() && !group->soft().shutdown_requested_by) {
     group->soft().shutdown_requested_by = request.member_id.str();
   }
-  const auto member = group->require(request.member_id, optional_view(request.instance_id));
-  if (!member) return std::unexpected(member.error());
+  DOHLE_ASSIGN(const auto member, group->require(request.member_id, optional_view(request.instance_id)));
   if (request.member_epoch == kStaticLeavingEpoch) {
-    log::info("coordinator", "streams group {}: static member {} left temporarily", group->id(), (*member)->id);
+    log::info("coordinator", "streams group {}: static member {} left temporarily", group->id(), member->id);
     // It keeps its tasks until its session expires. Its successor starts at epoch 0 and may commit for them at once.
-    Member away = **member;
+    Member away = *member;
     away.epoch = kStaticLeavingEpoch;
     away.revoking.clear();
     for (auto& [task, holding] : away.assigned) holding.since_epoch = 0;
     turn.add(assignment_record(group->id(), away));
   } else {
-    log::info("coordinator", "streams group {}: member {} left", group->id(), (*member)->id);
-    remove_member(turn, *group, (*member)->id);
+    log::info("coordinator", "streams group {}: member {} left", group->id(), member->id);
+    remove_member(turn, *group, member->id);
   }
   StreamsHeartbeatResult result;
   result.response.member_id = Text(request.member_id.str());
