@@ -307,4 +307,11 @@ std::string exception_text(const client::KafkaError& error) {
   return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", name, error.message);
 }
 
+int exit_with(std::string_view message) {
+  fmt::print(stderr, "{}\n", message);
+  return 1;
+}
+
+int exit_with(const client::KafkaError& error) { return exit_with(exception_text(error)); }
+
 }  // namespace dohle::app

@@ -85,5 +85,8 @@ class TopicPattern {
 [[nodiscard]] client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message);
 // "org.apache.kafka.common.errors.GroupIdNotFoundException: ...": how Kafka's tools show the failure of a call.
 [[nodiscard]] std::string exception_text(const client::KafkaError& error);
+// Prints the message, or the error's exception_text(), on standard error and returns the exit code 1.
+[[nodiscard]] int exit_with(std::string_view message);
+[[nodiscard]] int exit_with(const client::KafkaError& error);
 
 }  // namespace dohle::app

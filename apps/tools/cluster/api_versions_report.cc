@@ -42,10 +42,7 @@ std::string describe(const protocol::ApiVersionsResponse& response) {
 
 Task<int> show_api_versions(Admin& admin) {
   const auto brokers = co_await admin.brokers();
-  if (!brokers) {
-    fmt::print(stderr, "{}\n", brokers.error().message);
-    co_return 1;
-  }
+  if (!brokers) co_return exit_with(brokers.error().message);
   for (const std::int32_t id : *brokers) {
     const client::NodeInfo node = admin.cluster().metadata().nodes.at(id);
     const std::string title = fmt::format("{}:{} (id: {} rack: {} isFenced: false)", node.endpoint.host,

@@ -45,14 +45,9 @@ SubcommandParser parser() {
            command("api-versions", "Get information about the api versions of the brokers or controllers.", {})}};
 }
 
-int fail_with(const client::KafkaError& error) {
-  fmt::print(stderr, "{}\n", exception_text(error));
-  return 1;
-}
-
 Task<int> show_id(Admin& admin) {
   const auto cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return fail_with(cluster.error());
+  if (!cluster) co_return exit_with(cluster.error());
   fmt::print("Cluster ID: {}\n", cluster->body.cluster_id.get());
   co_return 0;
 }
@@ -65,9 +60,9 @@ Task<int> unregister(Admin& admin, Request request, std::int32_t id, std::string
     fmt::print("The target cluster does not support the {} unregistration API.\n", kind);
     co_return 0;
   }
-  if (!answer) co_return fail_with(answer.error());
+  if (!answer) co_return exit_with(answer.error());
   if (answer->body.error_code != 0) {
-    co_return fail_with(item_error(answer->body.error_code, answer->body.error_message));
+    co_return exit_with(item_error(answer->body.error_code, answer->body.error_message));
   }
   fmt::print("{} {} is no longer registered.\n", title, id);
   co_return 0;
@@ -79,7 +74,7 @@ Task<int> list_endpoints(Admin& admin, bool include_fenced) {
     fmt::print("{}\n", cluster.error().message);
     co_return 0;
   }
-  if (!cluster) co_return fail_with(cluster.error());
+  if (!cluster) co_return exit_with(cluster.error());
   constexpr std::size_t kHostsOfNobody = 100;
   constexpr std::size_t kRacksOfNobody = 10;
   std::size_t host_width = 0;

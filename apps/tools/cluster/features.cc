@@ -64,19 +64,14 @@ SubcommandParser parser() {
   return out.with_short_errors();
 }
 
-int fail_with(const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
-
 Task<int> describe(Admin& admin, std::optional<std::int64_t> node) {
   protocol::ApiVersionsRequest request;
   request.client_software_name = Text("dohle");
   request.client_software_version = Text("4.4.0");
   const auto answer = node ? co_await admin.call_node(static_cast<std::int32_t>(*node), std::move(request))
                            : co_await admin.call(std::move(request));
-  if (!answer) co_return fail_with(exception_text(answer.error()));
-  if (answer->body.error_code != 0) co_return fail_with(exception_text(item_error(answer->body.error_code, {})));
+  if (!answer) co_return exit_with(answer.error());
+  if (answer->body.error_code != 0) co_return exit_with(item_error(answer->body.error_code, {}));
   std::map<std::string, std::int16_t> in_force;
   for (const auto& feature : answer->body.finalized_features) {
     in_force[feature.name.str()] = feature.max_version_level;
@@ -133,7 +128,7 @@ Task<int> update(Admin& admin, Change change) {
     if (!error.empty()) ++failures;
   }
   if (failures == 0) co_return 0;
-  co_return fail_with(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
+  co_return exit_with(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
 }
 
 // What needs no cluster; kafka-storage has it too.

@@ -26,11 +26,6 @@ OptionParser parser() {
            {"broker-list", Takes::kText, "Broker list", "0,1,2 (default: all brokers)"}}};
 }
 
-int fail_with(const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
-
 // Members in the order in which Kafka's tool happens to print them.
 Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
                     const std::set<std::string>& topics) {
@@ -54,13 +49,13 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
 
 Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int32_t> wanted) {
   const auto there = co_await admin.brokers();
-  if (!there) co_return fail_with(there.error().message);
+  if (!there) co_return exit_with(there.error().message);
   std::vector<std::int32_t> missing;
   for (const std::int32_t id : wanted) {
     if (std::ranges::find(*there, id) == there->end()) missing.push_back(id);
   }
   if (!missing.empty()) {
-    co_return fail_with(
+    co_return exit_with(
         fmt::format("ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
                     fmt::join(missing, ","), fmt::join(*there, ",")));
   }
@@ -70,9 +65,9 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
   request.topics.reset();
   Json brokers = Json::array();
   for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, std::move(request))) {
-    if (!answer) co_return fail_with(exception_text(answer.error()));
+    if (!answer) co_return exit_with(answer.error());
     if (answer->body.error_code != 0) {
-      co_return fail_with(exception_text(item_error(answer->body.error_code, std::nullopt)));
+      co_return exit_with(item_error(answer->body.error_code, std::nullopt));
     }
     Json directories = Json::array();
     for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));

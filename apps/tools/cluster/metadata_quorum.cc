@@ -49,12 +49,6 @@ SubcommandParser parser() {
             {}}}};
 }
 
-int fail_with(const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
-int fail_with(const client::KafkaError& error) { return fail_with(exception_text(error)); }
-
 // The error of an answer that has nothing else to say; nothing when it went well.
 template <typename Answer>
 std::optional<client::KafkaError> error_of(const Answer& answer) {
@@ -67,15 +61,15 @@ Task<int> describe(Admin& admin, bool replication, bool human_readable) {
   std::string cluster_id;
   if (!replication) {
     const auto cluster = co_await admin.describe_cluster();
-    if (!cluster) co_return fail_with(cluster.error());
+    if (!cluster) co_return exit_with(cluster.error());
     cluster_id = cluster->body.cluster_id.str();
   }
   const auto answer = co_await admin.describe_quorum();
-  if (!answer) co_return fail_with(answer.error());
+  if (!answer) co_return exit_with(answer.error());
   const auto text = replication
                         ? quorum_replication(answer->body, human_readable, admin.cluster().shard().clock().wall_ms())
                         : quorum_status(cluster_id, answer->body);
-  if (!text) co_return fail_with(text.error().message);
+  if (!text) co_return exit_with(text.error().message);
   fmt::print("{}", *text);
   co_return 0;
 }
@@ -106,7 +100,7 @@ Task<int> add(Admin& admin, const NewController& controller, Uuid directory) {
   for (const auto& listener : controller.listeners) {
     request.listeners.push_back({Text(listener.name), Text(listener.host), listener.port, {}});
   }
-  if (const auto error = error_of(co_await admin.call(std::move(request)))) co_return fail_with(*error);
+  if (const auto error = error_of(co_await admin.call(std::move(request)))) co_return exit_with(*error);
   co_return 0;
 }
 
@@ -154,9 +148,9 @@ Task<int> remove(Admin& admin, Removal removal) {
     const bool is_no_voter =
         error && (error->code == ErrorCode::kUnsupportedVersion || error->code == ErrorCode::kVoterNotFound);
     if (removal.unregister && is_no_voter) {
-      co_return fail_with(fmt::format("Failed to remove KRaft voter {}: {}{}", removal.id, error->message, instead));
+      co_return exit_with(fmt::format("Failed to remove KRaft voter {}: {}{}", removal.id, error->message, instead));
     }
-    if (error) co_return fail_with(*error);
+    if (error) co_return exit_with(*error);
   }
   fmt::print("{}KRaft controller {} with directory id {}\n", removal.dry_run ? "DRY RUN of removing " : "Removed ",
              removal.id, removal.directory.to_string());
@@ -165,7 +159,7 @@ Task<int> remove(Admin& admin, Removal removal) {
     protocol::UnregisterControllerRequest request;
     request.controller_id = removal.id;
     if (const auto error = error_of(co_await admin.call(std::move(request)))) {
-      co_return fail_with(fmt::format("Failed to unregister controller {}: {}{}", removal.id, error->message, instead));
+      co_return exit_with(fmt::format("Failed to unregister controller {}: {}{}", removal.id, error->message, instead));
     }
   }
   fmt::print("{}KRaft controller {}\n", removal.dry_run ? "DRY RUN of unregistering " : "Unregistered ", removal.id);

@@ -87,12 +87,8 @@ SubcommandParser parser() {
             {}}}};
 }
 
-int fail_with(std::string_view message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
 int fail_with(std::string_view message, const KafkaError& error) {
-  return fail_with(fmt::format("{}: {}", message, error.message));
+  return exit_with(fmt::format("{}: {}", message, error.message));
 }
 
 // Each column as wide as its widest text, and a tab behind it.
@@ -328,7 +324,7 @@ Task<int> abort_at(Admin& admin, TopicPartition partition, std::int64_t start_of
                                        std::max(each.coordinator_epoch, 0)});
     }
   }
-  co_return fail_with(fmt::format("Could not find any open transactions starting at offset {} on partition {}",
+  co_return exit_with(fmt::format("Could not find any open transactions starting at offset {} on partition {}",
                                   start_offset, name_of(partition)));
 }
 

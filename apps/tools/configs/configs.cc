@@ -250,8 +250,7 @@ Task<int> alter_quota_configs(Admin& admin, const Change& change) {
   const auto done = co_await alter_quotas(admin, {change.quotas, change.add, change.remove});
   if (!done) co_return fail_with(change, done.error());
   if (*done) co_return tell_altered(change.entity);
-  fmt::print(stderr, "{}\n", done->error().message);
-  co_return 1;
+  co_return exit_with(done->error().message);
 }
 
 Task<int> describe_quota_configs(Admin& admin, const Change& change) {

@@ -254,8 +254,7 @@ Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, cons
 
 Task<int> consume(Session session, Job& job, client::ConsumerConfig config, Consumer*& running, const int& signal) {
   if (const auto opened = job.deserializer ? job.deserializer->open(session.shards.at(0)) : Result<>(); !opened) {
-    fmt::print(stderr, "{}\n", opened.error().message);
-    co_return 1;
+    co_return exit_with(opened.error().message);
   }
   Consumer consumer(session.cluster, std::move(config));
   running = &consumer;

@@ -165,10 +165,7 @@ Task<std::optional<int>> send_lines(Producer& producer, Job& job, LineSplitter& 
     ++job.line_number;
     auto record = job.reader.read(*line);
     if (job.serializer && line->empty()) continue;
-    if (!record) {
-      fmt::print(stderr, "{}\n", record.error());
-      co_return 1;
-    }
+    if (!record) co_return exit_with(record.error());
     if (const auto done = job.serializer ? job.serializer->serialize(*record) : Result<>(); !done) {
       fmt::print(stderr, "Line {} is not sent: {}\n", job.line_number, done.error().message);
       co_return 1;
@@ -185,8 +182,7 @@ Task<std::optional<int>> send_lines(Producer& producer, Job& job, LineSplitter& 
 Task<int> produce(Session session, Job& job, client::ProducerConfig config, Producer*& running) {
   if (job.serializer) {
     if (const auto opened = co_await job.serializer->open(&session.shards.at(0), job.topic); !opened) {
-      fmt::print(stderr, "{}\n", opened.error().message);
-      co_return 1;
+      co_return exit_with(opened.error().message);
     }
   }
   const auto input = session.shards.make_io_thread("stdin");

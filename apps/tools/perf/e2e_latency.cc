@@ -191,17 +191,12 @@ void print_results(std::vector<double> latencies_ms) {
   fmt::print("Percentiles: 50th = {}, 99th = {}, 99.9th = {}\n", at(0.5), at(0.99), at(0.999));
 }
 
-int fail_with(const std::string& why) {
-  fmt::print(stderr, "{}\n", why);
-  return 1;
-}
-
 Task<int> measure(Session session, const ParsedOptions& options, client::ProducerConfig producer_config,
                   client::ConsumerConfig consumer_config) {
   client::Admin admin(session.cluster);
   const std::string topic = options.text("topic", "");
   if (const auto there = co_await create_where_missing(admin, topic); !there) {
-    co_return fail_with(exception_text(there.error()));
+    co_return exit_with(there.error());
   }
   Consumer consumer(session.cluster, std::move(consumer_config));
   Producer producer(session.cluster, std::move(producer_config));
@@ -233,7 +228,7 @@ Task<int> measure(Session session, const ParsedOptions& options, client::Produce
   if (why.empty()) print_results(std::move(latencies_ms));
   co_await producer.close();
   co_await consumer.close();
-  co_return why.empty() ? 0 : fail_with(why);
+  co_return why.empty() ? 0 : exit_with(why);
 }
 
 Checked<int> run(const ParsedOptions& options) {
@@ -258,7 +253,7 @@ Checked<int> run(const ParsedOptions& options) {
 
 int run_e2e_latency(const Arguments& arguments) {
   const auto named = with_names(arguments);
-  if (!named) return fail_with(named.error().message);
+  if (!named) return exit_with(named.error().message);
   return run_tool(parser(), *named, run);
 }
 

@@ -43,11 +43,6 @@ OptionParser parser() {
            {"hmac", Takes::kOptionalText, "", "The token's HMAC, in base64."}}};
 }
 
-int fail_with(const KafkaError& error) {
-  fmt::print(stderr, "{}\n", exception_text(error));
-  return 1;
-}
-
 template <typename Answer>
 std::optional<KafkaError> error_of(const Answer& answer) {
   if (!answer) return answer.error();
@@ -85,7 +80,7 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
   }
   for (const Principal& renewer : renewers) request.renewers.push_back({Text(renewer.type), Text(renewer.name), {}});
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   const auto& token = answer->body;
   const std::string owner = fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get());
   const std::string requester =
@@ -100,7 +95,7 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
 template <typename Request>
 Task<int> change_expiry(Admin& admin, std::string_view verb, Request request) {
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   fmt::print("Completed {} operation. New expiry date : {}", verb, date(answer->body.expiry_timestamp_ms));
   co_return 0;
 }
@@ -115,7 +110,7 @@ Task<int> describe(Admin& admin, const std::vector<Principal>& owners) {
   if (owners.empty()) request.owners.reset();
   for (const Principal& owner : owners) request.owners->push_back({Text(owner.type), Text(owner.name), {}});
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   fmt::print("Total number of tokens : {}", answer->body.tokens.size());
   print_header();
   for (const auto& token : answer->body.tokens) {
