@@ -25,6 +25,19 @@
 
 namespace dohle::coordinator {
 
+[[nodiscard]] inline protocol::JoinGroupResponse join_error(std::string_view member_id, protocol::ErrorCode error) {
+  protocol::JoinGroupResponse response;
+  response.member_id = Text(member_id);
+  response.error_code = number(error);
+  return response;
+}
+
+[[nodiscard]] inline protocol::SyncGroupResponse sync_error(protocol::ErrorCode error) {
+  protocol::SyncGroupResponse response;
+  response.error_code = number(error);
+  return response;
+}
+
 class ClassicGroups {
  public:
   ClassicGroups(GroupMap& groups, const GroupConfig& config, runtime::Random& random)

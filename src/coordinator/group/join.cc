@@ -34,13 +34,6 @@ struct ClassicGroups::Join {
 
 namespace {
 
-protocol::JoinGroupResponse join_error(std::string_view member_id, ErrorCode error) {
-  protocol::JoinGroupResponse response;
-  response.member_id = Text(member_id);
-  response.error_code = number(error);
-  return response;
-}
-
 std::string uuid_text(Uuid uuid) {
   return fmt::format("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", uuid.high >> 32U, (uuid.high >> 16U) & 0xffffU,
                      uuid.high & 0xffffU, uuid.low >> 48U, uuid.low & 0xffff'ffff'ffffULL);

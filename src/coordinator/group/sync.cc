@@ -14,12 +14,6 @@ using protocol::ErrorCode;
 
 namespace {
 
-protocol::SyncGroupResponse sync_error(ErrorCode error) {
-  protocol::SyncGroupResponse response;
-  response.error_code = number(error);
-  return response;
-}
-
 bool contradicts(const std::optional<Text>& claimed, const std::optional<std::string>& actual) {
   return claimed && actual && claimed->get() != *actual;
 }

@@ -18,19 +18,6 @@ namespace {
 
 constexpr std::int16_t kFirstVersionWithKnownIds = 4;
 
-protocol::JoinGroupResponse join_error(std::string_view member_id, ErrorCode error) {
-  protocol::JoinGroupResponse response;
-  response.member_id = Text(member_id);
-  response.error_code = number(error);
-  return response;
-}
-
-protocol::SyncGroupResponse sync_error(ErrorCode error) {
-  protocol::SyncGroupResponse response;
-  response.error_code = number(error);
-  return response;
-}
-
 std::optional<Text> own(const std::optional<Text>& text) {
   if (!text) return std::nullopt;
   return Text(text->str());

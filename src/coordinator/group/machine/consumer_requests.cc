@@ -47,12 +47,7 @@ Task<DescribedConsumerGroups> GroupCoordinator::describe_consumer_groups(std::in
     if (done) co_return std::move(*done);
     error = operation_error(done.error());
   }
-  DescribedConsumerGroups failed(group_ids.size());
-  for (std::size_t i = 0; i < group_ids.size(); ++i) {
-    failed[i].group_id = Text(group_ids[i]);
-    failed[i].error_code = number(error);
-  }
-  co_return failed;
+  co_return failed_descriptions<DescribedConsumerGroups>(group_ids, error);
 }
 
 }  // namespace dohle::coordinator

@@ -168,11 +168,7 @@ Task<protocol::JoinGroupResponse> GroupCoordinator::join_group(std::int32_t part
                            [promise](auto answer) mutable { promise.try_set(std::move(answer)); });
       return runtime::Unit{};
     });
-    if (!done) {
-      protocol::JoinGroupResponse failed;
-      failed.error_code = number(operation_error(done.error()));
-      promise.try_set(std::move(failed));
-    }
+    if (!done) promise.try_set(join_error({}, operation_error(done.error())));
     response = co_await future;
   }
   // "No protocol" is the empty string before version 7, and null from then on.
@@ -186,7 +182,6 @@ Task<protocol::JoinGroupResponse> GroupCoordinator::join_group(std::int32_t part
 Task<protocol::SyncGroupResponse> GroupCoordinator::sync_group(std::int32_t partition, RequestContext context,
                                                                const protocol::SyncGroupRequest& request) {
   auto pass = gate_.enter();
-  protocol::SyncGroupResponse response;
   std::shared_ptr<Partition> found;
   ErrorCode error = find(partition, found);
   if (error != ErrorCode::kCoordinatorNotAvailable && request.group_id.empty()) error = ErrorCode::kInvalidGroupId;
@@ -194,21 +189,14 @@ Task<protocol::SyncGroupResponse> GroupCoordinator::sync_group(std::int32_t part
   if (context.api_version >= 5 && (!request.protocol_type || !request.protocol_name)) {
     error = ErrorCode::kInconsistentGroupProtocol;
   }
-  if (error != ErrorCode::kNone) {
-    response.error_code = number(error);
-    co_return response;
-  }
+  if (error != ErrorCode::kNone) co_return sync_error(error);
   runtime::Promise<protocol::SyncGroupResponse> promise;
   auto future = promise.future();
   auto done = co_await found->runtime.run([&](Turn& turn) -> Decision<runtime::Unit> {
     found->machine->sync(turn, request, [promise](auto answer) mutable { promise.try_set(std::move(answer)); });
     return runtime::Unit{};
   });
-  if (!done) {
-    protocol::SyncGroupResponse failed;
-    failed.error_code = number(operation_error(done.error()));
-    promise.try_set(std::move(failed));
-  }
+  if (!done) promise.try_set(sync_error(operation_error(done.error())));
   co_return co_await future;
 }
 

@@ -22,4 +22,15 @@ struct GroupCoordinator::Partition {
   share::StateOperations share_state;
 };
 
+// The result of a describe request that the partition cannot serve: every group with the same error.
+template <typename Described>
+[[nodiscard]] Described failed_descriptions(const std::vector<std::string>& group_ids, protocol::ErrorCode error) {
+  Described failed(group_ids.size());
+  for (std::size_t i = 0; i < group_ids.size(); ++i) {
+    failed[i].group_id = Text(group_ids[i]);
+    failed[i].error_code = number(error);
+  }
+  return failed;
+}
+
 }  // namespace dohle::coordinator

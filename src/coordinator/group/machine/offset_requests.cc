@@ -145,12 +145,7 @@ Task<DescribedGroups> GroupCoordinator::describe_groups(std::int32_t partition, 
     if (done) co_return std::move(*done);
     error = operation_error(done.error());
   }
-  DescribedGroups failed(group_ids.size());
-  for (std::size_t i = 0; i < group_ids.size(); ++i) {
-    failed[i].group_id = Text(group_ids[i]);
-    failed[i].error_code = number(error);
-  }
-  co_return failed;
+  co_return failed_descriptions<DescribedGroups>(group_ids, error);
 }
 
 Task<DeletedGroups> GroupCoordinator::delete_groups(std::int32_t partition, RequestContext,

@@ -70,12 +70,8 @@ Task<DescribedShareGroups> GroupCoordinator::describe_share_groups(std::int32_t 
     if (done) co_return std::move(*done);
     error = operation_error(done.error());
   }
-  DescribedShareGroups failed(group_ids.size());
-  for (std::size_t i = 0; i < group_ids.size(); ++i) {
-    failed[i].group_id = Text(group_ids[i]);
-    failed[i].error_code = number(error);
-    failed[i].error_message = Text(protocol::message(error));
-  }
+  auto failed = failed_descriptions<DescribedShareGroups>(group_ids, error);
+  for (auto& group : failed) group.error_message = Text(protocol::message(error));
   co_return failed;
 }
 

@@ -46,12 +46,7 @@ Task<DescribedStreamsGroups> GroupCoordinator::describe_streams_groups(std::int3
     if (done) co_return std::move(*done);
     error = operation_error(done.error());
   }
-  DescribedStreamsGroups failed(group_ids.size());
-  for (std::size_t i = 0; i < group_ids.size(); ++i) {
-    failed[i].group_id = Text(group_ids[i]);
-    failed[i].error_code = number(error);
-  }
-  co_return failed;
+  co_return failed_descriptions<DescribedStreamsGroups>(group_ids, error);
 }
 
 }  // namespace dohle::coordinator
