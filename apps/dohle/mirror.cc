@@ -215,7 +215,7 @@ int run_mirror(const Arguments& arguments) {
     log::set_level("mirror", log::Level::kWarn);
     if (!options.has("allow-reverse")) {
       const std::vector<std::string> ids = connect::Config({}, file).list("clusters");
-      workers->front().before_tasks = [source = connect::with_prefix(file, ids[0] + "."),
+      workers->front().before_tasks = [source = settings_under(file, ids[0] + "."),
                                        target_id = ids[1]](runtime::Shard& shard) {
         return reject_reverse_mirror(shard, source, target_id);
       };

@@ -14,8 +14,8 @@ kafka::Settings client_settings(const PropertyMap& worker, std::string_view kind
     }
   }
   const std::string prefix = std::string(kind) + ".";
-  for (const auto& [key, value] : with_prefix(worker, prefix)) out[key] = value;
-  for (const auto& [key, value] : with_prefix(connector, prefix + "override.")) out[key] = value;
+  for (const auto& [key, value] : settings_under(worker, prefix)) out[key] = value;
+  for (const auto& [key, value] : settings_under(connector, prefix + "override.")) out[key] = value;
   return out;
 }
 
@@ -36,7 +36,7 @@ ConfigErrors check_clients(const PropertyMap& worker, const PropertyMap& connect
   ConfigErrors out;
   for (const std::string_view kind : {"producer", "consumer", "admin"}) {
     const std::string prefix = std::string(kind) + ".override.";
-    const PropertyMap own = with_prefix(connector, prefix);
+    const PropertyMap own = settings_under(connector, prefix);
     const bool has_reference = std::ranges::any_of(own, [](const auto& one) { return one.second.contains("${"); });
     if (own.empty() || has_reference) continue;
     const std::string why = complaint(kind, client_settings(worker, kind, connector));

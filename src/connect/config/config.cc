@@ -76,7 +76,7 @@ bool Config::flag(std::string_view key) const { return is(key, "true"); }
 bool Config::is(std::string_view key, std::string_view word) const {
   return ascii_lower(text(key)) == ascii_lower(word);
 }
-std::vector<std::string> Config::list(std::string_view key) const { return split_list(text(key)); }
+std::vector<std::string> Config::list(std::string_view key) const { return list_items(text(key)); }
 
 ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
   ConfigErrors out;
@@ -92,10 +92,6 @@ ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
   }
   return out;
 }
-
-PropertyMap with_prefix(const PropertyMap& values, std::string_view prefix) { return settings_under(values, prefix); }
-
-std::vector<std::string> split_list(std::string_view text) { return list_items(text); }
 
 std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value) {
   if (is_reference(value)) return value;

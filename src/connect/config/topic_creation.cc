@@ -21,7 +21,7 @@ std::optional<Number> number_of(const std::string& text) {
 }
 
 PropertyMap settings_of(const PropertyMap& connector, std::string_view group) {
-  return with_prefix(connector, fmt::format("{}{}.", kPrefix, group));
+  return settings_under(connector, fmt::format("{}{}.", kPrefix, group));
 }
 
 std::vector<std::string> groups_of(const PropertyMap& connector) { return Config({}, connector).list(kGroups); }
@@ -56,7 +56,7 @@ void check_group(const PropertyMap& connector, const std::string& group, ConfigE
                           (key == "replication.factor" && !number_of<std::int16_t>(value));
     if (is_wrong) wrong(key, fmt::format("is '{}'; expected a positive integer, or -1 for the broker default", value));
     if (key != "include" && key != "exclude") continue;
-    for (const std::string& pattern : split_list(value)) {
+    for (const std::string& pattern : list_items(value)) {
       if (const auto regex = JavaRegex::compile(pattern); !regex) wrong(key, "has " + regex.error().message);
     }
   }

@@ -42,7 +42,7 @@ std::chrono::milliseconds task_shutdown_timeout(const PropertyMap& worker) {
 }
 
 PropertyMap settings_of_topic(const PropertyMap& worker, const std::string& what) {
-  PropertyMap out = with_prefix(worker, what + ".storage.");
+  PropertyMap out = settings_under(worker, what + ".storage.");
   for (const char* own : {"topic", "partitions", "replication.factor", "file.filename"}) out.erase(own);
   return out;
 }

@@ -42,9 +42,9 @@ struct Named {
 template <typename P>
 std::vector<Named<P>> named(const PropertyMap& connector, std::string_view list, const std::vector<P>& plugins) {
   std::vector<Named<P>> out;
-  for (const std::string& name : split_list(text_of(connector, list))) {
+  for (const std::string& name : list_items(text_of(connector, list))) {
     std::string prefix = fmt::format("{}.{}.", list, name);
-    PropertyMap settings = with_prefix(connector, prefix);
+    PropertyMap settings = settings_under(connector, prefix);
     const P* plugin = find_class(plugins, text_of(settings, "type"));
     out.push_back({std::move(prefix), std::move(settings), plugin});
   }
@@ -87,7 +87,7 @@ void check_predicate(const Named<TransformPlugin>& transform, const std::vector<
 }
 
 void check_names(const PropertyMap& connector, std::string_view list, ConfigErrors& out) {
-  const auto names = split_list(text_of(connector, list));
+  const auto names = list_items(text_of(connector, list));
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (std::find(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(i), names[i]) !=
         names.begin() + static_cast<std::ptrdiff_t>(i)) {
@@ -124,7 +124,7 @@ ConfigErrors check_transforms(const PropertyMap& connector) {
   ConfigErrors out;
   check_names(connector, "transforms", out);
   check_names(connector, "predicates", out);
-  const auto predicates = split_list(text_of(connector, "predicates"));
+  const auto predicates = list_items(text_of(connector, "predicates"));
   for (const auto& one : named(connector, "transforms", transform_plugins())) {
     check_named(one, out);
     check_predicate(one, predicates, out);

@@ -19,7 +19,7 @@ namespace {
 void check_converter(const PropertyMap& config, const std::string& key, ConfigErrors& out) {
   const auto name = config.find(key);
   if (name == config.end() || name->second.empty()) return;
-  const PropertyMap settings = with_prefix(config, key + ".");
+  const PropertyMap settings = settings_under(config, key + ".");
   const auto converter = key == "header.converter" ? make_header_converter(name->second, settings)
                                                    : make_converter(name->second, settings, key == "key.converter");
   if (!converter) out.push_back({key, key + ": " + converter.error().message});

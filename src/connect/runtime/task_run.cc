@@ -159,7 +159,7 @@ Result<std::unique_ptr<Converter>> TaskRun::converter(std::string_view kind) con
   const PropertyMap& owner = settings_.text(key).empty() ? services_.worker : resolved_.values();
   const auto name = owner.find(key);
   if (name == owner.end()) return fail(Errc::kInvalidConfig, key + " is missing");
-  auto out = make_converter(name->second, with_prefix(owner, key + "."), kind == "key");
+  auto out = make_converter(name->second, settings_under(owner, key + "."), kind == "key");
   if (!out) return fail(out.error().code, fmt::format("{}: {}", key, out.error().message));
   return out;
 }
@@ -179,7 +179,7 @@ Result<std::unique_ptr<Converter>> TaskRun::header_converter() const {
   const PropertyMap& owner = settings_.text("header.converter").empty() ? services_.worker : resolved_.values();
   const auto name = owner.find("header.converter");
   auto out = make_header_converter(name == owner.end() ? kSimpleHeaderConverter : std::string_view(name->second),
-                                   with_prefix(owner, "header.converter."));
+                                   settings_under(owner, "header.converter."));
   if (!out) return fail(out.error().code, "header.converter: " + out.error().message);
   return out;
 }

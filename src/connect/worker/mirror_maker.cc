@@ -32,7 +32,7 @@ bool is_flow_setting(std::string_view key) {
 }
 
 PropertyMap cluster_settings(const PropertyMap& file, const std::string& cluster) {
-  PropertyMap settings = with_prefix(file, cluster + ".");
+  PropertyMap settings = settings_under(file, cluster + ".");
   for (const auto& entry : file) {
     if (mirror::is_connection_setting(entry.first)) settings.insert(entry);
   }
@@ -40,7 +40,7 @@ PropertyMap cluster_settings(const PropertyMap& file, const std::string& cluster
 }
 
 PropertyMap connector_settings(const PropertyMap& file, const std::string& source, const std::string& target) {
-  PropertyMap settings = with_prefix(file, fmt::format("{}->{}.", source, target));
+  PropertyMap settings = settings_under(file, fmt::format("{}->{}.", source, target));
   settings.erase("listeners");
   for (const auto& [side, cluster] : {std::pair("source", source), std::pair("target", target)}) {
     for (const auto& [key, value] : cluster_settings(file, cluster)) {
@@ -117,7 +117,7 @@ void warn_of_producer_settings(const PropertyMap& file, const std::string& sourc
                                std::vector<std::string>& warnings) {
   const std::string flow = fmt::format("{}->{}.", source, target);
   for (const char* prefix : {"producer.", "target.producer."}) {
-    for (const auto& [key, value] : with_prefix(file, flow + prefix)) {
+    for (const auto& [key, value] : settings_under(file, flow + prefix)) {
       if (key.starts_with("override.")) continue;
       warnings.push_back(
           fmt::format("{0}{1}{2} has no effect on copied records; use {3}.producer.{2}", flow, prefix, key, target));

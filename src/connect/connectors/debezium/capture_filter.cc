@@ -30,7 +30,7 @@ Result<std::vector<NamePatterns>> key_patterns(std::string_view setting) {
   std::vector<NamePatterns> out;
   for (const std::string& entry : split_escaped(setting, ';')) {
     const auto colon = entry.rfind(':');
-    const auto columns = colon == std::string::npos ? std::vector<std::string>() : split_list(entry.substr(colon + 1));
+    const auto columns = colon == std::string::npos ? std::vector<std::string>() : list_items(entry.substr(colon + 1));
     bool is_valid = !columns.empty();
     for (std::string& table : split_escaped(entry.substr(0, colon), ',')) {
       if (table.ends_with('$') && !table.ends_with("\\$")) table.pop_back();  // the column follows

@@ -196,7 +196,7 @@ bool is_unknown_security_key(const std::string& key, const ConfigKeys& keys, con
 void check_signals(const Config& config, ConfigErrors& out) {
   const std::string& table = config.text("signal.data.collection");
   if (table.empty()) return;
-  const auto operations = split_list(word(config, "skipped.operations"));
+  const auto operations = list_items(word(config, "skipped.operations"));
   if (!table.contains('.')) {
     out.push_back({"signal.data.collection", "signal.data.collection must be named schema.table or database.table"});
   } else if (config.flag("read.only")) {
@@ -245,7 +245,7 @@ ConfigErrors check_shared_settings(const ConfigKeys& keys, const Config& config,
   };
   for (const auto& [key, accepted] : kFixedKeys) require(key, accepted);
   require("topic.naming.strategy", topic_strategy);
-  for (const std::string& operation : split_list(word(config, "skipped.operations"))) {
+  for (const std::string& operation : list_items(word(config, "skipped.operations"))) {
     if (operation == "none" || (operation.size() == 1 && std::string_view("cudtr").contains(operation))) continue;
     out.push_back(
         {"skipped.operations", fmt::format("skipped.operations has '{}'; use c, u, d, t or none", operation)});

@@ -74,7 +74,7 @@ const SchemaRef& transaction_block_schema() {
 
 RecordStyle RecordStyle::of(const Config& config, std::string_view connector, const std::vector<Field>& source_fields) {
   std::string skipped;
-  for (const std::string& operation : split_list(word(config, "skipped.operations"))) {
+  for (const std::string& operation : list_items(word(config, "skipped.operations"))) {
     if (operation.size() == 1) skipped += operation;
   }
   return {.connector = std::string(connector),

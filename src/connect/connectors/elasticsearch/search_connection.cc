@@ -90,7 +90,7 @@ Result<http::ClientOptions> search_client_options(const Config& config) {
   const bool is_opensearch = config.all().contains("key.ignore.id.strategy");
   const std::string_view prefix = is_opensearch ? kOpenSearchSslPrefix : kElasticsearchSslPrefix;
   http::ClientOptions out;
-  DOHLE_ASSIGN(out.tls, tls_settings(Config({}, with_prefix(config.all(), prefix)), prefix));
+  DOHLE_ASSIGN(out.tls, tls_settings(Config({}, settings_under(config.all(), prefix)), prefix));
   out.tls.checks_certificate = !config.flag("connection.trust.all.certificates");
   out.max_idle_time = std::chrono::milliseconds(config.number("max.connection.idle.time.ms"));
   if (config.text("proxy.host").empty()) {

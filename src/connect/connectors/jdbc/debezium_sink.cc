@@ -114,7 +114,7 @@ Config translated_settings(const Config& config) {
                           "batch.size", "oracle.empty.as.null"}) {
     out[key] = config.text(key);
   }
-  for (const auto& [name, value] : with_prefix(config.all(), kHibernateConnection))
+  for (const auto& [name, value] : settings_under(config.all(), kHibernateConnection))
     out.emplace("connection." + name, value);
   return {jdbc_sink().keys(), std::move(out)};
 }

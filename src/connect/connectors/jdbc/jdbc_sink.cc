@@ -323,7 +323,7 @@ class JdbcSinkTask final : public SinkTask {
   }
 
   Result<> check_type(const SinkTable& table) {
-    const std::vector<std::string> types = split_list(ascii_lower(config_.text("table.types")));
+    const std::vector<std::string> types = list_items(ascii_lower(config_.text("table.types")));
     if (types.empty()) return {};
     const TableName& name = table.name();
     const auto [sql, parameters] = session_.dialect().tables("", name.size() > 1 ? name[name.size() - 2] : "");
@@ -400,7 +400,7 @@ ConfigErrors check_sink(const Config& config) {
     out.push_back({"pk.fields",
                    "pk.fields must name three columns with pk.mode=kafka: for topic, partition and offset"});
   }
-  for (const std::string& type : split_list(ascii_lower(config.text("table.types")))) {
+  for (const std::string& type : list_items(ascii_lower(config.text("table.types")))) {
     if (type == "table" || type == "partitioned table" || type == "view") continue;
     out.push_back({"table.types", "table.types has '" + type + "'; the types are TABLE, PARTITIONED TABLE, VIEW"});
   }

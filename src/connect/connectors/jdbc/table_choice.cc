@@ -21,7 +21,7 @@ std::vector<std::string> columns_in(std::string_view text) {
   text = trimmed(text);
   std::string list(text.starts_with('[') && text.ends_with(']') ? text.substr(1, text.size() - 2) : text);
   std::ranges::replace(list, '|', ',');
-  return split_list(list);
+  return list_items(list);
 }
 
 constexpr auto kTableTypes = std::to_array<std::string_view>(

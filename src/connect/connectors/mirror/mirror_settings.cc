@@ -207,9 +207,9 @@ bool is_connection_setting(std::string_view key) {
 }
 
 PropertyMap client_properties(const Config& config, std::string_view side, std::string_view kind) {
-  PropertyMap properties = with_prefix(config.all(), fmt::format("{}.{}.", side, kind));
-  properties.merge(with_prefix(config.all(), fmt::format("{}.", kind)));
-  properties.merge(with_prefix(config.all(), fmt::format("{}.cluster.", side)));
+  PropertyMap properties = settings_under(config.all(), fmt::format("{}.{}.", side, kind));
+  properties.merge(settings_under(config.all(), fmt::format("{}.", kind)));
+  properties.merge(settings_under(config.all(), fmt::format("{}.cluster.", side)));
   properties.try_emplace("client.id", fmt::format("{}->{}|{}", config.text("source.cluster.alias"),
                                                   config.text("target.cluster.alias"), config.text("name")));
   return properties;

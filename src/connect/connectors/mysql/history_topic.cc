@@ -14,7 +14,7 @@ kafka::Settings HistoryTopic::settings_of(std::string_view client) const {
   kafka::Settings out;
   out["bootstrap.servers"] = config_.text("schema.history.internal.kafka.bootstrap.servers");
   out["client.id"] = config_.text("topic.prefix") + "-schemahistory";
-  for (const auto& [key, value] : with_prefix(config_.all(), fmt::format("schema.history.internal.{}.", client))) {
+  for (const auto& [key, value] : settings_under(config_.all(), fmt::format("schema.history.internal.{}.", client))) {
     out[key] = value;
   }
   return out;

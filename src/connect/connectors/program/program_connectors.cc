@@ -52,7 +52,7 @@ const ConfigKeys& sink_keys() {
 ConfigErrors permit(const PropertyMap& worker, const Config& config) {
   const std::string& program = config.text("program");
   const auto setting = worker.find("program.path");
-  const auto paths = setting == worker.end() ? std::vector<std::string>() : split_list(setting->second);
+  const auto paths = setting == worker.end() ? std::vector<std::string>() : list_items(setting->second);
   const auto holds = [&](std::string_view path) {
     while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
     return program == path || (program.starts_with(path) && program.substr(path.size()).starts_with('/'));

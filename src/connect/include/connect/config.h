@@ -10,6 +10,7 @@
 
 #include <base/config_keys.h>
 #include <base/properties.h>
+#include <base/property_lists.h>
 #include <base/result.h>
 
 namespace dohle::connect {
@@ -38,10 +39,6 @@ class Config {
 };
 
 [[nodiscard]] ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values);
-// Those that begin with `prefix`, without it.
-[[nodiscard]] PropertyMap with_prefix(const PropertyMap& values, std::string_view prefix);
-// "a, b" as {"a", "b"}.
-[[nodiscard]] std::vector<std::string> split_list(std::string_view text);
 
 // What stands for a secret wherever settings are shown. A setting that comes back with it is as it was.
 inline constexpr std::string_view kHidden = "[hidden]";

@@ -131,7 +131,7 @@ std::string_view JdbcUrl::property(std::string_view name) const {
 Result<JdbcUrl> JdbcUrl::of(const Config& config) {
   DOHLE_ASSIGN(JdbcUrl out, parse(config.text("connection.url")));
   ConnectionSettings properties;
-  for (const auto& [name, value] : with_prefix(config.all(), "connection.")) {
+  for (const auto& [name, value] : settings_under(config.all(), "connection.")) {
     if (is_driver_property("connection." + name)) properties.emplace_back(name, value);
   }
   // The last value counts. The drivers of MySQL, Oracle and SQL Server prefer the properties, the others the URL.

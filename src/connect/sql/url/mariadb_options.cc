@@ -107,7 +107,7 @@ MariaDbTls tls_options_of(UrlParameters& parameters, bool is_connector_j) {
     const auto versions = parameters.text(name);
     if (!versions) continue;
     // As in Connector/J, older versions in the list are skipped.
-    std::vector<std::string> known = split_list(*versions);
+    std::vector<std::string> known = list_items(*versions);
     std::erase_if(known, [](const std::string& version) { return version != "TLSv1.2" && version != "TLSv1.3"; });
     if (known.empty()) parameters.reject(name, "must include TLSv1.2 or TLSv1.3");
     out.versions = fmt::format("{}", fmt::join(known, ","));
