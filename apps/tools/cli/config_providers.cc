@@ -183,7 +183,7 @@ Result<PropertyMap> resolve_variables(PropertyMap properties, const ConfigSource
   if (named == properties.end()) return properties;
   Providers providers;
   for (const std::string& name : split(named->second, ',')) {
-    const std::string trimmed(trim(name));
+    const std::string trimmed(trimmed_setting(name));
     DOHLE_ASSIGN(providers[trimmed], make_provider(trimmed, properties, sources));
   }
   for (auto& [key, value] : properties) {

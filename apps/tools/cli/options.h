@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include <base/property_lists.h>
+
 #include "cli/arguments.h"
 
 namespace dohle::app {
@@ -79,7 +81,6 @@ class OptionParser {
 // "a,b,,c" without the empty ones.
 [[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
 [[nodiscard]] std::string join(const std::vector<std::string>& parts, std::string_view separator);
-[[nodiscard]] std::string_view trim(std::string_view text);
 // The whole text as a decimal number.
 [[nodiscard]] std::optional<std::int64_t> parse_number(std::string_view text);
 

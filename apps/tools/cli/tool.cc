@@ -264,7 +264,7 @@ Checked<int> with_admin(const client::Properties& properties, const std::functio
 
 Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
   std::string text;
-  for (const char c : trim(pattern)) {
+  for (const char c : trimmed_setting(pattern)) {
     if (c != ' ') text += c == ',' ? '|' : c;
   }
   const auto unquoted = text.find_first_not_of("\"'");

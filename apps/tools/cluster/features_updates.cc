@@ -26,12 +26,13 @@ Checked<std::pair<std::string, std::int16_t>> feature_and_level(const std::strin
   if (equals == std::string::npos) {
     return complain(fmt::format("Can't parse feature=level string {}: equals sign not found.", text));
   }
-  const std::string_view level = trim(std::string_view(text).substr(equals + 1));
+  const std::string_view level = trimmed_setting(std::string_view(text).substr(equals + 1));
   const auto number = parse_number(level);
   if (!number || !std::in_range<std::int16_t>(*number)) {
     return complain(fmt::format("Can't parse feature=level string {}: unable to parse {} as a short.", text, level));
   }
-  return std::pair(std::string(trim(std::string_view(text).substr(0, equals))), static_cast<std::int16_t>(*number));
+  return std::pair(std::string(trimmed_setting(std::string_view(text).substr(0, equals))),
+                   static_cast<std::int16_t>(*number));
 }
 
 Checked<FeatureUpdates> feature_updates(std::string_view command, const ParsedOptions& options) {

@@ -142,7 +142,7 @@ std::vector<std::string> list_of(const client::Properties& properties, std::stri
   std::vector<std::string> out;
   const std::string* text = find(properties, key);
   if (text == nullptr) return out;
-  for (const std::string& item : split(*text, ',')) out.emplace_back(trim(item));
+  for (const std::string& item : split(*text, ',')) out.emplace_back(trimmed_setting(item));
   return out;
 }
 
@@ -180,7 +180,7 @@ std::string NewController::Listener::text() const { return listener_text(name, h
 Checked<NewController> new_controller(const client::Properties& properties) {
   const std::string* id = find(properties, "node.id");
   if (id == nullptr) return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
-  const auto number = parse_number(trim(*id));
+  const auto number = parse_number(trimmed_setting(*id));
   if (!number || *number > std::numeric_limits<std::int32_t>::max()) {
     return complain(fmt::format("node.id must be a number, and is {}", *id));
   }

@@ -211,7 +211,7 @@ Checked<client::Properties> additions(const ParsedOptions& options, const std::s
       }
       std::string value = one.substr(equals + 1);
       std::erase_if(value, [](char c) { return c == '[' || c == ']'; });
-      out[std::string(trim(std::string_view(one).substr(0, equals)))] = std::string(trim(value));
+      out[std::string(trimmed_setting(std::string_view(one).substr(0, equals)))] = std::string(trimmed_setting(value));
     }
   }
   for (const auto& [key, value] : out) {
@@ -401,7 +401,7 @@ Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
   DOHLE_ASSIGN(auto add, additions(options, command_line));
   Change change{entities.front(), {}, std::move(add), {}, command_line};
   for (const std::string& list : options.all("delete-config")) {
-    for (const std::string& name : split(list, ',')) change.remove.emplace_back(trim(name));
+    for (const std::string& name : split(list, ',')) change.remove.emplace_back(trimmed_setting(name));
   }
   if (is_quota_type(change.entity)) {
     for (const Entity& one : entities) change.quotas.push_back({std::string(one.type->name), one.name});

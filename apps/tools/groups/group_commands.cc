@@ -84,7 +84,7 @@ Checked<std::vector<std::string>> choose(std::string_view text, std::string_view
   };
   std::vector<std::string> out;
   for (const std::string& one : split(text, ',')) {
-    const auto found = std::ranges::find(valid, lower(trim(one)), lower);
+    const auto found = std::ranges::find(valid, lower(trimmed_setting(one)), lower);
     if (found == valid.end()) {
       return complain_with_usage(
           fmt::format("Invalid {} list '{}'. Valid {} are: {}", one_list, text, what, join(valid, ", ")));

@@ -30,7 +30,7 @@ std::vector<std::string> fields_of(std::string_view line, char separator) {
       out.back() += c;
     }
   }
-  for (auto& field : out) field = std::string(trim(field));
+  for (auto& field : out) field = std::string(trimmed_setting(field));
   while (out.size() > kPlainFields && out.back().empty()) out.pop_back();
   return out;
 }

@@ -47,7 +47,7 @@ OptionParser parser() {
 }
 
 std::string in_case(std::string_view text, int (*convert)(int)) {
-  std::string out(trim(text));
+  std::string out(trimmed_setting(text));
   for (char& c : out) c = static_cast<char>(convert(static_cast<unsigned char>(c)));
   return out;
 }

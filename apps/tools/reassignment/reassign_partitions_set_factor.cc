@@ -41,7 +41,7 @@ Checked<std::set<std::string>> chosen_topics(const ParsedOptions& options, const
   if (!options.has("topics")) return out;
   out.clear();
   for (const std::string& text : split(options.text("topics", ""), ',')) {
-    const std::string topic(trim(text));
+    const std::string topic(trimmed_setting(text));
     if (!there.contains(topic)) return failed(fmt::format("Topic {} not found.", topic));
     out.insert(topic);
   }

@@ -48,7 +48,7 @@ std::set<AclOperation> allowed_on(AclResource resource) {
 
 std::vector<std::string> hosts(const ParsedOptions& options, std::string_view option) {
   std::vector<std::string> out;
-  for (const std::string& host : options.all(option)) out.emplace_back(trim(host));
+  for (const std::string& host : options.all(option)) out.emplace_back(trimmed_setting(host));
   if (out.empty()) out.emplace_back(kEverywhere);
   return out;
 }
@@ -74,7 +74,7 @@ std::set<AclEntry> entries(const ParsedOptions& options, const Who& who, const s
 
 std::set<AclOperation> operations_of(const ParsedOptions& options) {
   std::set<AclOperation> out;
-  for (const std::string& name : options.all("operation")) out.insert(operation_named(trim(name)));
+  for (const std::string& name : options.all("operation")) out.insert(operation_named(trimmed_setting(name)));
   if (out.empty()) out.insert(kAll);
   return out;
 }
@@ -127,7 +127,7 @@ std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern
       {"delegation-token", AclResource::kDelegationToken},
       {"user-principal", AclResource::kUser}};
   for (const auto& [option, type] : kinds) {
-    for (const std::string& name : options.all(option)) out.insert({type, std::string(trim(name)), pattern});
+    for (const std::string& name : options.all(option)) out.insert({type, std::string(trimmed_setting(name)), pattern});
   }
   if (pattern == AclPattern::kLiteral && options.count({"cluster", "idempotent"}) > 0) {
     out.insert({AclResource::kCluster, std::string(kClusterName), AclPattern::kLiteral});

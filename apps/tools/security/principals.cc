@@ -7,7 +7,7 @@ namespace dohle::app {
 Checked<std::vector<Principal>> parse_principals(const std::vector<std::string>& texts) {
   std::vector<Principal> out;
   for (const std::string& text : texts) {
-    const std::string_view trimmed = trim(text);
+    const std::string_view trimmed = trimmed_setting(text);
     const auto colon = trimmed.find(':');
     if (colon == std::string_view::npos) {
       return complain(fmt::format("expected a string in format principalType:principalName but got {}", trimmed));

@@ -1,6 +1,7 @@
 #include <array>
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <protocol/json.h>
 #include <security/acl.h>
 
@@ -38,11 +39,7 @@ std::string entity_text(const std::vector<std::pair<std::string, std::optional<s
   return join(out, "_");
 }
 
-std::string hex(Bytes bytes) {
-  std::string out;
-  for (const std::uint8_t byte : bytes) out += fmt::format("{:02x}", byte);
-  return out;
-}
+std::string hex(Bytes bytes) { return fmt::format("{:02x}", fmt::join(bytes, "")); }
 
 std::string token_text(const metadata::DelegationToken& token) {
   return fmt::format(

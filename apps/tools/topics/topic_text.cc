@@ -51,7 +51,7 @@ std::expected<std::vector<std::vector<std::int32_t>>, std::string> parse_replica
   for (const std::string& partition : split(text, ',')) {
     auto& brokers = out.emplace_back();
     for (const std::string& broker : split(partition, ':')) {
-      const auto id = parse_number(trim(broker));
+      const auto id = parse_number(trimmed_setting(broker));
       if (!id) return std::unexpected(fmt::format("For input string: \"{}\"", broker));
       const auto as_id = static_cast<std::int32_t>(*id);
       if (std::ranges::find(brokers, as_id) != brokers.end()) {

@@ -150,13 +150,13 @@ Answer<protocol::CreateTopicsRequest> creation_of(const ParsedOptions& options) 
   const auto refuse = [](std::string message) { return client::failure(ErrorCode::kInvalidRequest, message); };
   for (const std::string& text : options.all("config")) {
     const auto equals = text.find('=');
-    if (equals == std::string::npos || trim(text.substr(equals + 1)).empty()) {
+    if (equals == std::string::npos || trimmed_setting(text.substr(equals + 1)).empty()) {
       return refuse(
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
     }
     auto& config = topic.configs.emplace_back();
-    config.name = Text(trim(std::string_view(text).substr(0, equals)));
-    config.value = Text(trim(std::string_view(text).substr(equals + 1)));
+    config.name = Text(trimmed_setting(std::string_view(text).substr(0, equals)));
+    config.value = Text(trimmed_setting(std::string_view(text).substr(equals + 1)));
   }
   topic.num_partitions = static_cast<std::int32_t>(options.number("partitions", -1));
   const std::int64_t factor = options.number("replication-factor", -1);

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
+
 namespace dohle::broker::config {
 namespace {
 
@@ -23,19 +25,6 @@ constexpr std::array<std::string_view, 3> kClusterWideOfListener = {"max.connect
                                                                     "num.network.threads"};
 constexpr std::array<std::string_view, 4> kThreadCounts = {"num.io.threads", "num.replica.fetchers",
                                                            "num.recovery.threads.per.data.dir", "background.threads"};
-
-// At plain commas, as Java's String.split: empty parts at the end vanish.
-std::vector<std::string> split_plain(std::string_view text) {
-  std::vector<std::string> out;
-  while (true) {
-    const auto comma = text.find(',');
-    out.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
-  }
-  while (out.size() > 1 && out.back().empty()) out.pop_back();
-  return out;
-}
 
 // A limit that the broker sets on a group's setting.
 struct GroupLimit {
@@ -193,9 +182,9 @@ Result<> apply_alterations(Table table, std::span<const Alteration> alterations,
     if (setting->type != ValueType::kList)
       return invalid(fmt::format("configuration {} is not a list: APPEND and SUBTRACT do not apply", name));
     const auto at = values.find(name);
-    auto items = split_plain(at != values.end() ? std::string_view(at->second) : setting->fallback.value_or(""));
+    auto items = split_at_commas(at != values.end() ? std::string_view(at->second) : setting->fallback.value_or(""));
     std::erase(items, "");
-    for (const auto& item : split_plain(*alteration.value)) {
+    for (const auto& item : split_at_commas(*alteration.value)) {
       const auto same = std::ranges::find(items, item);
       if (alteration.operation == AlterOperation::kSubtract) {
         if (same != items.end()) items.erase(same);

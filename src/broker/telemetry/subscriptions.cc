@@ -8,6 +8,7 @@
 
 #include <base/crc32c.h>
 #include <base/log.h>
+#include <base/trim.h>
 #include <broker/config/setting.h>
 #include <broker/config/value.h>
 
@@ -17,12 +18,6 @@ namespace {
 using config::Values;
 
 constexpr std::string_view kAllMetrics = "*";
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 std::optional<JavaRegex> compile(std::string_view subscription, std::string_view pattern) {
   auto out = JavaRegex::compile(pattern);
@@ -53,8 +48,8 @@ Subscriptions::Subscriptions(const metadata::ConfigsImage& configs) {
     for (const std::string_view pair : values->get_list("match")) {
       const auto equals = pair.find('=');
       if (equals == std::string_view::npos) continue;
-      row.match[std::string(trimmed(pair.substr(0, equals)))] =
-          compile(resource.name, trimmed(pair.substr(equals + 1)));
+      row.match[std::string(trimmed(pair.substr(0, equals), " \t"))] =
+          compile(resource.name, trimmed(pair.substr(equals + 1), " \t"));
     }
   }
 }

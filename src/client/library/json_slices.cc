@@ -1,17 +1,10 @@
 #include "json_slices.h"
 
 #include <base/json.h>
+#include <base/trim.h>
 
 namespace dohle::v1::detail {
 namespace {
-
-constexpr std::string_view kBlanks = " \t\r\n";
-
-std::string_view trimmed(std::string_view text) {
-  const auto first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
 
 // The end of the string that begins there, behind its second quote.
 std::size_t end_of_string(std::string_view json, std::size_t begin) {

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/trim.h>
 #include <image/record_codec.h>
 #include <protocol/messages/feature_level_record.h>
 #include <storage_format/scram_arguments.h>
@@ -21,12 +22,6 @@ std::unexpected<Error> refuse(fmt::format_string<Args...> format, Args&&... args
   return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
 }
 
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
-
 Result<FeatureLevels> parse_levels(const std::vector<std::string>& arguments) {
   FeatureLevels out;
   for (const std::string& argument : arguments) {
@@ -34,12 +29,12 @@ Result<FeatureLevels> parse_levels(const std::vector<std::string>& arguments) {
     if (equals == std::string::npos) {
       return refuse("Can't parse feature=level string {}: equals sign not found.", argument);
     }
-    const std::string_view level_text = trimmed(std::string_view(argument).substr(equals + 1));
+    const std::string_view level_text = trimmed(std::string_view(argument).substr(equals + 1), " ");
     const auto level = parse_number<std::int16_t>(level_text);
     if (!level) {
       return refuse("Can't parse feature=level string {}: unable to parse {} as a short.", argument, level_text);
     }
-    out[std::string(trimmed(std::string_view(argument).substr(0, equals)))] = *level;
+    out[std::string(trimmed(std::string_view(argument).substr(0, equals), " "))] = *level;
   }
   return out;
 }
@@ -188,7 +183,7 @@ Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::str
   std::size_t from = 0;
   while (from <= text.size()) {
     const std::size_t comma = std::min(text.find(',', from), text.size());
-    const std::string_view part = trimmed(text.substr(from, comma - from));
+    const std::string_view part = trimmed(text.substr(from, comma - from), " ");
     from = comma + 1;
     if (part.empty()) continue;
     DOHLE_ASSIGN(raft::Voter voter, parse_voter(part, listener));

@@ -12,11 +12,7 @@
 namespace dohle {
 
 // Without the whitespace that a .properties file can have around a value.
-[[nodiscard]] inline std::string_view trimmed_setting(std::string_view value) {
-  constexpr std::string_view kWhitespace = " \t\r\n\f";
-  value.remove_prefix(std::min(value.find_first_not_of(kWhitespace), value.size()));
-  return value.substr(0, value.find_last_not_of(kWhitespace) + 1);
-}
+[[nodiscard]] inline std::string_view trimmed_setting(std::string_view value) { return trimmed(value, " \t\r\n\f"); }
 
 // The items between commas, trimmed. Empty ones are left out.
 [[nodiscard]] inline std::vector<std::string> list_items(std::string_view list) {
@@ -27,6 +23,19 @@ namespace dohle {
     if (!trimmed_setting(item).empty()) items.emplace_back(trimmed_setting(item));
   }
   return items;
+}
+
+// Like Java's String.split(","): items are not trimmed, and only the empty ones at the end are left out.
+[[nodiscard]] inline std::vector<std::string> split_at_commas(std::string_view text) {
+  std::vector<std::string> out;
+  while (true) {
+    const auto comma = text.find(',');
+    out.emplace_back(text.substr(0, comma));
+    if (comma == std::string_view::npos) break;
+    text.remove_prefix(comma + 1);
+  }
+  while (out.size() > 1 && out.back().empty()) out.pop_back();
+  return out;
 }
 
 // The settings whose names begin with `prefix`, without it.

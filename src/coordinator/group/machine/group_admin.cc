@@ -4,6 +4,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/trim.h>
 
 #include "group/machine/group_machine.h"
 
@@ -12,13 +13,6 @@ namespace dohle::coordinator {
 using protocol::ErrorCode;
 
 namespace {
-
-std::string trimmed(std::string text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.erase(0, std::min(text.find_first_not_of(kBlanks), text.size()));
-  text.erase(text.find_last_not_of(kBlanks) + 1);
-  return text;
-}
 
 protocol::DescribeGroupsResponse::DescribedGroup describe_classic(const ClassicGroup& group) {
   protocol::DescribeGroupsResponse::DescribedGroup out;
@@ -64,7 +58,7 @@ std::vector<protocol::DescribeGroupsResponse::DescribedGroup> GroupMachine::desc
 void GroupMachine::list(const protocol::ListGroupsRequest& filter,
                         std::vector<protocol::ListGroupsResponse::ListedGroup>& out) {
   std::set<std::string> states;
-  for (const auto& state : filter.states_filter) states.insert(trimmed(ascii_lower(state)));
+  for (const auto& state : filter.states_filter) states.insert(ascii_lower(trimmed(state)));
   const auto wants_type = [&](std::string_view type) {
     return filter.types_filter.empty() ||
            std::ranges::any_of(filter.types_filter, [&](const Text& each) { return ascii_lower(each) == type; });

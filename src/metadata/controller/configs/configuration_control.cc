@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/property_lists.h>
 #include <protocol/messages/clear_elr_record.h>
 #include <protocol/messages/config_record.h>
 
@@ -33,26 +34,9 @@ protocol::ConfigRecord config_record(const ConfigResource& resource, std::string
   return record;
 }
 
-// Like Java's split: empty parts at the end do not count.
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> out;
-  std::size_t from = 0;
-  while (true) {
-    const std::size_t comma = text.find(',', from);
-    out.emplace_back(text.substr(from, comma == std::string_view::npos ? comma : comma - from));
-    if (comma == std::string_view::npos) break;
-    from = comma + 1;
-  }
-  while (out.size() > 1 && out.back().empty()) out.pop_back();
-  return out;
-}
-
 std::vector<std::string> split_trimmed(std::string_view text) {
-  std::vector<std::string> out = split(text);
-  for (std::string& part : out) {
-    part.erase(0, part.find_first_not_of(" \t"));
-    part.erase(part.find_last_not_of(" \t") + 1);
-  }
+  std::vector<std::string> out = split_at_commas(text);
+  for (std::string& part : out) part = std::string(trimmed(part, " \t"));
   return out;
 }
 
@@ -101,9 +85,9 @@ ApiError ConfigurationControl::alter_incrementally(const ControlView& view, cons
         }
         if (!change.value) return {ErrorCode::kInvalidRequest, fmt::format("No value to change key {} with.", name)};
         std::vector<std::string> parts =
-            split(before ? *before : validator_.default_value(resource.type, name).value_or(""));
+            split_at_commas(before ? *before : validator_.default_value(resource.type, name).value_or(""));
         std::erase(parts, "");
-        for (std::string& part : split(*change.value)) {
+        for (std::string& part : split_at_commas(*change.value)) {
           if (change.operation == ConfigOperation::kSubtract) {
             if (const auto found = std::ranges::find(parts, part); found != parts.end()) parts.erase(found);
           } else if (std::ranges::find(parts, part) == parts.end()) {
