@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <client/admin.h>
 #include <client/cluster.h>
 #include <connect/connector.h>

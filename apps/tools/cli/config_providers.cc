@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 

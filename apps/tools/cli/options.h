@@ -9,8 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include <base/property_lists.h>
-
 #include "cli/arguments.h"
 
 namespace dohle::app {

@@ -8,6 +8,7 @@
 
 #include <base/log.h>
 #include <base/properties.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>

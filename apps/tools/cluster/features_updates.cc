@@ -1,5 +1,6 @@
 #include "cluster/features_updates.h"
 
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <metadata/features.h>
 

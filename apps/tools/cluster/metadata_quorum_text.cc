@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 
+#include <base/property_lists.h>
 #include <broker/config/listeners.h>
 #include <fmt/core.h>
 

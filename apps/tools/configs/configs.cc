@@ -3,6 +3,7 @@
 #include <array>
 #include <set>
 
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/list_config_resources_request.h>
 #include <protocol/messages/list_config_resources_response.h>

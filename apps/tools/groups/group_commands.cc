@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/duration.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/delete_groups_request.h>
 #include <protocol/messages/delete_groups_response.h>

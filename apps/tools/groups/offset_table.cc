@@ -5,6 +5,8 @@
 
 #include <fmt/core.h>
 
+#include <base/property_lists.h>
+
 #include "cli/options.h"
 
 namespace dohle::app {

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <client/share_consumer.h>
 #include <fmt/core.h>
 

@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include <base/property_lists.h>
+
 #include "reassignment/reassign_partitions_actions.h"
 #include "reassignment/reassign_partitions_wait.h"
 

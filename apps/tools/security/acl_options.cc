@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 
 #include "security/principals.h"

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <base/property_lists.h>
+
 namespace dohle::app {
 
 Checked<std::vector<Principal>> parse_principals(const std::vector<std::string>& texts) {

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>

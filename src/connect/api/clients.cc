@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <base/property_lists.h>
+
 namespace dohle::connect {
 
 kafka::Settings client_settings(const PropertyMap& worker, std::string_view kind, const PropertyMap& connector) {

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include <base/property_lists.h>
 #include <base/trim.h>
 
 namespace dohle::connect {

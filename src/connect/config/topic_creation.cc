@@ -5,6 +5,7 @@
 
 #include <base/ascii.h>
 #include <base/java_regex.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {

@@ -4,6 +4,7 @@
 #include <array>
 #include <iterator>
 
+#include <base/property_lists.h>
 #include <http/rest_options.h>
 
 namespace dohle::connect {

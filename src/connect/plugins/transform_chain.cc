@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <connect/plugins.h>
 #include <fmt/format.h>
 

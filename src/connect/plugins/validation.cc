@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include <base/java_regex.h>
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <connect/converter.h>
 #include <connect/plugins.h>

@@ -8,6 +8,7 @@
 
 #include <base/backoff.h>
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <connect/plugins.h>
 
 #include "plugins/header_converter.h"

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <client/client_config.h>
 #include <connect/plugins.h>
 #include <fmt/format.h>

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
+
 namespace dohle::connect::debezium {
 namespace {
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
 #include <base/topic_name.h>
 #include <base/trim.h>
 

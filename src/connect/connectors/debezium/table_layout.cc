@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <base/property_lists.h>
 
 #include "connectors/debezium/shared_settings.h"
 

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
+
 namespace dohle::connect {
 namespace {
 

@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include <base/property_lists.h>
+
 #include "connectors/jdbc/debezium_records.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"

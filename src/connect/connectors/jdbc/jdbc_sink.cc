@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "connectors/jdbc/database_session.h"

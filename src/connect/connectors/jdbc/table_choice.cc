@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include <base/property_lists.h>
 #include <client/client_config.h>
 #include <fmt/format.h>
 

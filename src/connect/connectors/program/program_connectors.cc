@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <connect/json_text.h>
 #include <runtime/live/program.h>
 

@@ -10,7 +10,6 @@
 
 #include <base/config_keys.h>
 #include <base/properties.h>
-#include <base/property_lists.h>
 #include <base/result.h>
 
 namespace dohle::connect {

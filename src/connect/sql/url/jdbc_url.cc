@@ -4,6 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include <base/property_lists.h>
+
 #include "sql/url/odbc_url.h"
 #include "sql/url/postgres_options.h"
 

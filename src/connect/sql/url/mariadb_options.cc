@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "sql/types/time_zone.h"
