@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::ListPartitionReassignmentsResponse> handle_list_partition_reassignments(
     RequestContext& ctx, const protocol::ListPartitionReassignmentsRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::ListPartitionReassignmentsResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

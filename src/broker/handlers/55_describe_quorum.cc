@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::DescribeQuorumResponse> handle_describe_quorum(RequestContext& ctx,
                                                                 const protocol::DescribeQuorumRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::DescribeQuorumResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

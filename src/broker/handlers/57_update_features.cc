@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::UpdateFeaturesResponse> handle_update_features(RequestContext& ctx,
                                                                 const protocol::UpdateFeaturesRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::UpdateFeaturesResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::UnregisterBrokerResponse> handle_unregister_broker(RequestContext& ctx,
                                                                     const protocol::UnregisterBrokerRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::UnregisterBrokerResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

@@ -25,19 +25,8 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
     RequestContext& ctx, const protocol::ConsumerGroupDescribeRequest& request, const Access& access,
     ShardGroups& groups) {
   protocol::ConsumerGroupDescribeResponse response;
-  std::vector<std::string> group_ids;
-  const bool served = serves_consumer_protocol(ctx, groups);
-  for (const auto& group : request.group_ids) {
-    if (!served) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kUnsupportedVersion);
-    } else if (!access.allows_group(AclOperation::kDescribe, group)) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kGroupAuthorizationFailed);
-    } else if (group.empty()) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kInvalidGroupId);
-    } else {
-      group_ids.push_back(group.str());
-    }
-  }
+  auto group_ids =
+      describable_groups(request.group_ids, serves_consumer_protocol(ctx, groups), access, response.groups);
   auto described = co_await groups.router().describe_consumer_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (!may_describe_assigned_topics(access, group)) {

@@ -1,7 +1,7 @@
 // ShareGroupDescribe (77): epochs, members and assignments of share groups (KIP-932).
 #include <algorithm>
 #include <map>
-#include <string_view>
+#include <string>
 
 #include <protocol/messages/share_group_describe_request.h>
 
@@ -28,17 +28,9 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
   protocol::ShareGroupDescribeResponse response;
   std::vector<std::string> group_ids;
   // A description can be far larger than its group id, so it is sent once. An error is repeated, as in Kafka.
-  std::map<std::string_view, std::size_t> times_named;
-  for (const auto& group : request.group_ids) {
-    if (!serves_share_groups(ctx)) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kUnsupportedVersion);
-    } else if (!access.allows_group(AclOperation::kDescribe, group)) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kGroupAuthorizationFailed);
-    } else if (group.empty()) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kInvalidGroupId);
-    } else if (++times_named[group.get()] == 1) {
-      group_ids.push_back(group.str());
-    }
+  std::map<std::string, std::size_t> times_named;
+  for (const auto& group : describable_groups(request.group_ids, serves_share_groups(ctx), access, response.groups)) {
+    if (++times_named[group] == 1) group_ids.push_back(group);
   }
   auto described = co_await groups.router().describe_share_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
@@ -51,7 +43,7 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
       group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
     }
     if (group.error_code != 0)
-      response.groups.insert(response.groups.end(), times_named.at(group.group_id.get()) - 1, group);
+      response.groups.insert(response.groups.end(), times_named.at(group.group_id.str()) - 1, group);
     response.groups.push_back(std::move(group));
   }
   co_return response;

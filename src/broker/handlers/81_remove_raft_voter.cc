@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::RemoveRaftVoterResponse> handle_remove_raft_voter(RequestContext& ctx,
                                                                    const protocol::RemoveRaftVoterRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::RemoveRaftVoterResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

@@ -14,19 +14,7 @@ Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
     ShardGroups& groups) {
   constexpr std::int8_t kDescriptionNotStored = 1;
   protocol::StreamsGroupDescribeResponse response;
-  std::vector<std::string> group_ids;
-  const bool served = serves_streams_protocol(ctx, groups);
-  for (const auto& group : request.group_ids) {
-    if (!served) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kUnsupportedVersion);
-    } else if (!access.allows_group(AclOperation::kDescribe, group)) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kGroupAuthorizationFailed);
-    } else if (group.empty()) {
-      add_group_error(response.groups, group, protocol::ErrorCode::kInvalidGroupId);
-    } else {
-      group_ids.push_back(group.str());
-    }
-  }
+  auto group_ids = describable_groups(request.group_ids, serves_streams_protocol(ctx, groups), access, response.groups);
   auto described = co_await groups.router().describe_streams_groups(group_context(ctx), std::move(group_ids));
   for (auto& group : described) {
     if (group.topology && group.topology->subtopologies &&

@@ -8,12 +8,7 @@ namespace dohle::broker {
 
 Answer<protocol::UnregisterControllerResponse> handle_unregister_controller(
     RequestContext& ctx, const protocol::UnregisterControllerRequest& request) {
-  return forward_to_controller(ctx, request, AnswerOnce::kKnown, [](protocol::ErrorCode error) {
-    protocol::UnregisterControllerResponse refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  return forward_to_controller(ctx, request, AnswerOnce::kKnown);
 }
 
 }  // namespace dohle::broker

@@ -49,4 +49,15 @@ Answer<typename Request::Response> forward_to_controller(RequestContext& ctx, co
                                                           : protocol::ErrorCode::kNotController);
 }
 
+// For responses that report an unreachable controller in their top-level error code and message.
+template <typename Request>
+Answer<typename Request::Response> forward_to_controller(RequestContext& ctx, const Request& request, AnswerOnce once) {
+  return forward_to_controller(ctx, request, once, [](protocol::ErrorCode error) {
+    typename Request::Response refused;
+    refused.error_code = number(error);
+    refused.error_message = Text(protocol::message(error));
+    return refused;
+  });
+}
+
 }  // namespace dohle::broker

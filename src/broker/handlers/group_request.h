@@ -29,6 +29,25 @@ void add_group_error(std::vector<Row>& rows, std::string_view group_id, protocol
   row.error_code = number(error);
 }
 
+// Returns the groups of a describe request that go to the coordinator, and adds an error to `rows` for each other one.
+template <typename Row>
+[[nodiscard]] std::vector<std::string> describable_groups(const std::vector<Text>& requested, bool is_served,
+                                                          const Access& access, std::vector<Row>& rows) {
+  std::vector<std::string> group_ids;
+  for (const Text& group : requested) {
+    if (!is_served) {
+      add_group_error(rows, group, protocol::ErrorCode::kUnsupportedVersion);
+    } else if (!access.allows_group(AclOperation::kDescribe, group)) {
+      add_group_error(rows, group, protocol::ErrorCode::kGroupAuthorizationFailed);
+    } else if (group.empty()) {
+      add_group_error(rows, group, protocol::ErrorCode::kInvalidGroupId);
+    } else {
+      group_ids.push_back(group.str());
+    }
+  }
+  return group_ids;
+}
+
 // The consumer protocol (KIP-848) needs group.version 1, and may be switched off.
 [[nodiscard]] inline bool serves_consumer_protocol(RequestContext& ctx, ShardGroups& groups) {
   return groups.serves_consumer_protocol() && ctx.here.image()->features().level(metadata::kGroupFeature) >= 1;
