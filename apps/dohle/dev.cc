@@ -1,5 +1,4 @@
 // dohle dev: a broker for development and tests. No configuration, a temporary directory, gone without a trace on exit.
-#include <charconv>
 #include <cstdio>
 #include <iostream>
 #include <sstream>

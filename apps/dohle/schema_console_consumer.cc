@@ -7,7 +7,6 @@
 
 #include <base/check.h>
 #include <base/config_keys.h>
-#include <fmt/format.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <registry/registry_client.h>
 

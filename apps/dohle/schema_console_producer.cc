@@ -1,7 +1,6 @@
 // kafka-avro-console-producer and its JSON Schema and Protobuf variants: the console producer with a serializer that
 // writes lines of JSON with a schema from a Schema Registry.
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include <client/transformer.h>
 
-#include <algorithm>
 #include <utility>
 
 #include <base/log.h>

@@ -1,10 +1,7 @@
 #include <http/server.h>
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <fmt/format.h>
 
 #include <base/check.h>
 #include <base/log.h>

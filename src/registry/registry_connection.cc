@@ -1,6 +1,5 @@
 #include <registry/registry_connection.h>
 
-#include <algorithm>
 #include <ranges>
 #include <set>
 

@@ -9,7 +9,6 @@
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_producers_request.h>
-#include <protocol/messages/describe_producers_response.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/list_offsets_request.h>

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <base/check.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 

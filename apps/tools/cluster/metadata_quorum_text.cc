@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <limits>
-#include <optional>
 
 #include <base/property_lists.h>
 #include <broker/config/listeners.h>

@@ -18,7 +18,6 @@ namespace dohle::app {
 using client::Admin;
 using client::Answer;
 using client::KafkaError;
-using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {

@@ -4,7 +4,6 @@
 #include <array>
 #include <charconv>
 #include <limits>
-#include <map>
 
 #include <base/java_regex.h>
 #include <broker/config/value.h>

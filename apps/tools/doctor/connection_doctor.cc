@@ -1,6 +1,5 @@
 #include "doctor/connection_doctor.h"
 
-#include <algorithm>
 #include <cctype>
 #include <optional>
 #include <string>

@@ -1,7 +1,6 @@
 // kafka-streams-groups: list, describe and delete streams groups (KIP-1071), and reset or delete their offsets.
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>

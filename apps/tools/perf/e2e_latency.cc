@@ -1,7 +1,6 @@
 // kafka-e2e-latency: how long a record takes from a producer to a consumer, one after the other.
 #include <algorithm>
 #include <chrono>
-#include <limits>
 #include <vector>
 
 #include <client/consumer.h>

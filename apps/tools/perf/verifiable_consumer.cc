@@ -1,6 +1,4 @@
 // kafka-verifiable-consumer: reads a topic as a member of a group, and tells what happens to it.
-#include <map>
-
 #include <client/consumer.h>
 #include <fmt/core.h>
 

@@ -1,6 +1,5 @@
 // kafka-verifiable-producer: writes ascending numbers, and tells of each whether it was acknowledged.
 #include <algorithm>
-#include <array>
 #include <limits>
 
 #include <client/producer.h>

@@ -1,14 +1,12 @@
 #include "reassignment/reassign_partitions_actions.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 
 #include "groups/offset_json.h"
 

@@ -1,6 +1,5 @@
 #include "reassignment/reassign_partitions_plan.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>

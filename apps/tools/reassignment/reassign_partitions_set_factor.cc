@@ -1,7 +1,5 @@
 // --set-replication-factor: for a cluster that grew, most of all from a single node, whose topics have one replica
 // each.
-#include <algorithm>
-
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 

@@ -21,7 +21,6 @@ namespace dohle::app {
 
 using client::Admin;
 using client::Answer;
-using client::KafkaError;
 using runtime::Task;
 
 namespace {

@@ -1,6 +1,5 @@
 // kafka-delegation-tokens: makes, renews, ends and shows delegation tokens.
 #include <array>
-#include <chrono>
 
 #include <base/base64.h>
 #include <fmt/chrono.h>

@@ -1,6 +1,4 @@
 // kafka-dump-log: what is in the files of a partition, without a broker.
-#include <array>
-
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 

@@ -1,5 +1,4 @@
 // kafka-metadata-shell: walks through the metadata in a snapshot, or in the first segment of the metadata log.
-#include <algorithm>
 #include <iostream>
 
 #include <fmt/core.h>

@@ -1,7 +1,5 @@
 #include "storage/metadata_tree.h"
 
-#include <functional>
-
 #include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <metadata/features.h>

@@ -12,7 +12,6 @@
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/describe_topic_partitions_request.h>
 #include <protocol/messages/describe_topic_partitions_response.h>
 

@@ -1,7 +1,6 @@
 #include <broker/config/controller_settings.h>
 
 #include <charconv>
-#include <functional>
 
 #include <base/ascii.h>
 #include <fmt/format.h>

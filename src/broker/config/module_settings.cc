@@ -5,8 +5,6 @@
 #include <charconv>
 #include <chrono>
 
-#include <base/check.h>
-
 namespace dohle::broker::config {
 namespace {
 

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include <fmt/format.h>
-
-#include <base/check.h>
 #include <broker/config/alter.h>
 
 namespace dohle::broker::config {

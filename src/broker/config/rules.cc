@@ -4,7 +4,6 @@
 #include <cctype>
 #include <cmath>
 #include <ranges>
-#include <set>
 
 #include <base/ascii.h>
 #include <base/duration.h>

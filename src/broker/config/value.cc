@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <limits>
 
 #include <base/ascii.h>
 #include <base/java_number.h>

@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include <base/check.h>
 #include <broker/config/value.h>
 

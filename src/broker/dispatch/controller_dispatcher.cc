@@ -22,7 +22,6 @@ namespace dohle::broker {
 namespace {
 
 using protocol::ApiVersionsRequest;
-using protocol::ApiVersionsResponse;
 
 // What goes over to shard 0, and what comes back: the response, or why to close the connection.
 struct Passed {

@@ -1,14 +1,10 @@
 // DescribeConfigs (32): what settings are, and where each comes from.
-#include <charconv>
-#include <functional>
-
 #include <fmt/format.h>
 
 #include <base/log.h>
 #include <base/topic_name.h>
 #include <broker/config/describe.h>
 #include <metadata/security_requests.h>
-#include <protocol/error_map.h>
 #include <protocol/messages/describe_configs_request.h>
 #include <protocol/messages/describe_configs_response.h>
 

@@ -1,7 +1,6 @@
 // DescribeLogDirs (35): the log directories, their space, and the replicas in them.
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <protocol/messages/describe_log_dirs_request.h>
 #include <protocol/messages/describe_log_dirs_response.h>

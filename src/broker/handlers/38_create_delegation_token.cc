@@ -1,5 +1,4 @@
 // CreateDelegationToken (38): forwarded to the controller (KIP-48).
-#include <metadata/security_requests.h>
 #include <protocol/messages/create_delegation_token_request.h>
 #include <protocol/messages/create_delegation_token_response.h>
 

@@ -1,5 +1,4 @@
 // ExpireDelegationToken (40): forwarded to the controller (KIP-48).
-#include <metadata/security_requests.h>
 #include <protocol/messages/expire_delegation_token_request.h>
 #include <protocol/messages/expire_delegation_token_response.h>
 

@@ -1,6 +1,4 @@
 // PushTelemetry (72): a client's metrics, shown on the node's metrics page (KIP-714).
-#include <algorithm>
-
 #include <protocol/messages/push_telemetry_request.h>
 #include <protocol/messages/push_telemetry_response.h>
 #include <records/codec.h>

@@ -1,7 +1,5 @@
 // StreamsGroupDescribe (89): the topology, members and tasks of streams groups.
-#include <string>
 #include <utility>
-#include <vector>
 
 #include <protocol/messages/streams_group_describe_request.h>
 

@@ -1,7 +1,5 @@
 #include "handlers/topic_description.h"
 
-#include <algorithm>
-
 namespace dohle::broker {
 namespace {
 

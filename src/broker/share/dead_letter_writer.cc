@@ -1,6 +1,5 @@
 #include "share/dead_letter_writer.h"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <optional>

@@ -6,7 +6,6 @@
 #include <base/log.h>
 #include <base/topic_name.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 
 #include "shard/broker.h"
 #include "shard/broker_shard.h"

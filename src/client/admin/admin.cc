@@ -1,6 +1,5 @@
 #include <client/admin.h>
 
-#include <algorithm>
 #include <utility>
 
 #include <base/config_keys.h>

@@ -1,7 +1,6 @@
 #include <client/assignor.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <base/check.h>

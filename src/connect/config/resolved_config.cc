@@ -1,7 +1,5 @@
 #include "config/resolved_config.h"
 
-#include <optional>
-
 #include <base/property_lists.h>
 #include <base/trim.h>
 

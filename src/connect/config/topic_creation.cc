@@ -1,7 +1,6 @@
 #include "config/topic_creation.h"
 
 #include <algorithm>
-#include <limits>
 
 #include <base/ascii.h>
 #include <base/java_regex.h>

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include <connect/json_text.h>
 
 #include "data/converter_rows.h"

@@ -1,10 +1,7 @@
 #include "data/text_values.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include <connect/converter.h>
 #include <connect/plugins.h>
 
 #include "data/converter_rows.h"

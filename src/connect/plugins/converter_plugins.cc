@@ -7,8 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <base/bytes.h>
-
 #include "data/json_converter.h"
 #include "schema_registry/converters.h"
 

@@ -7,7 +7,6 @@
 #include <base/java_regex.h>
 #include <base/property_lists.h>
 #include <base/trim.h>
-#include <connect/converter.h>
 #include <connect/plugins.h>
 
 #include "config/topic_creation.h"

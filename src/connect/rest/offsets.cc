@@ -4,7 +4,6 @@
 
 #include <base/ascii.h>
 #include <base/text_encoding.h>
-#include <fmt/format.h>
 
 #include "rest/rest_face.h"
 #include "rest/source_offsets.h"

@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <array>
-#include <set>
 
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -11,7 +9,6 @@
 #include "plugins/converter_keys.h"
 #include "plugins/header_converter.h"
 #include "plugins/transform_chain.h"
-#include "plugins/validation.h"
 #include "rest/rest_face.h"
 
 namespace dohle::connect {

@@ -1,6 +1,5 @@
 #include "runtime/sink_run.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

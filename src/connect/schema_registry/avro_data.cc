@@ -1,8 +1,6 @@
 #include "schema_registry/avro_data.h"
 
 #include <algorithm>
-#include <array>
-#include <limits>
 #include <set>
 #include <utility>
 

@@ -1,7 +1,6 @@
 #include "schema_registry/avro_schemas.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <utility>

@@ -1,8 +1,6 @@
 // InsertField: where a record comes from, and a text that is always the same, as fields.
 #include <array>
 
-#include <fmt/format.h>
-
 #include "transforms/fields.h"
 #include "transforms/transforms.h"
 

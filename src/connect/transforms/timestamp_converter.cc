@@ -1,5 +1,4 @@
 // TimestampConverter: times as texts, numbers, Dates, Times and Timestamps.
-#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>

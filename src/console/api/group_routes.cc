@@ -20,7 +20,6 @@ namespace {
 using client::Answer;
 using client::CoordinatorType;
 using protocol::ErrorCode;
-using runtime::Task;
 
 std::set<std::string> topics_of(const GroupState& group) {
   std::set<std::string> topics;

@@ -1,6 +1,5 @@
 // The calls of Connect's and the Schema Registry's REST APIs that the page needs, under /connect and /registry. Only
 // these are forwarded, and only to the addresses in the settings.
-#include <algorithm>
 #include <array>
 #include <ranges>
 #include <utility>

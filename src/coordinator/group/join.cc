@@ -1,6 +1,4 @@
 // JoinGroup: new members, known ones, static ones.
-#include <algorithm>
-
 #include <base/check.h>
 #include <base/log.h>
 

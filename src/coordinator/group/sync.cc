@@ -1,6 +1,5 @@
 // SyncGroup, Heartbeat, LeaveGroup.
 #include <map>
-#include <memory>
 
 #include <base/log.h>
 

@@ -1,6 +1,5 @@
 #include "protobuf/compatibility.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>

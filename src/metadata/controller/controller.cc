@@ -4,8 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include <base/log.h>
 #include <controller/cluster/activation.h>
 #include <controller/controller_state.h>

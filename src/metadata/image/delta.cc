@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <base/check.h>
 #include <image/partition_records.h>
 #include <image/record_codec.h>
 #include <image/security_records.h>

@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include <image/partition_records.h>
 #include <image/record_codec.h>
 #include <image/security_records.h>

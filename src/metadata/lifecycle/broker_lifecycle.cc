@@ -8,7 +8,6 @@
 
 #include <base/backoff.h>
 #include <base/log.h>
-#include <metadata/features.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/broker_heartbeat_request.h>
 #include <protocol/messages/broker_heartbeat_response.h>

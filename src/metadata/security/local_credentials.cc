@@ -1,7 +1,5 @@
 #include <metadata/local_credentials.h>
 
-#include <algorithm>
-#include <limits>
 #include <optional>
 
 #include <base/reader.h>

@@ -1,7 +1,6 @@
 #include "sasl/scram.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 

@@ -1,5 +1,4 @@
 // Topology::describe(), in the text and order of Java's TopologyDescription.
-#include <algorithm>
 #include <bit>
 #include <map>
 #include <set>

@@ -1,5 +1,4 @@
 // The calls of KStream that need no store.
-#include <set>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,6 @@
 #include "runtime/group_member.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <utility>
 #include <vector>

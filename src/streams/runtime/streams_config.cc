@@ -1,6 +1,5 @@
 #include "runtime/streams_config.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <base/log.h>

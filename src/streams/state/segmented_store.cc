@@ -7,7 +7,6 @@
 //   changelog   key, start, 32-bit sequence number;  or key, end, start
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "state/state_store.h"

@@ -5,7 +5,6 @@
 //   metadata  2                                    ->  observed time
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 

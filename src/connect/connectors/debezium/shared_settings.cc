@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <base/property_lists.h>
-#include <base/topic_name.h>
 #include <base/trim.h>
 
 #include "connectors/debezium/column_masks.h"

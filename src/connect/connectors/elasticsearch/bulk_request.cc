@@ -1,6 +1,5 @@
 #include "connectors/elasticsearch/bulk_request.h"
 
-#include <algorithm>
 #include <array>
 
 #include <connect/json_text.h>

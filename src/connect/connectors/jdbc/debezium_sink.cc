@@ -1,5 +1,4 @@
 // Debezium's JDBC sink: its settings and records, translated for the other JDBC sink.
-#include <algorithm>
 #include <memory>
 #include <utility>
 

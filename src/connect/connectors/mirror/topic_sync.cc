@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <fmt/format.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/create_partitions_request.h>

@@ -1,6 +1,5 @@
 #include "connectors/mysql/binlog_changes.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <base/ascii.h>

@@ -1,7 +1,5 @@
 #include "connectors/mysql/captured_table.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include <base/log.h>

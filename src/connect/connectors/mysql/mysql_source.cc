@@ -4,8 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include <base/log.h>
 
 #include "connectors/debezium/heartbeats.h"

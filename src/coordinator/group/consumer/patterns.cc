@@ -1,6 +1,5 @@
 // Subscriptions by regular expression: which topics an expression stands for is looked up by the coordinator, written
 // down, and looked up again when there are new topics, or from time to time.
-#include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>

@@ -1,6 +1,5 @@
 #include <coordinator/group/group_coordinator.h>
 
-#include <algorithm>
 #include <array>
 
 #include <base/check.h>

@@ -1,6 +1,5 @@
 #include "group/machine/group_machine.h"
 
-#include <base/log.h>
 #include <base/reader.h>
 #include <protocol/messages/group_metadata_key.h>
 #include <protocol/messages/offset_commit_key.h>

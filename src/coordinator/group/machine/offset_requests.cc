@@ -1,6 +1,4 @@
 // GroupCoordinator's answers about offsets, and about groups as a whole.
-#include <algorithm>
-
 #include <base/log.h>
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/group/group_coordinator.h>

@@ -1,7 +1,6 @@
 // Membership: heartbeats, assignment, sessions and ShareGroupDescribe.
 #include "group/share/share_groups.h"
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <utility>

@@ -1,7 +1,5 @@
 // Which share partitions have state, and the first and last step of each operation that changes that.
-#include <algorithm>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include <base/mark.h>

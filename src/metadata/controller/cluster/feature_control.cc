@@ -1,6 +1,5 @@
 #include <controller/cluster/feature_control.h>
 
-#include <algorithm>
 #include <optional>
 #include <set>
 

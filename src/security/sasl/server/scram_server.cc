@@ -2,7 +2,6 @@
 // wrong password does, so that names cannot be enumerated.
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>

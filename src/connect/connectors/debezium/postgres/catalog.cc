@@ -7,7 +7,6 @@
 
 #include <connect/connector.h>
 
-#include "connectors/debezium/postgres/settings.h"
 #include "connectors/debezium/shared_settings.h"
 #include "sql/dialects/postgres_quoting.h"
 

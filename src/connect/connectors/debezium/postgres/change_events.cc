@@ -1,6 +1,5 @@
 #include "connectors/debezium/postgres/change_events.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

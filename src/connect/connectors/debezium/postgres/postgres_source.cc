@@ -1,6 +1,5 @@
 #include "connectors/debezium/postgres/postgres_source.h"
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <utility>

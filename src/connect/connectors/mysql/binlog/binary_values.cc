@@ -1,6 +1,5 @@
 #include "connectors/mysql/binlog/binary_values.h"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
