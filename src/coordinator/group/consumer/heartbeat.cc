@@ -212,8 +212,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;
-  DOHLE_ASSIGN(const auto found, group->require(request.member_id, optional_view(request.instance_id)));
-  const MemberRef& member = found;
+  DOHLE_ASSIGN(const MemberRef member, group->require(request.member_id, optional_view(request.instance_id)));
   if (request.member_epoch != kStaticLeavingEpoch || !request.instance_id) {
     log::info("coordinator", "group {}: member {} leaves", group->id(), member->id);
     remove_members(turn, *group, {member});
