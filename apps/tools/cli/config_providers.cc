@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 
@@ -183,7 +184,7 @@ Result<PropertyMap> resolve_variables(PropertyMap properties, const ConfigSource
   if (named == properties.end()) return properties;
   Providers providers;
   for (const std::string& name : split(named->second, ',')) {
-    const std::string trimmed(trim(name));
+    const std::string trimmed(trimmed_setting(name));
     DOHLE_ASSIGN(providers[trimmed], make_provider(trimmed, properties, sources));
   }
   for (auto& [key, value] : properties) {

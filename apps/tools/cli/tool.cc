@@ -8,6 +8,7 @@
 
 #include <base/log.h>
 #include <base/properties.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
@@ -191,9 +192,8 @@ Checked<std::string> load_text(const std::string& path) {
 }
 
 Checked<client::Properties> load_properties(const std::string& path) {
-  const auto text = load_text(path);
-  if (!text) return std::unexpected(text.error());
-  auto properties = parse_java_properties(*text);
+  DOHLE_ASSIGN(const auto text, load_text(path));
+  auto properties = parse_java_properties(text);
   if (!properties) return complain(path + ": " + properties.error().message);
   return std::move(*properties);
 }
@@ -239,7 +239,7 @@ Checked<int> with_cluster(const client::Properties& properties, const std::funct
                           std::function<void(int)> on_signal) {
   auto config = client::ClientConfig::from(properties);
   if (!config) return complain(config.error());
-  if (auto known = check_servers(*config); !known) return std::unexpected(known.error());
+  DOHLE_TRY(check_servers(*config));
   if (on_signal) {
     on_signal = [on_signal, asked = false](int signal) mutable {
       if (std::exchange(asked, true)) leave(kSignalExit + signal);
@@ -265,15 +265,14 @@ Checked<int> with_admin(const client::Properties& properties, const std::functio
 
 Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
   std::string text;
-  for (const char c : trim(pattern)) {
+  for (const char c : trimmed_setting(pattern)) {
     if (c != ' ') text += c == ',' ? '|' : c;
   }
   const auto unquoted = text.find_first_not_of("\"'");
   text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
-  auto matches = name_matcher(text);
-  if (!matches) return std::unexpected(matches.error());
+  DOHLE_ASSIGN(auto matches, name_matcher(text));
   TopicPattern out;
-  out.matches_ = std::move(*matches);
+  out.matches_ = std::move(matches);
   return out;
 }
 
@@ -308,5 +307,12 @@ std::string exception_text(const client::KafkaError& error) {
   }
   return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", name, error.message);
 }
+
+int exit_with(std::string_view message) {
+  fmt::print(stderr, "{}\n", message);
+  return 1;
+}
+
+int exit_with(const client::KafkaError& error) { return exit_with(exception_text(error)); }
 
 }  // namespace dohle::app

@@ -64,19 +64,14 @@ SubcommandParser parser() {
   return out.with_short_errors();
 }
 
-int fail_with(const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
-
 Task<int> describe(Admin& admin, std::optional<std::int64_t> node) {
   protocol::ApiVersionsRequest request;
   request.client_software_name = Text("dohle");
   request.client_software_version = Text("4.4.0");
   const auto answer = node ? co_await admin.call_node(static_cast<std::int32_t>(*node), std::move(request))
                            : co_await admin.call(std::move(request));
-  if (!answer) co_return fail_with(exception_text(answer.error()));
-  if (answer->body.error_code != 0) co_return fail_with(exception_text(item_error(answer->body.error_code, {})));
+  if (!answer) co_return exit_with(answer.error());
+  if (answer->body.error_code != 0) co_return exit_with(item_error(answer->body.error_code, {}));
   std::map<std::string, std::int16_t> in_force;
   for (const auto& feature : answer->body.finalized_features) {
     in_force[feature.name.str()] = feature.max_version_level;
@@ -133,7 +128,7 @@ Task<int> update(Admin& admin, Change change) {
     if (!error.empty()) ++failures;
   }
   if (failures == 0) co_return 0;
-  co_return fail_with(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
+  co_return exit_with(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
 }
 
 // What needs no cluster; kafka-storage has it too.
@@ -144,9 +139,8 @@ Checked<int> look_up(std::string_view command, const ParsedOptions& options) {
   metadata::StorageTool tool{*files, *random, *clock, std::cout, std::cerr};
   if (command == "version-mapping") return tool.version_mapping(options.text("release-version"));
   for (const std::string& text : options.all("feature")) {
-    const auto asked = feature_and_level(text);
-    if (!asked) return std::unexpected(asked.error());
-    const auto& [name, level] = *asked;
+    DOHLE_ASSIGN(const auto asked, feature_and_level(text));
+    const auto& [name, level] = asked;
     const metadata::Feature* feature = metadata::find_feature(name);
     if (feature != nullptr && feature->find(level) == nullptr) {
       return complain(fmt::format("No feature:{} with feature level {}", name, level));
@@ -161,19 +155,16 @@ Checked<int> run(std::string_view command, const ParsedOptions& options) {
   if (options.count({"bootstrap-server", "bootstrap-controller"}) == 0) {
     return complain_with_usage("You must specify either --bootstrap-controller or --bootstrap-server.");
   }
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
   if (command == "describe") {
     const auto node = options.number("node-id");
     if (node && *node < 0) return complain(fmt::format("Invalid node id {}: must be non-negative.", *node));
-    return with_admin(*properties, [&](Admin& admin) { return describe(admin, node); });
+    return with_admin(properties, [&](Admin& admin) { return describe(admin, node); });
   }
-  auto updates = feature_updates(command, options);
-  if (!updates) return std::unexpected(updates.error());
+  DOHLE_ASSIGN(auto updates, feature_updates(command, options));
   const std::int8_t downgrade = options.has("unsafe") ? kUnsafeDowngrade : kSafeDowngrade;
-  const Change change{command, std::move(*updates), command == "upgrade" ? kUpgrade : downgrade,
-                      options.has("dry-run")};
-  return with_admin(*properties, [&](Admin& admin) { return update(admin, change); });
+  const Change change{command, std::move(updates), command == "upgrade" ? kUpgrade : downgrade, options.has("dry-run")};
+  return with_admin(properties, [&](Admin& admin) { return update(admin, change); });
 }
 
 }  // namespace

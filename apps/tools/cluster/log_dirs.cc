@@ -26,11 +26,6 @@ OptionParser parser() {
            {"broker-list", Takes::kText, "Broker list", "0,1,2 (default: all brokers)"}}};
 }
 
-int fail_with(const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
-  return 1;
-}
-
 // Members in the order in which Kafka's tool happens to print them.
 Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
                     const std::set<std::string>& topics) {
@@ -54,13 +49,13 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
 
 Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int32_t> wanted) {
   const auto there = co_await admin.brokers();
-  if (!there) co_return fail_with(there.error().message);
+  if (!there) co_return exit_with(there.error().message);
   std::vector<std::int32_t> missing;
   for (const std::int32_t id : wanted) {
     if (std::ranges::find(*there, id) == there->end()) missing.push_back(id);
   }
   if (!missing.empty()) {
-    co_return fail_with(
+    co_return exit_with(
         fmt::format("ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
                     fmt::join(missing, ","), fmt::join(*there, ",")));
   }
@@ -70,9 +65,9 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
   request.topics.reset();
   Json brokers = Json::array();
   for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, std::move(request))) {
-    if (!answer) co_return fail_with(exception_text(answer.error()));
+    if (!answer) co_return exit_with(answer.error());
     if (answer->body.error_code != 0) {
-      co_return fail_with(exception_text(item_error(answer->body.error_code, std::nullopt)));
+      co_return exit_with(item_error(answer->body.error_code, std::nullopt));
     }
     Json directories = Json::array();
     for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));
@@ -84,9 +79,7 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server", "describe"}); !checked) {
-    return std::unexpected(checked.error());
-  }
+  DOHLE_TRY(require(options, {"bootstrap-server", "describe"}));
   const auto topics = split(options.text("topic-list", ""), ',');
   std::set<std::int32_t> brokers;
   for (const std::string& text : split(options.text("broker-list", ""), ',')) {
@@ -94,10 +87,9 @@ Checked<int> run(const ParsedOptions& options) {
     if (!id) return complain(fmt::format("For input string: \"{}\"", text));
     brokers.insert(static_cast<std::int32_t>(*id));
   }
-  auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
-  properties->try_emplace("client.id", "log-dirs-tool");
-  return with_admin(*properties, [&](Admin& admin) {
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties.try_emplace("client.id", "log-dirs-tool");
+  return with_admin(properties, [&](Admin& admin) {
     return show(admin, {topics.begin(), topics.end()}, {brokers.begin(), brokers.end()});
   });
 }

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <limits>
-#include <optional>
 
+#include <base/property_lists.h>
 #include <broker/config/listeners.h>
 #include <fmt/core.h>
 
@@ -87,9 +87,8 @@ std::string table(const std::vector<Row>& rows) {
 }  // namespace
 
 Checked<std::string> quorum_status(const std::string& cluster_id, const DescribeQuorumResponse& answer) {
-  const auto found = leader_of(answer);
-  if (!found) return std::unexpected(found.error());
-  const ReplicaState& leader = **found;
+  DOHLE_ASSIGN(const auto found, leader_of(answer));
+  const ReplicaState& leader = *found;
   const auto& partition = partition_of(answer);
   const ReplicaState& last = *std::ranges::min_element(partition.current_voters, {}, &ReplicaState::log_end_offset);
   std::string out;
@@ -109,9 +108,8 @@ Checked<std::string> quorum_status(const std::string& cluster_id, const Describe
 
 Checked<std::string> quorum_replication(const DescribeQuorumResponse& answer, bool human_readable,
                                         std::int64_t now_ms) {
-  const auto found = leader_of(answer);
-  if (!found) return std::unexpected(found.error());
-  const ReplicaState& leader = **found;
+  DOHLE_ASSIGN(const auto found, leader_of(answer));
+  const ReplicaState& leader = *found;
   std::vector<Row> rows = {
       {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}};
   const auto add = [&](const ReplicaState& replica, std::string_view status) {
@@ -144,7 +142,7 @@ std::vector<std::string> list_of(const client::Properties& properties, std::stri
   std::vector<std::string> out;
   const std::string* text = find(properties, key);
   if (text == nullptr) return out;
-  for (const std::string& item : split(*text, ',')) out.emplace_back(trim(item));
+  for (const std::string& item : split(*text, ',')) out.emplace_back(trimmed_setting(item));
   return out;
 }
 
@@ -182,7 +180,7 @@ std::string NewController::Listener::text() const { return listener_text(name, h
 Checked<NewController> new_controller(const client::Properties& properties) {
   const std::string* id = find(properties, "node.id");
   if (id == nullptr) return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
-  const auto number = parse_number(trim(*id));
+  const auto number = parse_number(trimmed_setting(*id));
   if (!number || *number > std::numeric_limits<std::int32_t>::max()) {
     return complain(fmt::format("node.id must be a number, and is {}", *id));
   }
@@ -191,17 +189,15 @@ Checked<NewController> new_controller(const client::Properties& properties) {
   if (roles == nullptr || roles->find("controller") == std::string::npos) {
     return complain(fmt::format("process.roles did not contain 'controller' in configuration file. {}", kAsk));
   }
-  auto directory = metadata_directory(properties);
-  if (!directory) return std::unexpected(directory.error());
-  const auto listeners = advertised(properties);
-  if (!listeners) return std::unexpected(listeners.error());
+  DOHLE_ASSIGN(auto directory, metadata_directory(properties));
+  DOHLE_ASSIGN(const auto listeners, advertised(properties));
   if (find(properties, "controller.listener.names") == nullptr) {
     return complain(fmt::format("controller.listener.names was not found. {}", kAsk));
   }
-  NewController out{static_cast<std::int32_t>(*number), std::move(*directory), {}};
+  NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};
   for (const std::string& name : list_of(properties, "controller.listener.names")) {
-    const auto found = listeners->find(broker::config::upper(name));
-    if (found == listeners->end()) {
+    const auto found = listeners.find(broker::config::upper(name));
+    if (found == listeners.end()) {
       return complain(
           fmt::format("Cannot find information about controller listener name: {}", broker::config::upper(name)));
     }

@@ -5,6 +5,8 @@
 
 #include <fmt/core.h>
 
+#include <base/property_lists.h>
+
 #include "cli/options.h"
 
 namespace dohle::app {
@@ -30,7 +32,7 @@ std::vector<std::string> fields_of(std::string_view line, char separator) {
       out.back() += c;
     }
   }
-  for (auto& field : out) field = std::string(trim(field));
+  for (auto& field : out) field = std::string(trimmed_setting(field));
   while (out.size() > kPlainFields && out.back().empty()) out.pop_back();
   return out;
 }

@@ -1,7 +1,6 @@
 // kafka-e2e-latency: how long a record takes from a producer to a consumer, one after the other.
 #include <algorithm>
 #include <chrono>
-#include <limits>
 #include <vector>
 
 #include <client/consumer.h>
@@ -145,8 +144,7 @@ std::string difference(const Sent& sent, const client::ConsumerRecords& records)
 }
 
 Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string topic) {
-  if (const auto known = co_await admin.refresh_metadata(std::vector<std::string>{topic}); !known)
-    co_return std::unexpected(known.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector<std::string>{topic}));
   const client::TopicInfo* const info = admin.cluster().metadata().topic(topic);
   if (info != nullptr && info->error == protocol::ErrorCode::kNone) co_return client::Answer<>{};
   fmt::print("Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n", topic);
@@ -156,9 +154,8 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
   creation.num_partitions = 1;
   creation.replication_factor = 1;
   request.timeout_ms = 30'000;
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  const auto& created = answer->body.topics.at(0);
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  const auto& created = answer.body.topics.at(0);
   if (created.error_code != 0) {
     fmt::print("Creation of topic {} failed\n", topic);
     co_return std::unexpected(item_error(created.error_code, created.error_message));
@@ -168,8 +165,7 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
 
 // At the end of each partition.
 Task<client::Answer<>> stand_at_end(client::Admin& admin, Consumer& consumer, std::string topic) {
-  const auto info = co_await admin.cluster().topic(topic, 30'000, false, 0);
-  if (!info) co_return std::unexpected(info.error());
+  DOHLE_CO_TRY(co_await admin.cluster().topic(topic, 30'000, false, 0));
   std::vector<TopicPartition> partitions;
   for (const auto& partition : admin.cluster().metadata().topic(topic)->partitions) {
     partitions.push_back({topic, partition.index});
@@ -177,8 +173,7 @@ Task<client::Answer<>> stand_at_end(client::Admin& admin, Consumer& consumer, st
   consumer.assign(partitions);
   consumer.seek_to_end(partitions);
   for (const auto& partition : partitions) {
-    const auto position = co_await consumer.position(partition, 30'000);
-    if (!position) co_return std::unexpected(position.error());
+    DOHLE_CO_TRY(co_await consumer.position(partition, 30'000));
   }
   co_return client::Answer<>{};
 }
@@ -195,17 +190,12 @@ void print_results(std::vector<double> latencies_ms) {
   fmt::print("Percentiles: 50th = {}, 99th = {}, 99.9th = {}\n", at(0.5), at(0.99), at(0.999));
 }
 
-int fail_with(const std::string& why) {
-  fmt::print(stderr, "{}\n", why);
-  return 1;
-}
-
 Task<int> measure(Session session, const ParsedOptions& options, client::ProducerConfig producer_config,
                   client::ConsumerConfig consumer_config) {
   client::Admin admin(session.cluster);
   const std::string topic = options.text("topic", "");
   if (const auto there = co_await create_where_missing(admin, topic); !there) {
-    co_return fail_with(exception_text(there.error()));
+    co_return exit_with(there.error());
   }
   Consumer consumer(session.cluster, std::move(consumer_config));
   Producer producer(session.cluster, std::move(producer_config));
@@ -237,18 +227,17 @@ Task<int> measure(Session session, const ParsedOptions& options, client::Produce
   if (why.empty()) print_results(std::move(latencies_ms));
   co_await producer.close();
   co_await consumer.close();
-  co_return why.empty() ? 0 : fail_with(why);
+  co_return why.empty() ? 0 : exit_with(why);
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  auto properties = file_properties(options, "command-config");
-  if (!properties) return std::unexpected(properties.error());
-  (*properties)["bootstrap.servers"] = options.text("bootstrap-server", "");
-  Properties for_producer = *properties;
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(auto properties, file_properties(options, "command-config"));
+  properties["bootstrap.servers"] = options.text("bootstrap-server", "");
+  Properties for_producer = properties;
   for_producer["linger.ms"] = "0";
   for_producer["acks"] = options.text("producer-acks", "");
-  Properties for_consumer = *properties;
+  Properties for_consumer = properties;
   for_consumer["enable.auto.commit"] = "false";
   for_consumer["auto.offset.reset"] = "latest";
   for_consumer["fetch.max.wait.ms"] = "0";
@@ -256,14 +245,14 @@ Checked<int> run(const ParsedOptions& options) {
   if (!producer) return complain(producer.error());
   const auto consumer = client::ConsumerConfig::from(for_consumer);
   if (!consumer) return complain(consumer.error());
-  return with_cluster(*properties, [&](Session session) { return measure(session, options, *producer, *consumer); });
+  return with_cluster(properties, [&](Session session) { return measure(session, options, *producer, *consumer); });
 }
 
 }  // namespace
 
 int run_e2e_latency(const Arguments& arguments) {
   const auto named = with_names(arguments);
-  if (!named) return fail_with(named.error().message);
+  if (!named) return exit_with(named.error().message);
   return run_tool(parser(), *named, run);
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <client/share_consumer.h>
 #include <fmt/core.h>
 
@@ -47,7 +48,7 @@ OptionParser parser() {
 }
 
 std::string in_case(std::string_view text, int (*convert)(int)) {
-  std::string out(trim(text));
+  std::string out(trimmed_setting(text));
   for (char& c : out) c = static_cast<char>(convert(static_cast<unsigned char>(c)));
   return out;
 }

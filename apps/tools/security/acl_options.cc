@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 
 #include "security/principals.h"
@@ -48,7 +49,7 @@ std::set<AclOperation> allowed_on(AclResource resource) {
 
 std::vector<std::string> hosts(const ParsedOptions& options, std::string_view option) {
   std::vector<std::string> out;
-  for (const std::string& host : options.all(option)) out.emplace_back(trim(host));
+  for (const std::string& host : options.all(option)) out.emplace_back(trimmed_setting(host));
   if (out.empty()) out.emplace_back(kEverywhere);
   return out;
 }
@@ -74,7 +75,7 @@ std::set<AclEntry> entries(const ParsedOptions& options, const Who& who, const s
 
 std::set<AclOperation> operations_of(const ParsedOptions& options) {
   std::set<AclOperation> out;
-  for (const std::string& name : options.all("operation")) out.insert(operation_named(trim(name)));
+  for (const std::string& name : options.all("operation")) out.insert(operation_named(trimmed_setting(name)));
   if (out.empty()) out.insert(kAll);
   return out;
 }
@@ -127,7 +128,7 @@ std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern
       {"delegation-token", AclResource::kDelegationToken},
       {"user-principal", AclResource::kUser}};
   for (const auto& [option, type] : kinds) {
-    for (const std::string& name : options.all(option)) out.insert({type, std::string(trim(name)), pattern});
+    for (const std::string& name : options.all(option)) out.insert({type, std::string(trimmed_setting(name)), pattern});
   }
   if (pattern == AclPattern::kLiteral && options.count({"cluster", "idempotent"}) > 0) {
     out.insert({AclResource::kCluster, std::string(kClusterName), AclPattern::kLiteral});
@@ -136,11 +137,9 @@ std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern
 }
 
 Checked<Acls> acls_of(const ParsedOptions& options, AclPattern pattern) {
-  const auto allowed = parse_principals(options.all("allow-principal"));
-  if (!allowed) return std::unexpected(allowed.error());
-  const auto denied = parse_principals(options.all("deny-principal"));
-  if (!denied) return std::unexpected(denied.error());
-  const Who who{*allowed, *denied};
+  DOHLE_ASSIGN(const auto allowed, parse_principals(options.all("allow-principal")));
+  DOHLE_ASSIGN(const auto denied, parse_principals(options.all("deny-principal")));
+  const Who who{allowed, denied};
   const auto targets = acl_targets(options, pattern);
   if (targets.empty()) {
     return complain_with_usage(

@@ -1,6 +1,5 @@
 // kafka-delegation-tokens: makes, renews, ends and shows delegation tokens.
 #include <array>
-#include <chrono>
 
 #include <base/base64.h>
 #include <fmt/chrono.h>
@@ -43,11 +42,6 @@ OptionParser parser() {
            {"hmac", Takes::kOptionalText, "", "The token's HMAC, in base64."}}};
 }
 
-int fail_with(const KafkaError& error) {
-  fmt::print(stderr, "{}\n", exception_text(error));
-  return 1;
-}
-
 template <typename Answer>
 std::optional<KafkaError> error_of(const Answer& answer) {
   if (!answer) return answer.error();
@@ -85,7 +79,7 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
   }
   for (const Principal& renewer : renewers) request.renewers.push_back({Text(renewer.type), Text(renewer.name), {}});
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   const auto& token = answer->body;
   const std::string owner = fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get());
   const std::string requester =
@@ -100,7 +94,7 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
 template <typename Request>
 Task<int> change_expiry(Admin& admin, std::string_view verb, Request request) {
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   fmt::print("Completed {} operation. New expiry date : {}", verb, date(answer->body.expiry_timestamp_ms));
   co_return 0;
 }
@@ -115,7 +109,7 @@ Task<int> describe(Admin& admin, const std::vector<Principal>& owners) {
   if (owners.empty()) request.owners.reset();
   for (const Principal& owner : owners) request.owners->push_back({Text(owner.type), Text(owner.name), {}});
   const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return fail_with(*error);
+  if (const auto error = error_of(answer)) co_return exit_with(*error);
   fmt::print("Total number of tokens : {}", answer->body.tokens.size());
   print_header();
   for (const auto& token : answer->body.tokens) {
@@ -155,19 +149,16 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-  const auto owners = parse_principals(options.all("owner-principal"));
-  if (!owners) return std::unexpected(owners.error());
-  const auto renewers = parse_principals(options.all("renewer-principal"));
-  if (!renewers) return std::unexpected(renewers.error());
-  const auto properties = admin_properties(options);
-  if (!properties) return std::unexpected(properties.error());
+  DOHLE_TRY(check(options));
+  DOHLE_ASSIGN(const auto owners, parse_principals(options.all("owner-principal")));
+  DOHLE_ASSIGN(const auto renewers, parse_principals(options.all("renewer-principal")));
+  DOHLE_ASSIGN(const auto properties, admin_properties(options));
   const std::string hmac_text = options.text("hmac", "");
   const auto hmac = base64_decode(hmac_text);
   if (!hmac) return complain("The HMAC is not valid base64: " + hmac_text);
-  return with_admin(*properties, [&](Admin& admin) -> Task<int> {
-    if (options.has("create")) return create(admin, options, *owners, *renewers);
-    if (options.has("describe")) return describe(admin, *owners);
+  return with_admin(properties, [&](Admin& admin) -> Task<int> {
+    if (options.has("create")) return create(admin, options, owners, renewers);
+    if (options.has("describe")) return describe(admin, owners);
     if (options.has("renew")) {
       const std::int64_t period_ms = options.number("renew-time-period", -1);
       fmt::print("Calling renew token operation with hmac :{} , renew-time-period :{}\n", hmac_text, period_ms);

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
@@ -11,7 +12,6 @@
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/describe_topic_partitions_request.h>
 #include <protocol/messages/describe_topic_partitions_response.h>
 
@@ -130,7 +130,7 @@ int fail_with(std::string message) { return fail_with(KafkaError{ErrorCode::kInv
 Task<Answer<std::vector<std::string>>> matching_topics(Admin& admin, const ParsedOptions& options) {
   const auto pattern = TopicPattern::parse(options.text("topic", ".*"));
   if (!pattern) co_return client::failure(ErrorCode::kInvalidRequest, pattern.error().message);
-  if (auto refreshed = co_await admin.refresh_metadata(); !refreshed) co_return std::unexpected(refreshed.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata());
   std::vector<std::string> out;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (options.has("exclude-internal") && is_internal_topic(name)) continue;
@@ -150,13 +150,13 @@ Answer<protocol::CreateTopicsRequest> creation_of(const ParsedOptions& options) 
   const auto refuse = [](std::string message) { return client::failure(ErrorCode::kInvalidRequest, message); };
   for (const std::string& text : options.all("config")) {
     const auto equals = text.find('=');
-    if (equals == std::string::npos || trim(text.substr(equals + 1)).empty()) {
+    if (equals == std::string::npos || trimmed_setting(text.substr(equals + 1)).empty()) {
       return refuse(
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
     }
     auto& config = topic.configs.emplace_back();
-    config.name = Text(trim(std::string_view(text).substr(0, equals)));
-    config.value = Text(trim(std::string_view(text).substr(equals + 1)));
+    config.name = Text(trimmed_setting(std::string_view(text).substr(0, equals)));
+    config.value = Text(trimmed_setting(std::string_view(text).substr(equals + 1)));
   }
   topic.num_partitions = static_cast<std::int32_t>(options.number("partitions", -1));
   const std::int64_t factor = options.number("replication-factor", -1);
@@ -307,9 +307,8 @@ Task<Answer<>> describe_settings(Admin& admin, std::map<std::string, TopicText>&
     resource.resource_name = Text(name);
     resource.configuration_keys.reset();
   }
-  const auto answers = co_await admin.describe_configs(std::move(request));
-  if (!answers) co_return std::unexpected(answers.error());
-  for (const auto& answer : *answers) {
+  DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
+  for (const auto& answer : answers) {
     for (const auto& resource : answer->results) {
       if (resource.error_code != 0) {
         co_return std::unexpected(item_error(resource.error_code, resource.error_message));
@@ -372,7 +371,7 @@ Task<Answer<std::vector<std::string>>> described_topics(Admin& admin, const Pars
   const auto id = Uuid::parse(id_text);
   if (id_text.empty() || (id && id->is_zero())) co_return co_await matching_topics(admin, options);
   if (!id) co_return client::failure(ErrorCode::kInvalidRequest, id.error().message);
-  if (auto refreshed = co_await admin.refresh_metadata(); !refreshed) co_return std::unexpected(refreshed.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata());
   if (const auto* topic = admin.cluster().metadata().topic(*id)) co_return std::vector{topic->name};
   if (options.has("if-exists")) co_return std::vector<std::string>{};
   co_return client::failure(ErrorCode::kUnknownTopicId,
@@ -417,10 +416,9 @@ Task<int> act(Admin& admin, const ParsedOptions& options) {
 
 int run_topics(const Arguments& arguments) {
   return run_tool(parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
-    if (auto checked = check(options); !checked) return std::unexpected(checked.error());
-    const auto properties = admin_properties(options);
-    if (!properties) return std::unexpected(properties.error());
-    return with_admin(*properties, [&](Admin& admin) { return act(admin, options); });
+    DOHLE_TRY(check(options));
+    DOHLE_ASSIGN(const auto properties, admin_properties(options));
+    return with_admin(properties, [&](Admin& admin) { return act(admin, options); });
   });
 }
 

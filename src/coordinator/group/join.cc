@@ -1,6 +1,4 @@
 // JoinGroup: new members, known ones, static ones.
-#include <algorithm>
-
 #include <base/check.h>
 #include <base/log.h>
 
@@ -33,13 +31,6 @@ struct ClassicGroups::Join {
 };
 
 namespace {
-
-protocol::JoinGroupResponse join_error(std::string_view member_id, ErrorCode error) {
-  protocol::JoinGroupResponse response;
-  response.member_id = Text(member_id);
-  response.error_code = number(error);
-  return response;
-}
 
 std::string uuid_text(Uuid uuid) {
   return fmt::format("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", uuid.high >> 32U, (uuid.high >> 16U) & 0xffffU,

@@ -1,6 +1,5 @@
 // SyncGroup, Heartbeat, LeaveGroup.
 #include <map>
-#include <memory>
 
 #include <base/log.h>
 
@@ -13,12 +12,6 @@ namespace dohle::coordinator {
 using protocol::ErrorCode;
 
 namespace {
-
-protocol::SyncGroupResponse sync_error(ErrorCode error) {
-  protocol::SyncGroupResponse response;
-  response.error_code = number(error);
-  return response;
-}
 
 bool contradicts(const std::optional<Text>& claimed, const std::optional<std::string>& actual) {
   return claimed && actual && claimed->get() != *actual;

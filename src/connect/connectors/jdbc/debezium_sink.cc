@@ -1,7 +1,8 @@
 // Debezium's JDBC sink: its settings and records, translated for the other JDBC sink.
-#include <algorithm>
 #include <memory>
 #include <utility>
+
+#include <base/property_lists.h>
 
 #include "connectors/jdbc/debezium_records.h"
 #include "connectors/jdbc/jdbc_connectors.h"
@@ -114,7 +115,7 @@ Config translated_settings(const Config& config) {
                           "batch.size", "oracle.empty.as.null"}) {
     out[key] = config.text(key);
   }
-  for (const auto& [name, value] : with_prefix(config.all(), kHibernateConnection))
+  for (const auto& [name, value] : settings_under(config.all(), kHibernateConnection))
     out.emplace("connection." + name, value);
   return {jdbc_sink().keys(), std::move(out)};
 }

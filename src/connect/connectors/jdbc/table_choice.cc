@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -21,7 +22,7 @@ std::vector<std::string> columns_in(std::string_view text) {
   text = trimmed(text);
   std::string list(text.starts_with('[') && text.ends_with(']') ? text.substr(1, text.size() - 2) : text);
   std::ranges::replace(list, '|', ',');
-  return split_list(list);
+  return list_items(list);
 }
 
 constexpr auto kTableTypes = std::to_array<std::string_view>(
@@ -101,9 +102,8 @@ std::expected<TableChoice, ConfigError> TableChoice::of(const Config& config) {
                                      {"table.exclude.list", &out.excluded_},
                                      {"timestamp.columns.mapping", &out.timestamp_mappings_},
                                      {"incrementing.column.mapping", &out.incrementing_mappings_}}) {
-    auto found = read(config, key);
-    if (!found) return std::unexpected(std::move(found).error());
-    *entries = std::move(*found);
+    DOHLE_ASSIGN(auto found, read(config, key));
+    *entries = std::move(found);
   }
   for (const std::string& type : config.list("table.types")) {
     const std::string& wanted = out.types_.emplace_back(ascii_lower(type));

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
+
 namespace dohle::connect::debezium::mysql {
 
 HistoryTopic::HistoryTopic(const Config& config, runtime::Cancellation& interruption)
@@ -14,7 +16,7 @@ kafka::Settings HistoryTopic::settings_of(std::string_view client) const {
   kafka::Settings out;
   out["bootstrap.servers"] = config_.text("schema.history.internal.kafka.bootstrap.servers");
   out["client.id"] = config_.text("topic.prefix") + "-schemahistory";
-  for (const auto& [key, value] : with_prefix(config_.all(), fmt::format("schema.history.internal.{}.", client))) {
+  for (const auto& [key, value] : settings_under(config_.all(), fmt::format("schema.history.internal.{}.", client))) {
     out[key] = value;
   }
   return out;
