@@ -57,10 +57,10 @@ Result<> ListenerSettings::check_principal_builder() const {
 
 Result<> ListenerSettings::check_mechanism_enabled(std::string_view mechanism_key) const {
   const security::SettingLookup setting = lookup();
-  const std::string mechanism = config::upper(config::trim(setting(mechanism_key).value_or("GSSAPI")));
+  const std::string mechanism = ascii_upper(config::trim(setting(mechanism_key).value_or("GSSAPI")));
   auto enabled = setting(fmt::format("listener.name.{}.sasl.enabled.mechanisms", ascii_lower(listener_)));
   if (!enabled) enabled = setting("sasl.enabled.mechanisms");
-  if (std::ranges::count(config::split_list(config::upper(enabled.value_or("GSSAPI"))), mechanism) > 0) return {};
+  if (std::ranges::count(config::split_list(ascii_upper(enabled.value_or("GSSAPI"))), mechanism) > 0) return {};
   return fail(Errc::kInvalidConfig,
               fmt::format("{} is {}, which is not in sasl.enabled.mechanisms", mechanism_key, mechanism));
 }

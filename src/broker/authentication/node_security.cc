@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
@@ -71,7 +72,7 @@ Result<> check_stored_variables(const config::NodeConfig& node, const ListenerSe
 std::map<std::string, ListenerUse> listener_uses(const config::ServerConfig& config) {
   std::map<std::string, ListenerUse> out;
   for (const auto& endpoint : config.listeners()) out[endpoint.listener].accepts = true;
-  out[config::upper(config.controller_listener_names().front())].mechanism_key = kControllerMechanism;
+  out[ascii_upper(config.controller_listener_names().front())].mechanism_key = kControllerMechanism;
   if (config.is_broker()) {
     out[config.inter_broker_listener()].mechanism_key = kInterBrokerMechanism;
     out[config.inter_broker_listener()].is_inter_broker = true;

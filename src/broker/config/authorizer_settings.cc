@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/trim.h>
@@ -39,7 +40,7 @@ Result<> check_authorizer(const ServerConfig& server) {
   }
   if (server.values().is_null("early.start.listeners")) return {};
   for (const std::string& listener : server.values().get_list("early.start.listeners")) {
-    const auto is_named = [&](std::string_view known) { return upper(known) == upper(listener); };
+    const auto is_named = [&](std::string_view known) { return ascii_upper(known) == ascii_upper(listener); };
     if (std::ranges::any_of(server.listeners(), is_named, &Endpoint::listener)) continue;
     if (std::ranges::any_of(server.controller_listener_names(), is_named)) continue;
     return fail(Errc::kInvalidConfig,
@@ -59,7 +60,7 @@ bool starts_early(const ServerConfig& server, std::string_view listener) {
   const auto& early = server.values().is_null("early.start.listeners")
                           ? server.controller_listener_names()
                           : server.values().get_list("early.start.listeners");
-  return std::ranges::any_of(early, [&](std::string_view name) { return upper(name) == upper(listener); });
+  return std::ranges::any_of(early, [&](std::string_view name) { return ascii_upper(name) == ascii_upper(listener); });
 }
 
 metadata::TokenConfig token_config(const ServerConfig& server) {

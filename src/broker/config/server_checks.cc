@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::broker::config {
@@ -125,7 +126,7 @@ Result<> check_controller_listeners(const ServerConfig& config) {
             "'{}' is in listeners and in controller.listener.names, but process.roles does not contain controller",
             name));
       }
-      if (!config.protocol_map().contains(upper(name))) {
+      if (!config.protocol_map().contains(ascii_upper(name))) {
         return no(
             fmt::format("'{}' in controller.listener.names has no protocol in listener.security.protocol.map", name));
       }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "config/server_checks.h"
@@ -70,7 +71,7 @@ Result<> ServerConfig::read_listeners() {
     // Controller listeners speak PLAINTEXT without being told, as long as nothing speaks anything else.
     const bool secured = std::ranges::any_of(controller_listener_names(), encrypted_or_authenticated) ||
                          std::ranges::any_of(items, [](const std::string& item) {
-                           return encrypted_or_authenticated(upper(item.substr(0, item.find(':'))));
+                           return encrypted_or_authenticated(ascii_upper(item.substr(0, item.find(':'))));
                          });
     for (const auto& name : controller_listener_names()) {
       if (!secured) protocols_.emplace(name, SecurityProtocol::kPlaintext);
@@ -101,7 +102,7 @@ Result<> ServerConfig::read_advertised() {
 
 std::optional<Endpoint> ServerConfig::advertised_controller(std::string_view name, const std::vector<Endpoint>& given,
                                                             bool first) const {
-  const std::string listener = upper(name);
+  const std::string listener = ascii_upper(name);
   const auto same_name = [&](const Endpoint& e) {
     return e.listener == listener && contains(controller_listener_names(), e.listener);
   };
@@ -129,7 +130,7 @@ Result<> ServerConfig::read_inter_broker() {
   }
   if (is_set(kProtocol))
     return fail(Errc::kInvalidConfig, fmt::format("only one of {} and {} may be set", kName, kProtocol));
-  inter_broker_listener_ = upper(values_.get_string(kName));
+  inter_broker_listener_ = ascii_upper(values_.get_string(kName));
   if (!protocols_.contains(inter_broker_listener_)) {
     return fail(
         Errc::kInvalidConfig,

@@ -37,6 +37,4 @@ using ProtocolMap = std::map<std::string, SecurityProtocol, std::less<>>;  // by
 // Endpoints without a host get `canonical_host_name` (runtime::Network::canonical_host_name), as they are registered.
 [[nodiscard]] std::vector<Endpoint> with_hosts(std::vector<Endpoint> endpoints, std::string_view canonical_host_name);
 
-[[nodiscard]] std::string upper(std::string_view text);
-
 }  // namespace dohle::broker::config
