@@ -180,7 +180,7 @@ bool has_internal_topic_name(const std::string& topic, const std::string& applic
   if (!topic.starts_with(application_id + "-")) return false;
   return topic.ends_with("-changelog") || topic.ends_with("-repartition") ||
          topic.ends_with("-subscription-registration-topic") || topic.ends_with("-subscription-response-topic") ||
-         kForeignKeyJoin.matches_or(topic, false);
+         kForeignKeyJoin.matches_name(topic);
 }
 
 }  // namespace dohle::app

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <limits>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,7 +16,6 @@
 #include <pcre2.h>
 
 #include <base/check.h>
-#include <base/log.h>
 #include <base/text_encoding.h>
 
 #include "regex/translation.h"
@@ -31,6 +31,8 @@ constexpr std::size_t kStepsPerCharacter = 32;
 constexpr std::size_t kScannedPerStep = 8;
 constexpr std::uint32_t kMaxDepth = 500'000;
 constexpr std::uint32_t kMaxHeapKib = 64 * 1024;
+constexpr std::size_t kStepsWithoutMemory = 10'000;
+constexpr std::size_t kMaxRememberedCharacters = 4096;
 // An invalid byte is decoded to this value plus the byte: a surrogate, which valid UTF-8 cannot contain.
 constexpr char32_t kInvalidByteBase = 0xDC00;
 
@@ -110,7 +112,15 @@ class JavaRegex::Matcher {
   Matcher(const Matcher&) = delete;
   Matcher& operator=(const Matcher&) = delete;
 
+  void remove_limits() {
+    budget_ = std::numeric_limits<std::size_t>::max();
+    pcre2_set_depth_limit(context_.get(), std::numeric_limits<std::uint32_t>::max());
+    pcre2_set_heap_limit(context_.get(), std::numeric_limits<std::uint32_t>::max());
+  }
+
   Result<bool> search(std::size_t from, bool whole) {
+    steps_ = 0;
+    visited_.clear();
     const std::uint32_t options = PCRE2_NO_UTF_CHECK | (whole ? PCRE2_ANCHORED | PCRE2_ENDANCHORED : 0);
     const int result = pcre2_match(regex_.compiled_->code.get(), code_units(text_), text_.size(), from, options,
                                    data_.get(), context_.get());
@@ -167,7 +177,15 @@ class JavaRegex::Matcher {
     cost += (item.size() + pattern.group_count) / 32;
     if (cost > self.budget_) return PCRE2_ERROR_MATCHLIMIT;
     self.budget_ -= cost;
-    return 0;
+    return self.was_visited(block->pattern_position, now) ? 1 : 0;  // 1 backtracks
+  }
+
+  // A repeated group, as in (\w+\.?)+, reaches the same state on exponentially many paths, even for an ordinary name.
+  // A state that was reached before has failed. Java remembers such states too.
+  bool was_visited(std::size_t in_pattern, std::size_t in_text) {
+    return ++steps_ > kStepsWithoutMemory && text_.size() <= kMaxRememberedCharacters &&
+           regex_.compiled_->translation.branch_ends.contains(in_pattern) &&
+           !visited_.emplace(in_pattern, in_text).second;
   }
 
   [[nodiscard]] std::size_t begin(std::size_t number) const {
@@ -222,6 +240,8 @@ class JavaRegex::Matcher {
   std::u32string text_;
   std::size_t budget_;  // in scanned characters
   std::size_t position_ = 0;
+  std::size_t steps_ = 0;  // of the current search
+  std::set<std::pair<std::size_t, std::size_t>> visited_;
   Owned<pcre2_match_data> data_;
   Owned<pcre2_match_context> context_;
 };
@@ -256,12 +276,12 @@ Result<JavaRegex> JavaRegex::compile(std::string_view pattern, std::string_view 
 
 Result<bool> JavaRegex::matches(std::string_view text) const { return Matcher(*this, text).search(0, true); }
 
-bool JavaRegex::matches_or(std::string_view text, bool on_error) const {
-  const auto result = matches(text);
-  if (result) return *result;
-  log::warn("regex", "Treating '{}' as {}: {}", text.substr(0, 300), on_error ? "a match" : "no match",
-            result.error().message);
-  return on_error;
+bool JavaRegex::matches_name(std::string_view name) const {
+  Matcher matcher(*this, name);
+  matcher.remove_limits();
+  const auto result = matcher.search(0, true);
+  DOHLE_CHECK(result.has_value());  // only an allocation can still fail
+  return *result;
 }
 
 Result<JavaRegex::Groups> JavaRegex::match(std::string_view text) const { return Matcher(*this, text).groups(true); }

@@ -28,6 +28,7 @@ std::string text_or_null(const Result<std::string>& text) { return text ? Json(*
 void expect_java_result(const JavaRegex& regex, const std::string& replacement, const std::vector<Json>& expected) {
   const std::string& text = expected[0].as_string();
   EXPECT_EQ(Json(regex.matches(text).value()).dump(), expected[1].dump());
+  EXPECT_EQ(Json(regex.matches_name(text)).dump(), expected[1].dump());
   const JavaRegex::Groups groups = regex.find(text).value();
   ASSERT_EQ(groups.size(), expected[2].items().size());
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -62,14 +63,31 @@ TEST(JavaRegex, MatchesLongText) {
 }
 
 TEST(JavaRegex, ReportsCatastrophicBacktracking) {
-  const JavaRegex regex = regex_of("(a+)+b");
+  const JavaRegex regex = regex_of("(a+)+\\1b");
   const std::string text = std::string(50, 'a') + "!b";
   EXPECT_EQ(failure_of(regex.matches(text)),
-            "the regular expression '(a+)+b' failed on a text of 52 characters: match limit exceeded");
+            "the regular expression '(a+)+\\1b' failed on a text of 52 characters: match limit exceeded");
   EXPECT_EQ(regex.replace_all(text, "").error().code, Errc::kMalformed);
-  EXPECT_TRUE(regex.matches_or(text, true));
-  EXPECT_FALSE(regex.matches_or(text, false));
   EXPECT_EQ(regex.matches("aab"), true);
+}
+
+TEST(JavaRegex, MatchesNamesAgainstRepeatedGroups) {
+  const JavaRegex temporary = regex_of(R"(([a-z0-9]+[._-]?)+\.tmp.*)");
+  const JavaRegex with_alternative = regex_of(R"((\w+\.?)+-dlq|pay.*)");
+  for (std::string name = "pay"; name.size() <= 249; name += name.size() % 97 == 0 ? "." : "ment") {
+    EXPECT_EQ(temporary.matches(name), false) << name;
+    EXPECT_EQ(temporary.replace_if_matches(name, "x"), std::nullopt) << name;
+    EXPECT_FALSE(temporary.matches_name(name)) << name;
+    EXPECT_TRUE(temporary.matches_name(name + "x.tmp1")) << name;
+    EXPECT_TRUE(with_alternative.matches_name(name)) << name;
+  }
+}
+
+TEST(JavaRegex, MatchesANameBeyondTheLimits) {
+  const JavaRegex regex = regex_of("(a+)+\\1b|a.*");
+  const std::string name = std::string(21, 'a') + "!b";
+  ASSERT_FALSE(regex.matches(name));
+  EXPECT_TRUE(regex.matches_name(name));
 }
 
 TEST(JavaRegex, LimitsQuadraticScans) {

@@ -59,13 +59,16 @@ class Translator {
     for (skip_comments(); !rest_.empty(); skip_comments()) {
       const bool follows_atom = std::exchange(has_atom_, true);
       const char32_t c = next();
-      if (is_one_of(c, "*+?{") && !follows_atom) {
+      if (!is_one_of(c, "*+?{")) {
+        atom_start_ = out_.pattern.size();
+      } else if (!follows_atom) {
         return invalid(fmt::format("dangling meta character '{}'", static_cast<char>(c)));
       }
       DOHLE_ASSIGN(const std::string text, token(c));
       out_.pattern += text;
     }
     if (flags_.size() > 1) return invalid("unclosed group");
+    if (has_backreference_) out_.branch_ends.clear();
     return std::move(out_);
   }
 
@@ -134,8 +137,10 @@ class Translator {
       case ')':
         if (flags_.size() == 1) return invalid("unmatched closing ')'");
         flags_.pop_back();
+        end_group();
         return ")";
       case '|':
+        out_.branch_ends.insert(out_.pattern.size());
         has_atom_ = false;
         return "|";
       case '.':
@@ -149,6 +154,18 @@ class Translator {
     }
   }
 
+  void forget_branch_ends_of_atom() {
+    out_.branch_ends.erase(out_.branch_ends.lower_bound(atom_start_), out_.branch_ends.end());
+  }
+
+  void end_group() {
+    out_.branch_ends.insert(out_.pattern.size());
+    atom_start_ = group_starts_.back();
+    group_starts_.pop_back();
+    const std::string_view group = std::string_view(out_.pattern).substr(atom_start_);
+    if (group.starts_with("(?") && is_one_of(group[2], "=!<>")) forget_branch_ends_of_atom();
+  }
+
   Result<std::string> quantifier(char first) {
     std::string out(1, first);
     if (first == '{') {
@@ -159,6 +176,7 @@ class Translator {
       out_.max_required_repeats = std::max<std::size_t>(out_.max_required_repeats, *min);
     }
     skip_comments();
+    if (first == '{' || peek() == '+') forget_branch_ends_of_atom();
     if (is_one_of(peek(), "?+")) out += static_cast<char>(next());
     has_atom_ = false;
     return out;
@@ -167,6 +185,7 @@ class Translator {
   Result<std::string> group() {
     has_atom_ = false;
     flags_.push_back(flags_.back());
+    group_starts_.push_back(out_.pattern.size());
     if (take(U"?")) {
       for (const std::u32string_view kind : {U":", U"=", U"!", U">", U"<=", U"<!"}) {
         if (take(kind)) return "(?" + std::string(kind.begin(), kind.end());
@@ -194,7 +213,10 @@ class Translator {
     if (is_one_of(peek(), "Uc")) return unsupported(fmt::format("the flag (?{})", static_cast<char>(peek())));
     const char32_t end = next();
     if (end != ')' && end != ':') return invalid("unknown inline modifier");
-    if (end == ')') flags_.pop_back();
+    if (end == ')') {
+      flags_.pop_back();
+      group_starts_.pop_back();
+    }
     flags_.back() = std::move(flags);
     out_.folds_unicode_case = out_.folds_unicode_case || (has_flag('i') && has_flag('u'));
     return fmt::format("(?^{}{}{}", has_flag('i') ? "i" : "", has_flag('s') ? "s" : "", static_cast<char>(end));
@@ -216,6 +238,7 @@ class Translator {
       DOHLE_ASSIGN(const ClassItem item, class_escape());
       return item.character ? item.text : fmt::format("[{}]", item.text);
     }
+    has_backreference_ = true;
     return fmt::format("\\g{{{}}}", group);
   }
 
@@ -340,8 +363,11 @@ class Translator {
 
   std::u32string_view rest_;
   Translation out_;
-  std::vector<std::string> flags_{""};  // the letters in effect, for the pattern and for each open group
-  bool has_atom_ = false;               // whether a quantifier may follow
+  std::vector<std::string> flags_{""};     // the letters in effect, for the pattern and for each open group
+  bool has_atom_ = false;                  // whether a quantifier may follow
+  std::size_t atom_start_ = 0;             // in the translated pattern, of what a quantifier would repeat
+  std::vector<std::size_t> group_starts_;  // of the open groups
+  bool has_backreference_ = false;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,9 @@ struct Translation {
   std::map<std::string, std::size_t, std::less<>> group_numbers;
   std::size_t max_required_repeats = 0;  // the largest n of {n} and {n,m}
   bool folds_unicode_case = false;       // (?iu)
+  // Offsets in `pattern` of the '|' and ')' after which the result depends only on the position in the text. That
+  // excludes those in lookarounds and in atomic or counted groups, and all in a pattern with a backreference.
+  std::set<std::size_t> branch_ends;
 };
 
 // `pattern` holds code points. The message of an error names the construct, and is not a sentence.

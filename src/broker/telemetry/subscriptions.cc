@@ -57,7 +57,7 @@ Subscriptions::Subscriptions(const metadata::ConfigsImage& configs) {
 bool Subscriptions::matches(const Row& row, const TelemetryClient& client) {
   return std::ranges::all_of(row.match, [&client](const auto& condition) {
     const auto& [name, pattern] = condition;
-    return pattern && pattern->matches_or(attribute(client, name), false);
+    return pattern && pattern->matches(attribute(client, name)).value_or(false);
   });
 }
 

@@ -29,7 +29,7 @@ std::vector<std::string> groups_of(const PropertyMap& connector) { return Config
 bool matches_any(const PropertyMap& group, std::string_view key, const std::string& topic) {
   return std::ranges::any_of(Config({}, group).list(key), [&](const std::string& pattern) {
     const auto regex = JavaRegex::compile(pattern);
-    return regex && regex->matches_or(topic, key == "exclude");
+    return regex && regex->matches_name(topic);
   });
 }
 

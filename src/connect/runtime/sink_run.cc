@@ -67,7 +67,7 @@ Result<> SinkRun::subscribe() {
     done = consumer_->subscribe(run_.settings_.list("topics"), std::move(listener));
   } else {
     DOHLE_ASSIGN(const JavaRegex regex, JavaRegex::compile(expression));
-    done = consumer_->subscribe([regex](std::string_view topic) { return regex.matches_or(topic, false); },
+    done = consumer_->subscribe([regex](std::string_view topic) { return regex.matches_name(topic); },
                                 std::move(listener));
   }
   if (!done) return fail(Errc::kInvalidConfig, done.error().message);

@@ -22,8 +22,14 @@ TEST(PrincipalMapper, ReadsEscapesAndGroupReferences) {
   EXPECT_EQ(mapped_user("RULE:^CN=(?<name>.*)$/${name}/", "CN=a"), "a");
 }
 
+TEST(PrincipalMapper, PassesARuleWithARepeatedGroup) {
+  EXPECT_EQ(mapped_user("RULE:^CN=([a-z0-9]+[-.]?)+,OU=Services$/svc/,RULE:^CN=(.*?),OU=Users$/$1/",
+                        "CN=paymentsprovidercallbacks01,OU=Users"),
+            "paymentsprovidercallbacks01");
+}
+
 TEST(PrincipalMapper, FailsWhenARuleExceedsALimit) {
-  const auto name = PrincipalMapper::parse("RULE:CN=(a+)+/$1/,DEFAULT")->map("CN=" + std::string(60, 'a') + "!");
+  const auto name = PrincipalMapper::parse("RULE:CN=(a+)+\\1/$1/,DEFAULT")->map("CN=" + std::string(60, 'a') + "!");
   ASSERT_FALSE(name);
   EXPECT_EQ(name.error().code, Errc::kAuthenticationFailed);
 }

@@ -28,8 +28,9 @@ class JavaRegex {
 
   // Matcher.matches(): whether the whole text matches.
   [[nodiscard]] Result<bool> matches(std::string_view text) const;
-  // For filters that cannot return an error: logs it and returns `on_error`, which must be the result that denies.
-  [[nodiscard]] bool matches_or(std::string_view text, bool on_error) const;
+  // The same without limits, for filters on names, where neither result is a safe substitute for the right one. As in
+  // Java, it can take exponential time, for example with a backreference to a repeated group.
+  [[nodiscard]] bool matches_name(std::string_view name) const;
   // The groups after Matcher.matches() and after Matcher.find(). Empty if there is no match.
   [[nodiscard]] Result<Groups> match(std::string_view text) const;
   [[nodiscard]] Result<Groups> find(std::string_view text) const;

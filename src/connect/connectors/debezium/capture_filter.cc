@@ -53,7 +53,7 @@ Result<std::vector<NamePatterns>> key_patterns(std::string_view setting) {
 }  // namespace
 
 bool CaptureFilter::Lists::take(const std::string& name) const {
-  return include.is_empty() ? !exclude.find(name, true) : include.find(name).has_value();
+  return include.is_empty() ? !exclude.find(name) : include.find(name).has_value();
 }
 
 Result<CaptureFilter::Lists> CaptureFilter::lists(const Config& config, const std::string& kind) {

@@ -142,7 +142,7 @@ Result<ColumnMasks> ColumnMasks::of(const Config& config) {
 
 const ColumnMask* ColumnMasks::find(const std::string& column) const {
   const auto at =
-      std::ranges::find_if(masks_, [&](const auto& one) { return one.first.find(column, true).has_value(); });
+      std::ranges::find_if(masks_, [&](const auto& one) { return one.first.find(column).has_value(); });
   return at == masks_.end() ? nullptr : &at->second;
 }
 

@@ -39,9 +39,9 @@ Result<NamePatterns> NamePatterns::parse(std::string_view list) {
   return out;
 }
 
-std::optional<std::size_t> NamePatterns::find(const std::string& name, bool on_error) const {
+std::optional<std::size_t> NamePatterns::find(const std::string& name) const {
   const auto at =
-      std::ranges::find_if(patterns_, [&](const auto& one) { return one.second.matches_or(name, on_error); });
+      std::ranges::find_if(patterns_, [&](const auto& one) { return one.second.matches_name(name); });
   if (at == patterns_.end()) return std::nullopt;
   return static_cast<std::size_t>(at - patterns_.begin());
 }

@@ -18,9 +18,8 @@ class NamePatterns {
  public:
   [[nodiscard]] static Result<NamePatterns> parse(std::string_view list);
   [[nodiscard]] bool is_empty() const { return patterns_.empty(); }
-  // The first that matches. A pattern that exceeds a limit is logged and counts as `on_error`, which must be true for
-  // a list that excludes or masks data.
-  [[nodiscard]] std::optional<std::size_t> find(const std::string& name, bool on_error = false) const;
+  // The first that matches.
+  [[nodiscard]] std::optional<std::size_t> find(const std::string& name) const;
   // Those that are plain names, without any sign of an expression.
   [[nodiscard]] std::vector<std::string> plain_names() const;
 

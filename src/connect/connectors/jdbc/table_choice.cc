@@ -136,7 +136,7 @@ bool TableChoice::means(const Entry& entry, const SourceTable& table) const {
     };
     return is_name(entry.text) || is_name(without_characters(entry.text, "\"`"));
   }
-  const auto matches = [&](const std::string& name) { return entry.regex->matches_or(name, entry.excludes); };
+  const auto matches = [&](const std::string& name) { return entry.regex->matches_name(name); };
   return matches(table.name) || matches(full_name) || matches(database_ + "." + full_name);
 }
 

@@ -8,15 +8,15 @@
 namespace dohle::connect::mirror {
 namespace {
 
-bool matches_any(const std::vector<JavaRegex>& patterns, std::string_view text, bool on_error) {
-  return std::ranges::any_of(patterns, [&](const JavaRegex& pattern) { return pattern.matches_or(text, on_error); });
+bool matches_any(const std::vector<JavaRegex>& patterns, std::string_view text) {
+  return std::ranges::any_of(patterns, [&](const JavaRegex& pattern) { return pattern.matches_name(text); });
 }
 
 std::optional<std::string> first_unmatched(const std::vector<JavaRegex>& patterns,
                                            const std::vector<std::string>& texts,
                                            const std::vector<std::string>& names) {
   for (std::size_t at = 0; at < patterns.size(); ++at) {
-    if (std::ranges::none_of(names, [&](const std::string& name) { return patterns[at].matches_or(name, false); }))
+    if (std::ranges::none_of(names, [&](const std::string& name) { return patterns[at].matches_name(name); }))
       return texts[at];
   }
   return std::nullopt;
@@ -80,17 +80,15 @@ bool ReplicationPolicy::copies_topic(std::string_view topic) const {
     if (cluster == target_ || (cluster == source_ && !is_identity_)) return false;
     original.remove_prefix(cluster.size() + separator_.size());
   }
-  const bool is_chosen = matches_any(topics_, topic, false) && !matches_any(excluded_topics_, topic, true);
+  const bool is_chosen = matches_any(topics_, topic) && !matches_any(excluded_topics_, topic);
   return (is_chosen || (copies_heartbeats_ && original == kHeartbeatsTopic)) && !is_internal(topic);
 }
 
 bool ReplicationPolicy::copies_group(std::string_view group) const {
-  return matches_any(groups_, group, false) && !matches_any(excluded_groups_, group, true);
+  return matches_any(groups_, group) && !matches_any(excluded_groups_, group);
 }
 
-bool ReplicationPolicy::copies_config(std::string_view name) const {
-  return !matches_any(excluded_configs_, name, true);
-}
+bool ReplicationPolicy::copies_config(std::string_view name) const { return !matches_any(excluded_configs_, name); }
 
 std::optional<std::string> ReplicationPolicy::unmatched_topic_pattern(const std::vector<std::string>& names) const {
   return first_unmatched(topics_, topic_texts_, names);
