@@ -28,7 +28,10 @@ std::unexpected<Complaint> json_syntax_error(std::string_view text, std::size_t 
 
 Checked<Json> parse_json_file(std::string_view bytes) {
   constexpr std::size_t kMaxDepth = 64;
-  const std::string text = plain_text(bytes);
+  std::string text = plain_text(bytes);
+  if (!looks_like_utf8(text)) {
+    for (const char latin1 : std::exchange(text, {})) append_utf8(text, static_cast<unsigned char>(latin1));
+  }
   auto json = read_json_tree(text, {.max_depth = kMaxDepth}, RepeatedKeys::kKeepAll);
   if (!json && json.error().cause == JsonError::Cause::kTooDeep) {
     return complain(fmt::format("JSON does not parse: it is nested more than {} levels deep", kMaxDepth));

@@ -4,6 +4,7 @@
 #include <array>
 #include <limits>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <broker/config/listeners.h>
 #include <fmt/core.h>
@@ -153,7 +154,7 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
     const auto items = list_of(properties, key);
     broker::config::ProtocolMap protocols;
     for (const std::string& item : items) {
-      protocols[broker::config::upper(item.substr(0, item.find("://")))] = broker::config::SecurityProtocol::kPlaintext;
+      protocols[ascii_upper(item.substr(0, item.find("://")))] = broker::config::SecurityProtocol::kPlaintext;
     }
     const auto endpoints = broker::config::parse_endpoints(key, items, protocols, false);
     if (!endpoints) return complain(endpoints.error());
@@ -196,10 +197,10 @@ Checked<NewController> new_controller(const client::Properties& properties) {
   }
   NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};
   for (const std::string& name : list_of(properties, "controller.listener.names")) {
-    const auto found = listeners.find(broker::config::upper(name));
+    const auto found = listeners.find(ascii_upper(name));
     if (found == listeners.end()) {
       return complain(
-          fmt::format("Cannot find information about controller listener name: {}", broker::config::upper(name)));
+          fmt::format("Cannot find information about controller listener name: {}", ascii_upper(name)));
     }
     out.listeners.push_back(found->second);
   }
