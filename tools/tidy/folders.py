@@ -90,8 +90,19 @@ def _check_includes(module: Module, order: list[str]) -> list[Finding]:
     return findings
 
 
-def check(repository: Repository) -> list[Finding]:
+def _check_detours(repository: Repository) -> list[Finding]:
+    """The rules on includes read only product files that end in .h and .cc, so product code may include no other file of the project."""
     findings = []
+    for path in repository.cpp:
+        if path.startswith(('src/', 'apps/')) and not is_test(path):
+            text = repository.text(path)
+            findings += [Finding(path, line_of(text, match.start()), 'folder order', f'product code may not include {match[2]}')
+                         for match in INCLUDE.finditer(text) if match[1] == '"' and (not match[2].endswith('.h') or is_test(f'src/x/{match[2]}'))]
+    return findings
+
+
+def check(repository: Repository) -> list[Finding]:
+    findings = _check_detours(repository)
     for module in _modules(repository):
         readme = f'{module.root}/README.md'
         text = repository.text(readme) if repository.exists(readme) else ''

@@ -142,6 +142,10 @@ class Folders(Sample):
                       {readme: '**Folder order**: `low/`, `low/inner/`, `high/`, `./`, `low/`.'}, {readme: '# raft'}):
             self.assertEqual(self.found(files), [(readme, 'folder list')], files)
 
+    def test_product_code_includes_no_file_that_the_rules_skip(self):
+        for name in ('y.inc', 'y.hpp', 'testing/world.h'):
+            self.assertEqual(len(self.found({'src/base/x.cc': f'#include "{name}"'})), 1, name)
+
     def test_flat_modules_need_no_order(self):
         self.assertEqual(self.found({'src/base/x.cc': '', 'src/base/include/base/y.h': ''}), [])
 
