@@ -29,6 +29,8 @@ from processes import DEFAULT_MINUTES, MINUTES, ROOT, Outcome
 from results import Tally, count_ctest, count_output, failure_excerpt, tail
 
 SANITIZED_SLACK = 8
+# ASan's stack frames are about eight times as large, and tests recurse to the product's limits on depth.
+SANITIZED_STACK_BYTES = 64 << 20
 BUILD_STEPS = re.compile(r'^\[(\d+)/(\d+)\]', re.MULTILINE)
 PROGRAMS = {f'{program.parts[-3]}/{program.parts[-2]}': program for program in sorted(ROOT.glob('tests/*/*/run'))}
 # Each run of a program has its own ports: a port that another tier's node releases for a restart is not free.
@@ -171,6 +173,8 @@ class Run:
 
     def everything(self) -> None:
         self.reports.mkdir(parents=True, exist_ok=True)
+        if self.is_sanitized:
+            resource.setrlimit(resource.RLIMIT_STACK, (SANITIZED_STACK_BYTES, resource.getrlimit(resource.RLIMIT_STACK)[1]))
         plan = suites.plan(self.selected_tiers())
         # Also when the build directory exists: a package for the tests may have been installed since.
         if not self.options.no_build and not self.build_step('configure', ['cmake', '--preset', self.preset]):
