@@ -1,14 +1,12 @@
-// Replays a corpus folder, and a fixed set of inputs made from it, through LLVMFuzzerTestOneInput; then searches on for
-// some seconds of CPU. Where depends on the program: another build looks elsewhere, the same one finds the same again.
+// Replays a corpus folder, and a fixed set of mutations of it, through LLVMFuzzerTestOneInput. Every run tries the same
+// inputs; `make fuzz` searches for new ones.
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
-#include <functional>
 #include <iterator>
 #include <random>
-#include <string_view>
 #include <vector>
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
@@ -16,8 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 namespace {
 
 using Input = std::vector<std::uint8_t>;
-constexpr int kFixedRounds = 200;                         // with each input
-constexpr std::clock_t kSearch = 5 * CLOCKS_PER_SEC / 2;  // a minute for all targets together
+constexpr int kFixedRounds = 500;  // with each input
 
 Input read_file(const std::filesystem::path& path) {
   std::ifstream file(path, std::ios::binary);
@@ -32,6 +29,7 @@ std::vector<Input> read_corpora(int count, char** folders) {
       if (entry.is_regular_file()) inputs.push_back(read_file(entry.path()));
     }
   }
+  std::ranges::sort(inputs);  // directories list their files in any order
   return inputs;
 }
 
@@ -57,12 +55,6 @@ int main(int argc, char** argv) {
   for (const auto& input : inputs) {
     run(input);
     for (int round = 1; round < kFixedRounds; ++round) run(changed(input, fixed));
-  }
-  const Input program = read_file("/proc/self/exe");
-  std::mt19937 random(static_cast<std::uint32_t>(
-      std::hash<std::string_view>{}({reinterpret_cast<const char*>(program.data()), program.size()})));
-  for (const std::clock_t end = std::clock() + kSearch; std::clock() < end;) {
-    run(changed(inputs[random() % inputs.size()], random));
   }
   std::fprintf(stderr, "%zu inputs from %zu corpus files\n", runs, inputs.size() - 1);
   return 0;
