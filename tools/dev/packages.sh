@@ -27,8 +27,11 @@ if [ "$(id -u)" != 0 ]; then
   as_root=sudo
 fi
 echo "Installing Debian packages:$missing"
+# One at a time: the first to finish removes the policy below.
+exec 9<"$system/usr/sbin"
+flock 9
 log=$(mktemp)
-quietly() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C "$@" </dev/null >>"$log" 2>&1; }
+quietly() { $as_root env DEBIAN_FRONTEND=noninteractive DOHLE_INSTALLING=1 LC_ALL=C "$@" </dev/null >>"$log" 2>&1 9<&-; }
 
 # Debian starts a package's services when it installs them, some on all addresses, unless this policy forbids it. Ours forbids it only for the
 # commands here, so it is harmless if a kill leaves it behind. An administrator's own policy stays.
@@ -53,9 +56,9 @@ clean_up() {
   # Only those of our apt-get: another one may have run meanwhile.
   new=$(sed -n 's/^Selecting previously unselected package \(.*\)\.\r*$/\1/p' "$log")
   # After an interruption, a later dpkg --configure would start their services.
-  [ -z "$new" ] || [ -n "$is_complete" ] || quietly dpkg --force-confold --configure --pending || true
-  # An earlier attempt may have unpacked the missing ones already.
-  for package in $(echo $new $missing | xargs -n 1 | sort -u); do
+  [ -z "$new" ] || [ -n "$is_complete" ] || quietly dpkg --force-confold --configure --pending ||
+    echo "Some packages are not configured; disable their services once they are:" $new >&2
+  for package in $new; do
     for file in $(dpkg-query -L "$package" 2>/dev/null | grep -E '^(/usr)?/lib/systemd/system/[^/@]+\.(service|socket|timer)$|^/etc/init\.d/.'); do turn_off "$file"; done
   done
   [ "$(cat "$policy")" != "$own_policy" ] || $as_root rm -f "$policy"

@@ -38,7 +38,7 @@ class Packages(unittest.TestCase):
         self.root = pathlib.Path(folder.name)
         for name in ('bin', 'usr/sbin', 'enabled', 'running'):
             (self.root / name).mkdir(parents=True)
-        for name in ('cat', 'chmod', 'cut', 'env', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tee', 'xargs', 'echo'):
+        for name in ('cat', 'chmod', 'cut', 'env', 'flock', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tee', 'xargs', 'echo'):
             (self.root / 'bin' / name).symlink_to(shutil.which(name))
         for name, text in MOCKS.items():
             self.program(f'bin/{name}', text)
@@ -89,6 +89,13 @@ class Packages(unittest.TestCase):
             (self.root / name).touch()
         self.assertEqual(self.install('server').returncode, 0)
         self.assertIn('running/server', self.services())
+
+    def test_package_that_the_user_left_unconfigured_keeps_its_service(self):
+        self.program('bin/apt-get', 'exit 0')
+        (self.root / 'installed').write_text('half-configured server\n')
+        (self.root / 'running/server').touch()
+        self.assertEqual(self.install('server').returncode, 0)
+        self.assertEqual(self.services(), ['running/server'])
 
     def test_installed_packages_need_no_root(self):
         self.assertEqual(self.install('own-server', user_id=1000).returncode, 0)

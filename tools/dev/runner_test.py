@@ -126,8 +126,13 @@ class Suites(unittest.TestCase):
             counts = suites.shard_counts(tier, 'interop') + suites.shard_counts(tier, 'shards')
             self.assertCountEqual(counts, [1] if suites.is_in(tier, suites.WITHOUT_SHARDS) else [1, 4], tier)
 
-    def test_long_tier_that_was_skipped_entirely_fails(self):
-        self.assertEqual([test_long.exit_status(statuses) for statuses in ([0], [0, 77], [77], [0, 1])], [0, 0, 1, 1])
+    def test_long_tier_fails_without_a_pass_or_with_a_failure(self):
+        passed, skipped = (['a'], 0, ''), (['b'], 77, '')
+        self.assertEqual(test_long.outcome([passed, skipped])[1], 0)
+        self.assertEqual(test_long.outcome([skipped])[1], 1)
+        for status, text in ((1, ''), (77, 'FAILED  x'), (0, '1 passed, 2 failed, 0 skipped')):
+            summary, status = test_long.outcome([(['c'], status, text), passed])
+            self.assertEqual((status, 'c failed' in summary), (1, True))
 
     def test_manual_has_a_line_for_each_tier(self):
         manual = (processes.ROOT / 'docs/TESTING.md').read_text()

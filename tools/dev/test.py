@@ -110,7 +110,8 @@ class Run:
         log = self.reports / f'{title.replace(" ", "-")}.log'
         outcome = processes.execute(command, self.seconds_left(), os.environ, log, in_background, None if in_background else lambda: show_build_progress(log))
         if outcome.status == 0:
-            print(f'{title:<42} done  {outcome.times()}', flush=True)
+            with self.printing:
+                print(f'{title:<42} done  {outcome.times()}', flush=True)
         else:
             self.report(title, Tally(failed=1), outcome, log)
         return outcome.status == 0

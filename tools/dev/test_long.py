@@ -17,7 +17,6 @@
 The last line is a summary, and the exit status is that of the tier.
 """
 import argparse
-import collections
 import os
 import pathlib
 import re
@@ -26,7 +25,7 @@ import sys
 import time
 
 import suites
-from results import COUNTS, SKIP_STATUS
+from results import Tally, count_output
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = ROOT / 'build' / 'release' / 'dohle'
@@ -74,22 +73,14 @@ def run(command, environment):
 
 
 def outcome(results):
-    counts = collections.Counter()
-    for status, text in results:
-        found = COUNTS.findall(text)
-        if found:
-            counts.update(dict(zip(('passed', 'failed', 'skipped'), map(int, found[-1]))))
-        else:
-            counts[{0: 'passed', SKIP_STATUS: 'skipped'}.get(status, 'failed')] += 1
-    findings = [line for _, text in results for line in PLANTED.findall(text)]
-    findings += [line.strip() for _, text in results for line in text.splitlines() if line.startswith('FAILED') or line.startswith('    FOUND')]
-    summary = ', '.join(f'{counts[word]} {word}' for word in ('passed', 'failed', 'skipped'))
-    return summary + ''.join('; ' + finding for finding in findings)
-
-
-def exit_status(statuses):
-    """A tier of which everything was skipped has not passed."""
-    return 0 if 0 in statuses and set(statuses) <= {0, SKIP_STATUS} else 1
+    """The summary and the exit status, from the command, status and output of each program. A tier in which nothing has passed fails."""
+    total, findings = Tally(), []
+    for command, status, text in results:
+        tally = count_output(status, text)
+        total += tally
+        findings += [f'{command[0]} failed'] * bool(tally.failed)
+        findings += PLANTED.findall(text) + [line.strip() for line in text.splitlines() if line.startswith(('FAILED', '    FOUND'))]
+    return '; '.join([str(total), *findings]), 0 if total.passed and not total.failed else 1
 
 
 def main():
@@ -103,9 +94,9 @@ def main():
         for command in (['cmake', '--preset', 'release'], ['tools/dev/build.py', 'tier_programs']):
             if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
                 return 1
-    results = [run(command, environment) for command in commands(tier)]
-    print(f'{tier}, {time.monotonic() - started:.0f} s: {outcome(results)}')
-    return exit_status([status for status, _ in results])
+    summary, status = outcome([(command, *run(command, environment)) for command in commands(tier)])
+    print(f'{tier}, {time.monotonic() - started:.0f} s: {summary}')
+    return status
 
 
 if __name__ == '__main__':
