@@ -91,6 +91,30 @@ class ClusterTest : public testing::Test {
   std::function<std::int32_t(std::int32_t)> leader_of_ = [](std::int32_t index) { return 1 + index % 2; };
 };
 
+Task<void> cut_after(Cluster* cluster, int turns) {
+  for (int turn = 0; turn < turns; ++turn) co_await runtime::yield();
+  cluster->cut();
+}
+
+Task<bool> send_and_cut(runtime::Shard* shard, ClientConfig config, int turns) {
+  Cluster cluster(*shard, std::move(config));
+  runtime::spawn(cut_after(&cluster, turns));
+  const auto reply = co_await cluster.send(-1, protocol::MetadataRequest());
+  co_await runtime::sleep_for(std::chrono::seconds(1));
+  co_await cluster.close();
+  co_return reply.has_value();
+}
+
+TEST_F(ClusterTest, SurvivesACutAtEachStepOfConnecting) {
+  constexpr int kMaxTurns = 100;
+  int failures = 0;
+  for (int turns = 0; turns < kMaxTurns; ++turns) {
+    failures += shards_.run(0, [&] { return send_and_cut(&shards_.at(0), config_, turns); }) ? 0 : 1;
+  }
+  EXPECT_GT(failures, 0);
+  EXPECT_LT(failures, kMaxTurns);
+}
+
 TEST_F(ClusterTest, LearnsNodesAndTopics) {
   with_cluster([&](Cluster& cluster) -> Task<void> {
     const auto topic = co_await cluster.topic("t", 1000);

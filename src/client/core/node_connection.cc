@@ -79,10 +79,14 @@ Task<Answer<>> NodeConnection::connect() {
                       fmt::format("Connection to node {} ({}) could not be established", node_, endpoint_.to_string()));
   }
   connection_ = std::move(*made);
+  const auto connection = connection_;  // close() may reset the member, even after the response has arrived
   auto versions =
-      co_await transport::ask_api_versions(*connection_, {}, std::chrono::milliseconds(config_->request_timeout_ms));
+      co_await transport::ask_api_versions(*connection, {}, std::chrono::milliseconds(config_->request_timeout_ms));
   if (!versions && is_security_failure(versions.error().code)) co_return security_failure(versions.error());
   if (!versions) co_return std::unexpected(Cluster::failure_of(versions.error(), node_));
+  if (connection_ == nullptr) {
+    co_return failure(ErrorCode::kNetworkException, fmt::format("The connection to node {} was closed", node_));
+  }
   versions_ = std::move(*versions);
   co_return Answer<>{};
 }
