@@ -263,7 +263,8 @@ def registry_and_connect_are_partial_while_down_and_then_work(api):
     assert 'connect' in [gap['part'] for gap in api.get('/overview')['gaps']] and api.status_of('GET', '/registry/subjects') == 503
     (WORK / 'worker.properties').write_text(f'bootstrap.servers={BOOTSTRAP}\nlisteners=http://127.0.0.1:{WORKER}\noffset.storage.file.filename={WORK}/offsets\nplugin.path=connect-file\n'
                                             'key.converter=org.apache.kafka.connect.json.JsonConverter\nvalue.converter=org.apache.kafka.connect.json.JsonConverter\n')
-    servers = [subprocess.Popen([DOHLE, *arguments], stderr=subprocess.DEVNULL) for arguments in (
+    log = WORK / 'servers.log'
+    servers = [subprocess.Popen([DOHLE, *arguments], stderr=log.open('a')) for arguments in (
         ['schema-registry', '--override', f'kafkastore.bootstrap.servers={BOOTSTRAP}', '--override', f'listeners=http://127.0.0.1:{REGISTRY}'],
         ['connect-standalone', str(WORK / 'worker.properties')])]
     try:
@@ -284,6 +285,9 @@ def registry_and_connect_are_partial_while_down_and_then_work(api):
         api.call('PUT', '/connect/connectors/sink/config', **api.get('/connect/connectors/sink')['config'])
         assert 's3cret' in subprocess.check_output(['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True)
         eventually(lambda: problems(api).get('failed_connectors') == ['sink'])
+    except Exception as error:
+        error.add_note(log.read_text()[-3000:])
+        raise
     finally:
         for server in servers:
             server.kill()
