@@ -63,8 +63,8 @@ TEST(OutboxRouter, RoutesByALongColumn) {
 
 // kMalformed is the error that errors.tolerance=all skips.
 TEST(OutboxRouter, FailsTheRecordWhenTheRegexExceedsALimit) {
-  const auto routed = route_outbox({{"route.by.field", "payload"}, {"route.topic.regex", "(?<routedByValue>x+)+"}}, "c",
-                                   std::string(100, 'x') + "!");
+  const auto routed = route_outbox({{"route.by.field", "payload"}, {"route.topic.regex", "(?<routedByValue>x+)+\\1"}},
+                                   "c", std::string(100, 'x') + "!");
   ASSERT_FALSE(routed);
   EXPECT_EQ(routed.error().code, Errc::kMalformed);
   EXPECT_THAT(routed.error().message, testing::HasSubstr("match limit exceeded"));
