@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <limits>
-#include <set>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -32,6 +32,7 @@ constexpr std::size_t kScannedPerStep = 8;
 constexpr std::uint32_t kMaxDepth = 500'000;
 constexpr std::uint32_t kMaxHeapKib = 64 * 1024;
 constexpr std::size_t kStepsWithoutMemory = 10'000;
+constexpr std::size_t kMaxVisits = 4;
 constexpr std::size_t kMaxRememberedCharacters = 4096;
 // An invalid byte is decoded to this value plus the byte: a surrogate, which valid UTF-8 cannot contain.
 constexpr char32_t kInvalidByteBase = 0xDC00;
@@ -113,6 +114,7 @@ class JavaRegex::Matcher {
   Matcher& operator=(const Matcher&) = delete;
 
   void remove_limits() {
+    has_memory_ = true;
     budget_ = std::numeric_limits<std::size_t>::max();
     pcre2_set_depth_limit(context_.get(), std::numeric_limits<std::uint32_t>::max());
     pcre2_set_heap_limit(context_.get(), std::numeric_limits<std::uint32_t>::max());
@@ -120,7 +122,7 @@ class JavaRegex::Matcher {
 
   Result<bool> search(std::size_t from, bool whole) {
     steps_ = 0;
-    visited_.clear();
+    visits_.clear();
     const std::uint32_t options = PCRE2_NO_UTF_CHECK | (whole ? PCRE2_ANCHORED | PCRE2_ENDANCHORED : 0);
     const int result = pcre2_match(regex_.compiled_->code.get(), code_units(text_), text_.size(), from, options,
                                    data_.get(), context_.get());
@@ -177,15 +179,16 @@ class JavaRegex::Matcher {
     cost += (item.size() + pattern.group_count) / 32;
     if (cost > self.budget_) return PCRE2_ERROR_MATCHLIMIT;
     self.budget_ -= cost;
-    return self.was_visited(block->pattern_position, now) ? 1 : 0;  // 1 backtracks
+    return self.has_failed_before(block->pattern_position, now) ? 1 : 0;  // 1 backtracks
   }
 
   // A repeated group, as in (\w+\.?)+, reaches the same state on exponentially many paths, even for an ordinary name.
-  // A state that was reached before has failed. Java remembers such states too.
-  bool was_visited(std::size_t in_pattern, std::size_t in_text) {
-    return ++steps_ > kStepsWithoutMemory && text_.size() <= kMaxRememberedCharacters &&
+  // Java remembers the states that have failed. Here a state counts as failed after several visits, because an empty
+  // repetition returns to one whose first visit is still undecided.
+  bool has_failed_before(std::size_t in_pattern, std::size_t in_text) {
+    return ++steps_ > kStepsWithoutMemory && has_memory_ &&
            regex_.compiled_->translation.branch_ends.contains(in_pattern) &&
-           !visited_.emplace(in_pattern, in_text).second;
+           ++visits_[{in_pattern, in_text}] > kMaxVisits;
   }
 
   [[nodiscard]] std::size_t begin(std::size_t number) const {
@@ -241,7 +244,8 @@ class JavaRegex::Matcher {
   std::size_t budget_;  // in scanned characters
   std::size_t position_ = 0;
   std::size_t steps_ = 0;  // of the current search
-  std::set<std::pair<std::size_t, std::size_t>> visited_;
+  bool has_memory_ = text_.size() <= kMaxRememberedCharacters;
+  std::map<std::pair<std::size_t, std::size_t>, std::size_t> visits_;
   Owned<pcre2_match_data> data_;
   Owned<pcre2_match_context> context_;
 };

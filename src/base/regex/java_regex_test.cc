@@ -83,6 +83,13 @@ TEST(JavaRegex, MatchesNamesAgainstRepeatedGroups) {
   }
 }
 
+TEST(JavaRegex, RemembersFailuresWithoutChangingGroups) {
+  const JavaRegex regex = regex_of("([a-z]+[-.]?){1,},Svc|([a-z]*[.]?)+,Ops");
+  for (std::size_t size = 1; size <= 100; ++size) {
+    EXPECT_EQ(regex.match(std::string(size, 'a') + ",Ops").value().at(2), "") << size;
+  }
+}
+
 TEST(JavaRegex, MatchesANameBeyondTheLimits) {
   const JavaRegex regex = regex_of("(a+)+\\1b|a.*");
   const std::string name = std::string(21, 'a') + "!b";

@@ -174,9 +174,10 @@ class Translator {
       if (!min || !take(U"}")) return invalid("illegal repetition");
       out = fmt::format("{{{},{}}}", *min, max ? std::to_string(*max) : "");
       out_.max_required_repeats = std::max<std::size_t>(out_.max_required_repeats, *min);
+      if (max.value_or(*min) > 1) forget_branch_ends_of_atom();  // PCRE2 copies the group
     }
     skip_comments();
-    if (first == '{' || peek() == '+') forget_branch_ends_of_atom();
+    if (peek() == '+') forget_branch_ends_of_atom();
     if (is_one_of(peek(), "?+")) out += static_cast<char>(next());
     has_atom_ = false;
     return out;
