@@ -50,7 +50,8 @@ AT_ONCE = 6
 # The CMake targets that a tier runs, in addition to `tier_programs`.
 TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['microbenchmarks'], 'bench': ['all'], 'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_planted'],
            'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
-           'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library']}
+           'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library'],
+           'console/browser': ['dohle_streams_workloads'], 'compat/console_kafka': ['dohle_streams_workloads']}
 # Seconds for one run with one number of shards, by kind.
 LIMITS_S = {'unit': 600, 'microbenchmarks': 300, 'compat': 720, 'oracle': 480, 'bench': 240, 'node': 480, 'scenarios': 600, 'crash': 800, 'cluster': 640,
             'console': 640}
