@@ -79,7 +79,7 @@ std::expected<TableChoice::Entries, ConfigError> TableChoice::read(const Config&
   const auto refusal = [&](const std::string& why) { return std::unexpected(ConfigError{key, key + why}); };
   Entries out;
   for (const std::string& item : config.list(key)) {
-    Entry& entry = out.emplace_back(Entry{.text = item, .excludes = key == "table.exclude.list"});
+    Entry& entry = out.emplace_back(Entry{.text = item});
     if (key == "table.whitelist" || key == "table.blacklist") continue;
     if (key.ends_with(".mapping")) {
       const auto colon = item.rfind(':');

@@ -33,7 +33,6 @@ class TableChoice {
     std::string text;
     std::optional<JavaRegex> regex = {};    // nothing: the text is a name
     std::vector<std::string> columns = {};  // of a mapping
-    bool excludes = false;                  // if so, a regex that exceeds a limit counts as a match
   };
   using Entries = std::vector<Entry>;
 
