@@ -14,7 +14,7 @@ TEST = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'node/start', 'node/fetch'
         'node/compatibility', 'oracle/tools', 'compat/kcat', 'compat/library', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started',
         'console/api', 'compat/mirror', 'node/secure_cluster']
 # From a fresh clone, the build included.
-TARGET_MINUTES = {'test': 25, 'interop': 35}
+TARGET_MINUTES = {'test': 25, 'interop': 40}
 
 # They test a worker against an external system, and the broker only stores the records.
 CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databases', 'elasticsearch', 'mysql', 'odbc', 'property', 's3', 'search',
