@@ -82,6 +82,7 @@ class Run:
         for old in self.findings(log):
             old.unlink()
         options = {f'{name}_OPTIONS': f'log_path="{log}.sanitizer"' for name in ('ASAN', 'UBSAN', 'TSAN')}
+        options['TSAN_OPTIONS'] += f' suppressions="{ROOT}/tools/dev/tsan_suppressions.txt"'
         return dict(os.environ, DOHLE_SANITIZER=self.preset, **options)
 
     @staticmethod
