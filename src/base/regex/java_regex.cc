@@ -32,7 +32,6 @@ constexpr std::size_t kScannedPerStep = 8;
 constexpr std::uint32_t kMaxDepth = 500'000;
 constexpr std::uint32_t kMaxHeapKib = 64 * 1024;
 constexpr std::size_t kStepsWithoutMemory = 10'000;
-constexpr std::size_t kMaxVisits = 4;
 constexpr std::size_t kMaxRememberedCharacters = 4096;
 // An invalid byte is decoded to this value plus the byte: a surrogate, which valid UTF-8 cannot contain.
 constexpr char32_t kInvalidByteBase = 0xDC00;
@@ -184,11 +183,11 @@ class JavaRegex::Matcher {
 
   // A repeated group, as in (\w+\.?)+, reaches the same state on exponentially many paths, even for an ordinary name.
   // Java remembers the states that have failed. Here a state counts as failed after several visits, because an empty
-  // repetition returns to one whose first visit is still undecided.
+  // repetition of each enclosing group returns to one whose first visit is still undecided.
   bool has_failed_before(std::size_t in_pattern, std::size_t in_text) {
-    return ++steps_ > kStepsWithoutMemory && has_memory_ &&
-           regex_.compiled_->translation.branch_ends.contains(in_pattern) &&
-           ++visits_[{in_pattern, in_text}] > kMaxVisits;
+    const regex::Translation& pattern = regex_.compiled_->translation;
+    return ++steps_ > kStepsWithoutMemory && has_memory_ && pattern.branch_ends.contains(in_pattern) &&
+           ++visits_[{in_pattern, in_text}] > pattern.max_depth + 1;
   }
 
   [[nodiscard]] std::size_t begin(std::size_t number) const {

@@ -88,6 +88,8 @@ TEST(JavaRegex, RemembersFailuresWithoutChangingGroups) {
   for (std::size_t size = 1; size <= 100; ++size) {
     EXPECT_EQ(regex.match(std::string(size, 'a') + ",Ops").value().at(2), "") << size;
   }
+  const JavaRegex nested = regex_of("([a-z]+[-.]?)+,Svc|((((([a-z]*)+)+)+)+)+,Ops");
+  EXPECT_EQ(nested.match(std::string(80, 'a') + ",Ops").value().at(2), "");
 }
 
 TEST(JavaRegex, MatchesANameBeyondTheLimits) {

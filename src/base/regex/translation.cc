@@ -187,6 +187,7 @@ class Translator {
     has_atom_ = false;
     flags_.push_back(flags_.back());
     group_starts_.push_back(out_.pattern.size());
+    out_.max_depth = std::max(out_.max_depth, group_starts_.size());
     if (take(U"?")) {
       for (const std::u32string_view kind : {U":", U"=", U"!", U">", U"<=", U"<!"}) {
         if (take(kind)) return "(?" + std::string(kind.begin(), kind.end());

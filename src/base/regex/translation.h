@@ -22,6 +22,7 @@ struct Translation {
   // Offsets in `pattern` of the '|' and ')' after which the result depends only on the position in the text. That
   // excludes those in lookarounds and in atomic or counted groups, and all in a pattern with a backreference.
   std::set<std::size_t> branch_ends;
+  std::size_t max_depth = 0;  // of nested groups
 };
 
 // `pattern` holds code points. The message of an error names the construct, and is not a sentence.
