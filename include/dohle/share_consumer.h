@@ -36,7 +36,7 @@ namespace detail {
 class ShareConsumerCore;
 }
 
-// What the broker does with a record that the member acknowledges.
+// Tells the broker how to treat a record that the member acknowledges.
 enum class AcknowledgeType : std::int8_t {
   kAccept = 1,   // the record is processed
   kRelease = 2,  // deliver it again, up to the group's share.delivery.count.limit

@@ -28,8 +28,8 @@ class JavaRegex {
 
   // Matcher.matches(): whether the whole text matches.
   [[nodiscard]] Result<bool> matches(std::string_view text) const;
-  // The same without limits, for filters on names, where neither result is a safe substitute for the right one. As in
-  // Java, it can take exponential time, for example with a backreference to a repeated group.
+  // The same without limits, for filters on names, where neither result is a safe substitute for the right one. It can
+  // take exponential time for the patterns that docs/REGEX.md lists, some of which are fast in Java.
   [[nodiscard]] bool matches_name(std::string_view name) const;
   // The groups after Matcher.matches() and after Matcher.find(). Empty if there is no match.
   [[nodiscard]] Result<Groups> match(std::string_view text) const;
