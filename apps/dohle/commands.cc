@@ -71,7 +71,7 @@ constexpr std::array kCommands{
             run_delegation_tokens},
     Command{"client-metrics", "kafka-client-metrics", "manage client metrics subscriptions",
             run_client_metrics},
-    Command{"doctor", "", "check log directories, or diagnose a client's connection",
+    Command{"doctor", "", "check log directories or a node's settings, or diagnose a client's connection",
             run_doctor},
     Command{"verifiable-producer", "kafka-verifiable-producer", "produce integers and report the result of each send",
             run_verifiable_producer},

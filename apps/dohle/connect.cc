@@ -10,6 +10,7 @@
 #include <base/trim.h>
 #include <connect/worker.h>
 #include <runtime/live/system.h>
+#include <security/jaas.h>
 
 #include "dohle/environment.h"
 #include "tools/cli/config_providers.h"
@@ -92,6 +93,7 @@ Result<connect::WorkerOptions> read_worker(PropertyMap settings, bool is_distrib
   DOHLE_ASSIGN(settings, resolve_variables(with_variables(std::move(settings), "CONNECT_")));
   connect::WorkerOptions out{.settings = with_trimmed_values(std::move(settings)), .is_distributed = is_distributed};
   out.look_up = make_lookup(out.settings);
+  security::restrict_strimzi_logins(out.settings);
   return out;
 }
 

@@ -5,6 +5,7 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <security/options.h>
 
 #include "dohle/command.h"
 #include "dohle/container_settings.h"
@@ -68,7 +69,7 @@ Result<std::unique_ptr<runtime::OutputFile>> log_file_from_environment() {
   return runtime::OutputFile::open(std::move(options));
 }
 
-std::string jvm_options() { return std::string(variable("KAFKA_OPTS")); }
+std::string jvm_options() { return security::process_jvm_options(); }
 
 std::vector<std::string> variables_without_effect() {
   struct Variable {
@@ -88,9 +89,9 @@ std::vector<std::string> variables_without_effect() {
       {"KAFKA_DEBUG", kNoJava},
   };
   std::vector<std::string> out;
-  const bool configures_sasl = jvm_options().contains("-Djava.security.") || jvm_options().contains(".kafka.sasl.");
   for (const auto& [name, instead] : kVariables) {
-    if (configures_sasl && std::string_view(name) == "KAFKA_OPTS") continue;
+    // The node reports on each security option.
+    if (security::has_security_property(security::parse_system_properties(variable(name)))) continue;
     if (!variable(name).empty()) out.push_back(fmt::format("{} has no effect here: {}", name, instead));
   }
   if (!variable("LOG_DIR").empty() && variable("LOG_FILE").empty()) {

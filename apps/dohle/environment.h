@@ -21,7 +21,7 @@ namespace dohle::app {
 // A sentence for each variable of Kafka's scripts that is set and does nothing here.
 [[nodiscard]] std::vector<std::string> variables_without_effect();
 
-// KAFKA_OPTS. Its system properties may name the JAAS file and the configuration of Kerberos.
+// KAFKA_OPTS and the other variables with JVM options, whose system properties include security options.
 [[nodiscard]] std::string jvm_options();
 
 }  // namespace dohle::app

@@ -9,6 +9,7 @@
 #include <registry/server.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
+#include <security/jaas.h>
 
 #include "dohle/command.h"
 #include "dohle/environment.h"
@@ -86,6 +87,8 @@ int run_schema_registry(const Arguments& arguments) {
     return 0;
   }
   configure_log_from_environment();
+  security::use_registry_jvm_options();
+  security::export_kerberos_config(security::parse_system_properties(jvm_options()));
   auto config = read_config(arguments);
   if (!config) {
     std::fprintf(stderr, "dohle: %s\n", config.error().message.c_str());

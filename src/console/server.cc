@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <runtime/start_all.h>
+#include <security/rest_security.h>
 
 #include "api/api.h"
 #include "api/sessions.h"
@@ -26,7 +27,8 @@ runtime::Task<Result<>> serve(runtime::Shard& shard, ConsoleConfig config, runti
                     http::load_password_file(config.password_file, http::PasswordFile::Format::kPlain, shard.files()));
   }
   if (config.listener.is_https) {
-    DOHLE_CO_ASSIGN(config.server.security.keys, http::ServerKeys::load(config.https, shard.files()));
+    DOHLE_CO_ASSIGN(const auto secured, security::console_security({config.https, true, shard.files()}));
+    config.server.security.keys = secured.keys;
   }
   Sessions sessions(shard, config);
   http::Routes routes;

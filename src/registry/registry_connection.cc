@@ -8,6 +8,7 @@
 #include <base/json.h>
 #include <fmt/format.h>
 #include <http/client.h>
+#include <security/rest_security.h>
 
 #include "subject.h"
 
@@ -78,8 +79,8 @@ Result<RegistryConnection> RegistryConnection::open(runtime::Shard& shard, const
   }
   if (servers.empty()) return fail(Errc::kInvalidConfig, "schema.registry.url is empty");
   http::ClientOptions options;
-  if (!ssl.empty()) {
-    auto tls = http::load_tls_settings(ssl, shard.files());
+  if (!ssl.empty() || std::ranges::any_of(servers, &http::Url::is_https)) {
+    auto tls = security::load_https_client_settings(ssl, shard.files());
     if (!tls) return fail(tls.error().code, "schema.registry.ssl.*: " + tls.error().message);
     options.tls = std::move(*tls);
   }

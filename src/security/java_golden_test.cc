@@ -9,6 +9,7 @@
 #include <security/jaas.h>
 
 #include "sasl/oauth/json_web_key.h"
+#include "sasl/server/claim_query.h"
 #include "sasl/server/kerberos_rules.h"
 
 namespace dohle::security {
@@ -57,6 +58,22 @@ TEST(JavaGolden, KerberosRules) {
     const auto rules = KerberosRules::parse({texts[0].as_string(), texts[1].as_string()});
     const auto name = rules ? rules->short_name(input.items()[1].as_string(), "R") : fail(rules.error());
     EXPECT_EQ(name ? Json(*name).dump() : "null", expected.dump());
+  });
+}
+
+// The first line has the tokens; each other line has a filter, and which of them it matches.
+TEST(JavaGolden, StrimziClaimChecks) {
+  Json tokens;
+  for_each_golden("claim_checks.txt", [&tokens](const Json& input, const Json& expected) {
+    if (input.is_null()) {
+      tokens = expected;
+      return;
+    }
+    const auto filter = ClaimFilter::parse(input.as_string());
+    ASSERT_TRUE(filter) << filter.error().message;
+    std::string matches;
+    for (const Json& claims : tokens.items()) matches += filter->matches(claims) ? '1' : '0';
+    EXPECT_EQ(matches, expected.as_string());
   });
 }
 

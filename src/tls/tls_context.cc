@@ -14,6 +14,7 @@
 
 #include "certificate.h"
 #include "key_store.h"
+#include "peer_verification.h"
 
 namespace dohle::tls {
 namespace {
@@ -241,6 +242,7 @@ Result<> TlsContext::load_trust(const PropertyMap& settings, runtime::FileSystem
   std::vector<OwnedCertificate>& anchors = store.content.trusted;
   for (KeyEntry& entry : store.content.keys) anchors.push_back(std::move(entry.chain.front()));
   if (anchors.empty()) return invalid_tls(fmt::format("{} has no certificate", trust_source_));
+  distinguish_anchors_by_key(*SSL_CTX_get_cert_store(native_), anchors);
   for (const OwnedCertificate& anchor : anchors) {
     trusted_.push_back(describe_certificate(*anchor));
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(native_), anchor.get()) != 1) {

@@ -11,6 +11,7 @@
 #include <base/check.h>
 
 #include "certificate.h"
+#include "peer_verification.h"
 
 namespace dohle::tls {
 namespace {
@@ -67,6 +68,10 @@ const BIO_METHOD* TlsSession::memory_method() {
 
 int TlsSession::on_verify(int ok, X509_STORE_CTX* verification) {
   X509* certificate = X509_STORE_CTX_get_current_cert(verification);
+  if (ok != 0 && X509_STORE_CTX_get_error_depth(verification) == 0 && !may_sign_as_client(*verification)) {
+    X509_STORE_CTX_set_error(verification, X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE);
+    ok = 0;
+  }
   if (ok == 0 && certificate != nullptr) {
     const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
     X509_up_ref(certificate);

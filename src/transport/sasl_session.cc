@@ -95,7 +95,12 @@ void SaslSession::on_handshake(const protocol::RequestHeader& header, Reader& bo
     return;
   }
   // The current settings, so that a re-authentication sees users that were removed meanwhile.
-  server_ = security_->get()->sasl.at(shard_->id());
+  const auto current = security_->get();
+  if (current->sasl.empty()) {
+    out.failure = "the listener is closed, because its security settings cannot be loaded";
+    return;
+  }
+  server_ = current->sasl.at(shard_->id());
   protocol::SaslHandshakeResponse response;
   std::vector<std::string_view> names;
   for (const auto enabled : server_->mechanisms()) names.push_back(to_string(enabled));

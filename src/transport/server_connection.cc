@@ -187,6 +187,10 @@ bool ServerConnection::must_wait(Wait wait) {
 }
 
 Task<void> ServerConnection::run() {
+  if (security_ != nullptr && security_->tls == nullptr && security_->sasl.empty()) {
+    report_failure("the listener is closed, because its security settings cannot be loaded");
+    co_return close();
+  }
   if (auto security = std::exchange(security_, nullptr); security != nullptr && security->tls != nullptr) {
     if (!co_await accept_tls(std::move(security))) co_return close();
   }

@@ -30,7 +30,8 @@ ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'clus
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
                   'node/connect_demo', 'node/streams_demo', 'bench/clients', 'bench/streams']
 # They are expensive. With four shards, requests both stay on a shard and cross to another.
-ONLY_FOUR_SHARDS = ['compat/connect', 'compat/connect_schemas', 'compat/connect_takeover', 'compat/connect_worker', 'compat/consumer_protocol',
+ONLY_FOUR_SHARDS = ['compat/fail_closed',
+                    'compat/connect', 'compat/connect_schemas', 'compat/connect_takeover', 'compat/connect_worker', 'compat/consumer_protocol',
                     'compat/dump_log', 'compat/kafka_python', 'compat/librdkafka', 'compat/streams', 'compat/takeover', 'compat/takeover_releases',
                     'compat/takeover_transactions', 'cluster/clients', 'cluster/takeover', 'cluster/transactions_mixed', 'cluster/voters', 'bench/connect',
                     'bench/security']

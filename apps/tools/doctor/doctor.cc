@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 
+#include "doctor/config_doctor.h"
 #include "doctor/connection_doctor.h"
 #include "doctor/diagnosis.h"
 #include "storage/directory_lock.h"
@@ -20,10 +21,14 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: dohle doctor DIR...\n"
+    "       dohle doctor --config server.properties [--override property=value]... [--certificate FILE]...\n"
     "       dohle doctor --bootstrap-server HOST:PORT [--command-config FILE] [--topic NAME] [--group NAME]\n\n"
     "Reports the contents and owner of one node's log directories, whether all records can be read, and whether\n"
     "`dohle server` can start on them. Exits with 0 if so, otherwise 1. Pass all of log.dirs, and metadata.log.dir.\n"
     "It reads everything, and writes nothing. Stop the node first.\n\n"
+    "With --config it reads a Kafka node's file and this process's environment, and lists the security options that\n"
+    "work, have no effect or stop the start, and the certificates that OpenSSL rejects. --certificate adds a client's\n"
+    "PEM file.\n\n"
     "With --bootstrap-server it reports why a client with those settings cannot connect, or lacks an ACL.\n";
 
 }  // namespace
@@ -31,6 +36,9 @@ constexpr std::string_view kUsage =
 int run_doctor(const Arguments& arguments) {
   if (std::ranges::any_of(arguments, [](const std::string& one) { return one.starts_with("--bootstrap-server"); })) {
     return run_connection_doctor(arguments);
+  }
+  if (std::ranges::any_of(arguments, [](const std::string& one) { return one.starts_with("--config"); })) {
+    return run_config_doctor(arguments);
   }
   if (arguments.empty() || arguments.front().starts_with("-")) {
     const bool is_asked = !arguments.empty() && (arguments.front() == "--help" || arguments.front() == "-h");

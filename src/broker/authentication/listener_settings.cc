@@ -25,17 +25,18 @@ ListenerSettings::ListenerSettings(const config::ServerConfig& config, std::stri
     const bool is_own = lower.starts_with(prefix);
     if (is_own) own.insert_or_assign(lower.substr(prefix.size()), value);
     if (!is_own && key.starts_with("listener.name.")) continue;
-    if (lower.contains("sasl.") || lower.ends_with("connections.max.reauth.ms")) sasl_.insert_or_assign(lower, value);
+    if (lower.contains("sasl.") || lower.ends_with("connections.max.reauth.ms") ||
+        lower.ends_with("principal.builder.class")) {
+      sasl_.insert_or_assign(lower, value);
+    }
     if (key.starts_with("ssl.")) tls_.emplace(key, value);
   }
   if (protocol_ == SecurityProtocol::kSaslSsl && !own.contains("ssl.client.auth")) {
     ignores_client_auth_ = config.values().get_string("ssl.client.auth") != "none";
     tls_.erase("ssl.client.auth");
   }
-  principal_builder_ = config.values().find_string("principal.builder.class").value_or("");
   for (const auto& [key, value] : own) {
     if (key.starts_with("ssl.")) tls_.insert_or_assign(key, value);
-    if (key == "principal.builder.class") principal_builder_ = config::trim(value);
   }
 }
 
@@ -45,14 +46,6 @@ bool ListenerSettings::has_tls() const {
 
 bool ListenerSettings::has_sasl() const {
   return protocol_ == SecurityProtocol::kSaslPlaintext || protocol_ == SecurityProtocol::kSaslSsl;
-}
-
-Result<> ListenerSettings::check_principal_builder() const {
-  constexpr std::string_view kDefault = "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
-  if (principal_builder_.empty() || principal_builder_ == kDefault) return {};
-  return fail(Errc::kInvalidConfig, fmt::format("principal.builder.class is {}, but Java classes cannot be loaded; use "
-                                                "ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules",
-                                                principal_builder_));
 }
 
 Result<> ListenerSettings::check_mechanism_enabled(std::string_view mechanism_key) const {

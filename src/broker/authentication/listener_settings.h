@@ -29,8 +29,6 @@ class ListenerSettings {
   // Everything that SASL reads, with prefixes.
   [[nodiscard]] const PropertyMap& sasl() const { return sasl_; }
 
-  // Fails if principals would be built by a Java class.
-  [[nodiscard]] Result<> check_principal_builder() const;
   // Fails if the listener does not accept the mechanism that the setting `mechanism_key` names.
   [[nodiscard]] Result<> check_mechanism_enabled(std::string_view mechanism_key) const;
   [[nodiscard]] Result<security::PrincipalMapper> principal_mapper() const;
@@ -47,7 +45,6 @@ class ListenerSettings {
   config::SecurityProtocol protocol_ = config::SecurityProtocol::kPlaintext;
   PropertyMap tls_;
   PropertyMap sasl_;
-  std::string principal_builder_;
   bool ignores_client_auth_ = false;
 };
 

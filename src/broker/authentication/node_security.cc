@@ -6,9 +6,11 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <broker/config/alter.h>
 #include <metadata/local_credentials.h>
 
 #include "authentication/dynamic_settings.h"
@@ -80,11 +82,32 @@ std::map<std::string, ListenerUse> listener_uses(const config::ServerConfig& con
   return out;
 }
 
-bool accepts_scram(const transport::ListenerSecurityRef& listener) {
-  if (listener == nullptr || listener->get()->sasl.empty()) return false;
-  return std::ranges::any_of(listener->get()->sasl.at(0)->mechanisms(), [](security::SaslMechanism mechanism) {
-    return mechanism == security::SaslMechanism::kScramSha256 || mechanism == security::SaslMechanism::kScramSha512;
-  });
+// For `only` one listener, or for all that the node accepts on or connects to.
+security::OptionScope option_scope(const config::ServerConfig& config, std::string_view only = {}) {
+  security::OptionScope scope{.program = security::OptionScope::Program::kNode};
+  auto uses = listener_uses(config);
+  if (!only.empty()) uses = {{std::string(only), {}}};
+  for (const auto& [name, use] : uses) {
+    const ListenerSettings settings(config, name);
+    scope.uses_tls = scope.uses_tls || settings.has_tls();
+    scope.uses_sasl = scope.uses_sasl || settings.has_sasl();
+    scope.listeners.insert(ascii_lower(name));
+  }
+  if (only.empty() && setting_text(config.originals(), "metrics.listener").starts_with("https:")) {
+    scope.uses_tls = true;
+    scope.listeners.insert("metrics");
+  }
+  return scope;
+}
+
+// Leaving out a stored setting would restore the file's value for it.
+Result<> check_none_is_invalid(const config::TextMap& invalid_settings, const std::string& listener) {
+  for (const auto& [key, value] : invalid_settings) {
+    if (!key.starts_with("listener.name.") || ascii_upper(key).starts_with("LISTENER.NAME." + listener + ".")) {
+      return fail(Errc::kInvalidConfig, fmt::format("the dynamic setting {} is invalid", key));
+    }
+  }
+  return {};
 }
 
 void add_expiry(const std::string& listener, std::string_view store,
@@ -109,7 +132,7 @@ NodeSecurity::NodeSecurity(runtime::Shards& shards, const config::ServerConfig& 
 NodeSecurity::Source NodeSecurity::source_of(const ListenerSettings& settings) const {
   Source out;
   if (settings.has_sasl()) out.sasl = settings.sasl();
-  if (settings.has_tls()) out.tls = settings.tls();
+  if (settings.has_tls()) out.tls = security::with_jvm_tls_defaults(settings.tls(), environment_.java.properties);
   out.files_digest = tls::store_files_digest(out.tls, environment_.shards.at(0).files());
   return out;
 }
@@ -136,6 +159,12 @@ Result<> NodeSecurity::add(const std::string& name, ListenerUse use) {
 runtime::Task<Result<>> NodeSecurity::load() {
   const config::ServerConfig& config = config_.from_file();
   DOHLE_CO_TRY(check_restrictions(config.originals()));
+  DOHLE_CO_TRY(security::check_options(config.originals(), environment_.java, option_scope(config)));
+  for (const security::OptionFinding& finding : review_options()) {
+    // ServerConfig::warnings() reports the settings.
+    if (finding.support != security::OptionSupport::kNoEffect || config.originals().contains(finding.option)) continue;
+    log::warn("security", "{} has no effect: {}", finding.option, finding.reason);
+  }
   const auto uses = listener_uses(config);
   for (const auto& [name, use] : uses) DOHLE_CO_TRY(add(name, use));
   const std::string& inter_broker = config.inter_broker_listener();
@@ -161,22 +190,41 @@ runtime::Task<Result<>> NodeSecurity::load() {
 
 Result<> NodeSecurity::start(const std::vector<metadata::ShardMetadata*>& metadata,
                              const std::string& metadata_log_dir) {
-  if (entries_.empty()) return {};
   metadata::ImageRef local;
   if (std::ranges::any_of(config_.from_file().controller_listeners(),
-                          [this](const config::Endpoint& each) { return accepts_scram(of_listener(each.listener)); })) {
+                          [this](const config::Endpoint& each) { return of_listener(each.listener) != nullptr; })) {
     DOHLE_ASSIGN(local, metadata::read_local_credentials(environment_.shards.at(0).files(), metadata_log_dir));
+    // A controller's listeners open before the metadata is replayed, and must not admit by the file's settings.
+    use_dynamic_settings(*local);
+    local_offset_ = local->last_offset();
+    for (Entry& entry : entries_) {
+      Reload reload = begin_reload(entry);
+      prepare_reload(entry, reload, environment_.shards.at(0).clock().wall_ms());
+      finish_reload(entry, std::move(reload));
+    }
   }
   for (std::size_t id = 0; id < metadata.size(); ++id) environment_.credentials[id]->attach(*metadata[id], local);
   metadata_ = metadata.front();
   metadata_->add_listener(this);
-  runtime::spawn(watch(gate_.enter()));
+  if (!entries_.empty()) runtime::spawn(watch(gate_.enter()));
   return {};
 }
 
-runtime::Task<void> NodeSecurity::wait_reloaded() {
+runtime::Task<Result<>> NodeSecurity::wait_reloaded() {
   constexpr std::chrono::milliseconds kPollInterval{5};
-  while (metadata_ != nullptr && (config_changed_ || pause_ == nullptr)) co_await runtime::sleep_for(kPollInterval);
+  if (metadata_ != nullptr && local_offset_) use_dynamic_settings(*metadata_->image());
+  while (metadata_ != nullptr && !entries_.empty() && (config_changed_ || pause_ == nullptr)) {
+    co_await runtime::sleep_for(kPollInterval);
+  }
+  // A PLAINTEXT listener cannot be closed, but a stored principal.builder.class applies to it too.
+  for (const auto& endpoint : config_.from_file().listeners()) {
+    if (of_listener(endpoint.listener) != nullptr) continue;
+    const auto scope = option_scope(config_.from_file(), endpoint.listener);
+    DOHLE_CO_TRY(security::check_options(config_.current().originals(), environment_.java, scope));
+  }
+  // The setting can only be corrected while controllers run.
+  if (why_closed().empty() || config_.from_file().is_controller()) co_return Result<>{};
+  co_return fail(Errc::kInvalidConfig, "the dynamic configuration cannot be applied: " + why_closed());
 }
 
 runtime::Task<void> NodeSecurity::stop() {
@@ -187,17 +235,22 @@ runtime::Task<void> NodeSecurity::stop() {
 }
 
 void NodeSecurity::on_metadata_update(const metadata::MetadataUpdate& update) {
+  const bool has_changed = std::ranges::count(update.changes->configs, metadata::ConfigResourceType::kBroker,
+                                              &metadata::ConfigResource::type) > 0;
+  if (local_offset_ ? update.image->last_offset() >= *local_offset_ : has_changed) use_dynamic_settings(*update.image);
+}
+
+void NodeSecurity::use_dynamic_settings(const metadata::MetadataImage& image) {
   constexpr auto kBroker = metadata::ConfigResourceType::kBroker;
-  if (std::ranges::count(update.changes->configs, kBroker, &metadata::ConfigResource::type) == 0) return;
-  const auto& configs = update.image->configs();
-  config::TextMap own = configs.of(kBroker, std::to_string(config_.from_file().node_id()));
-  config_ = config_.with_dynamic(configs.of(kBroker, ""), own);
+  local_offset_.reset();
+  invalid_settings_ = image.configs().of(kBroker, std::to_string(config_.from_file().node_id()));
+  config_ = config_.with_dynamic(image.configs().of(kBroker, ""), invalid_settings_);
   for (const std::string& cause : config_.rejected()) log::warn("config", "Invalid dynamic configuration: {}", cause);
-  // A conflict between any two settings discards all of them. That must not restore the file's passwords and stores.
-  if (config_.broker().empty() && !own.empty()) {
-    std::erase_if(own, [](const auto& entry) { return !is_authentication_setting(entry.first); });
-    config_ = config_.with_dynamic({}, std::move(own));
-  }
+  // Kafka also ignores what may not be set dynamically.
+  std::erase_if(invalid_settings_, [this](const auto& entry) {
+    return !is_authentication_setting(entry.first) || config_.broker().contains(entry.first) ||
+           config::not_dynamic(entry.first, true);
+  });
   config_changed_ = true;
   if (pause_ != nullptr) pause_->stop();
 }
@@ -218,35 +271,80 @@ runtime::Task<void> NodeSecurity::watch([[maybe_unused]] runtime::Gate::Pass pas
 }
 
 runtime::Task<void> NodeSecurity::reload_if_changed(Entry& entry) {
-  const ListenerSettings settings(config_.current(), entry.listener->name());
+  Reload reload = begin_reload(entry);
   const std::int64_t now_ms = environment_.shards.at(0).clock().wall_ms();
-  const Result<> literal = check_stored_variables(config_, settings);
-  const auto look = [&]() -> std::optional<Result<SecuredListener::Prepared>> {
-    Source source = source_of(settings);
-    if (source == entry.source) return std::nullopt;
-    // Changed settings were validated before they were committed, one step at a time. After a restart they arrive at
-    // once, and need not fit the static stores any more.
-    const StoreCheck check = source.tls == entry.source.tls ? StoreCheck::kReplacement : StoreCheck::kStandalone;
-    entry.source = std::move(source);
-    if (!literal) {
-      return fail(Errc::kInvalidConfig,
-                  fmt::format("listener {}: {}", entry.listener->name(), literal.error().message));
-    }
-    return entry.listener->prepare(settings, check, now_ms);
+  const auto prepare = [&] {
+    prepare_reload(entry, reload, now_ms);
+    return true;
   };
-  std::optional<Result<SecuredListener::Prepared>> prepared;
   if (file_thread_) {
-    prepared = co_await runtime::run_on(*file_thread_, look);
+    co_await runtime::run_on(*file_thread_, prepare);
   } else {
-    prepared = look();
+    prepare();
   }
-  if (!prepared) co_return;
-  if (!*prepared) {
-    log::error("security", "Keeping the previous security settings of {}", prepared->error().message);
-    co_return;
+  finish_reload(entry, std::move(reload));
+}
+
+NodeSecurity::Reload NodeSecurity::begin_reload(const Entry& entry) const {
+  const std::string& name = entry.listener->name();
+  const config::ServerConfig& config = config_.current();
+  Reload reload{.settings = ListenerSettings(config, name)};
+  reload.accepted = check_stored_variables(config_, reload.settings);
+  if (reload.accepted) reload.accepted = check_none_is_invalid(invalid_settings_, name);
+  if (reload.accepted && !config_.broker().empty()) {
+    reload.accepted = security::check_options(config.originals(), environment_.java, option_scope(config, name));
   }
-  entry.listener->apply(std::move(**prepared));
-  log::info("security", "Reloaded the security settings of listener {}", entry.listener->name());
+  return reload;
+}
+
+void NodeSecurity::prepare_reload(Entry& entry, Reload& reload, std::int64_t now_ms) const {
+  Source source = source_of(reload.settings);
+  const bool is_failing = !reload.accepted || !entry.failure.empty();
+  if (source == entry.source && !is_failing) return;
+  // Changed settings were validated before they were committed, one step at a time. After a restart they arrive at
+  // once, and need not fit the static stores any more.
+  const bool has_same_stores = source.tls == entry.source.tls && !is_failing;
+  reload.is_changed = !has_same_stores || source.sasl != entry.source.sasl;
+  entry.source = std::move(source);
+  if (reload.accepted) {
+    const StoreCheck check = has_same_stores ? StoreCheck::kReplacement : StoreCheck::kStandalone;
+    reload.prepared = entry.listener->prepare(reload.settings, check, now_ms);
+  } else {
+    reload.prepared = fail(Errc::kInvalidConfig,
+                           fmt::format("listener {}: {}", entry.listener->name(), reload.accepted.error().message));
+  }
+}
+
+void NodeSecurity::finish_reload(Entry& entry, Reload reload) {
+  if (!reload.prepared) return;
+  if (*reload.prepared) {
+    entry.listener->apply(std::move(**reload.prepared));
+    entry.failure.clear();
+    log::info("security", "Reloaded the security settings of listener {}", entry.listener->name());
+    return;
+  }
+  const std::string& cause = reload.prepared->error().message;
+  if (!reload.is_changed) {
+    // Only the content of a store has changed, and it may be in the middle of being written.
+    log::error("security", "Keeping the previous security settings of {}", cause);
+    return;
+  }
+  entry.listener->close();
+  if (std::exchange(entry.failure, cause) == cause) return;
+  log::error("security", "Rejecting all connections until the dynamic configuration can be applied to {}", cause);
+}
+
+std::string NodeSecurity::why_closed() const {
+  std::string causes;
+  for (const Entry& entry : entries_) {
+    if (entry.listener->is_closed()) causes += (causes.empty() ? "" : "; ") + entry.failure;
+  }
+  return causes;
+}
+
+std::vector<security::OptionFinding> NodeSecurity::review_options() const {
+  const config::ServerConfig& config = config_.from_file();
+  return security::review_options(config.originals(), environment_.java, option_scope(config));
 }
 
 transport::ListenerSecurityRef NodeSecurity::of_listener(std::string_view name) const {
@@ -256,6 +354,7 @@ transport::ListenerSecurityRef NodeSecurity::of_listener(std::string_view name) 
 
 Result<> NodeSecurity::validate(const config::ServerConfig& proposed, std::int64_t now_ms) const {
   DOHLE_TRY(check_restrictions(proposed.originals()));
+  DOHLE_TRY(security::check_options(proposed.originals(), environment_.java, option_scope(proposed)));
   for (const Entry& entry : entries_) {
     const ListenerSettings settings(proposed, entry.listener->name());
     DOHLE_TRY(entry.listener->prepare(settings, StoreCheck::kReplacement, now_ms));
@@ -266,7 +365,10 @@ Result<> NodeSecurity::validate(const config::ServerConfig& proposed, std::int64
 void NodeSecurity::add_samples(Samples& out) const {
   for (const Entry& entry : entries_) {
     const SecuredListener& listener = *entry.listener;
-    const auto context = listener.server() != nullptr ? listener.server()->get()->tls : listener.client()->get()->tls;
+    if (listener.use().accepts) {
+      out.put(Metric::kListenerClosed, label_text({{"listener", listener.name()}}), listener.is_closed() ? 1 : 0);
+    }
+    const auto context = listener.server() != nullptr ? listener.loaded()->tls : listener.client()->get()->tls;
     if (context == nullptr) continue;
     add_expiry(listener.name(), "keystore", context->own_certificates(), out);
     add_expiry(listener.name(), "truststore", context->trusted_certificates(), out);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include <metadata/publisher.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
+#include <security/options.h>
 #include <transport/connection_security.h>
 
 #include "authentication/secured_listener.h"
@@ -21,7 +23,7 @@ namespace dohle::broker {
 
 class NodeSecurity final : public metadata::MetadataListener {
  public:
-  // `jvm_options` is KAFKA_OPTS.
+  // `jvm_options` is security::process_jvm_options().
   NodeSecurity(runtime::Shards& shards, const config::ServerConfig& config, std::string_view jvm_options);
 
   // Reads the stores and checks all settings. kInvalidConfig if a listener could not authenticate its clients as
@@ -30,8 +32,9 @@ class NodeSecurity final : public metadata::MetadataListener {
   // After load() and before the first connection. `metadata` is by shard, and outlives stop().
   [[nodiscard]] Result<> start(const std::vector<metadata::ShardMetadata*>& metadata,
                                const std::string& metadata_log_dir);
-  // Waits until the listeners have been reloaded with the dynamic configuration that is known so far.
-  [[nodiscard]] runtime::Task<void> wait_reloaded();
+  // Waits until the listeners have been reloaded with the dynamic configuration that is known so far. Fails with
+  // kInvalidConfig if it cannot be applied and the node must not start. A controller starts with the listener closed.
+  [[nodiscard]] runtime::Task<Result<>> wait_reloaded();
   [[nodiscard]] runtime::Task<void> stop();
   void on_metadata_update(const metadata::MetadataUpdate& update) override;
 
@@ -47,6 +50,10 @@ class NodeSecurity final : public metadata::MetadataListener {
   // their stores.
   [[nodiscard]] Result<> validate(const config::ServerConfig& proposed, std::int64_t now_ms) const;
   void add_samples(Samples& out) const;
+  // The security options of the file and the environment. No I/O; also before load().
+  [[nodiscard]] std::vector<security::OptionFinding> review_options() const;
+  // Why listeners reject all connections; empty if none does.
+  [[nodiscard]] std::string why_closed() const;
 
  private:
   // What a listener was last loaded from, successfully or not.
@@ -59,15 +66,30 @@ class NodeSecurity final : public metadata::MetadataListener {
   struct Entry {
     std::unique_ptr<SecuredListener> listener;
     Source source;
+    std::string failure;  // of the last reload, if it closed the listener
+  };
+  // A reload in its blocking phase, which touches nothing else.
+  struct Reload {
+    ListenerSettings settings;
+    Result<> accepted;  // whether the stored settings may be used at all
+    bool is_changed = false;
+    std::optional<Result<SecuredListener::Prepared>> prepared;  // nothing: there is no change
   };
 
   [[nodiscard]] Result<> add(const std::string& name, ListenerUse use);
   [[nodiscard]] Source source_of(const ListenerSettings& settings) const;
   [[nodiscard]] runtime::Task<void> watch(runtime::Gate::Pass pass);
   [[nodiscard]] runtime::Task<void> reload_if_changed(Entry& entry);
+  [[nodiscard]] Reload begin_reload(const Entry& entry) const;
+  void prepare_reload(Entry& entry, Reload& reload, std::int64_t now_ms) const;
+  static void finish_reload(Entry& entry, Reload reload);
+  void use_dynamic_settings(const metadata::MetadataImage& image);
 
   SecurityEnvironment environment_;
   config::NodeConfig config_;
+  config::TextMap invalid_settings_;  // stored for this node, but left out of config_
+  // While the metadata is before this offset, config_ is from the node's own copy of the log, which is newer.
+  std::optional<Offset> local_offset_;
   std::vector<Entry> entries_;
   transport::ClientSecurityRef to_controllers_;
   transport::ClientSecurityRef to_brokers_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <security/options.h>
 #include <transport/sasl_runtime.h>
 
 namespace dohle::broker {
@@ -36,9 +37,9 @@ Result<SecuredListener::Prepared> SecuredListener::read(const ListenerSettings& 
   runtime::FileSystem& files = environment_.shards.at(0).files();
   const bool connects = !use_.mechanism_key.empty();
   Prepared out{.sasl_settings = settings.sasl(), .protocol = settings.protocol()};
-  if (use_.accepts) DOHLE_TRY(settings.check_principal_builder());
+  const PropertyMap ssl = security::with_jvm_tls_defaults(settings.tls(), environment_.java.properties);
   if (use_.accepts && settings.has_tls()) {
-    DOHLE_ASSIGN(out.server_tls, tls::TlsContext::load(settings.tls(), tls::TlsRole::kServer, files));
+    DOHLE_ASSIGN(out.server_tls, tls::TlsContext::load(ssl, tls::TlsRole::kServer, files));
   }
   if (use_.accepts && settings.has_sasl()) {
     DOHLE_ASSIGN(out.server_sasl, settings.sasl_server(environment_.java));
@@ -46,7 +47,7 @@ Result<SecuredListener::Prepared> SecuredListener::read(const ListenerSettings& 
     DOHLE_ASSIGN(out.mapper, settings.principal_mapper());
   }
   if (connects && settings.has_tls()) {
-    DOHLE_ASSIGN(out.client_tls, tls::TlsContext::load(settings.tls(), tls::TlsRole::kClient, files));
+    DOHLE_ASSIGN(out.client_tls, tls::TlsContext::load(ssl, tls::TlsRole::kClient, files));
   }
   if (connects && settings.has_sasl()) {
     DOHLE_ASSIGN(out.client_sasl, settings.sasl_client(environment_.java, use_.mechanism_key));
@@ -60,7 +61,7 @@ Result<SecuredListener::Prepared> SecuredListener::read(const ListenerSettings& 
 Result<> SecuredListener::check_stores(const Prepared& next, const PropertyMap& settings, StoreCheck check,
                                        std::int64_t now_ms) const {
   const bool replaces = check == StoreCheck::kReplacement;
-  const auto server = replaces && server_ != nullptr ? server_->get()->tls : nullptr;
+  const auto server = replaces && server_ != nullptr ? loaded()->tls : nullptr;
   const auto client = replaces && client_ != nullptr ? client_->get()->tls : nullptr;
   if (server != nullptr) DOHLE_TRY(tls::check_replacement(*server, *next.server_tls, settings));
   if (client != nullptr) DOHLE_TRY(tls::check_replacement(*client, *next.client_tls, settings));
@@ -102,7 +103,7 @@ void SecuredListener::apply(Prepared prepared) {
   }
   // New certificates do not discard the keys, tokens and tickets that the mechanisms have cached.
   if (prepared.sasl_settings == sasl_settings_) {
-    if (server_ != nullptr) server.sasl = server_->get()->sasl;
+    if (server_ != nullptr) server.sasl = loaded()->sasl;
     if (client_ != nullptr) client.sasl = client_->get()->sasl;
   }
   sasl_settings_ = std::move(prepared.sasl_settings);
@@ -117,12 +118,21 @@ void SecuredListener::apply(Prepared prepared) {
       client.sasl[id] = std::make_shared<security::SaslClient>(prepared.client_sasl, runtime);
     }
   }
-  if (use_.accepts) publish_security(server_, std::move(server));
+  if (use_.accepts) {
+    publish_security(loaded_, std::move(server));
+    publish_security(server_, *loaded_->get());
+  }
+  is_closed_ = false;
   if (!use_.mechanism_key.empty()) publish_security(client_, std::move(client));
 }
 
+void SecuredListener::close() {
+  is_closed_ = true;
+  if (server_ != nullptr) publish_security(server_, transport::ListenerSecurity());
+}
+
 runtime::Task<void> SecuredListener::cancel() {
-  if (server_ != nullptr) co_await cancel_on_shards(environment_.shards, server_->get()->sasl);
+  if (server_ != nullptr) co_await cancel_on_shards(environment_.shards, loaded()->sasl);
   if (client_ != nullptr) co_await cancel_on_shards(environment_.shards, client_->get()->sasl);
 }
 

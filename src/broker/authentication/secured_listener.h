@@ -59,6 +59,10 @@ class SecuredListener {
   [[nodiscard]] Result<Prepared> prepare(const ListenerSettings& settings, StoreCheck check, std::int64_t now_ms) const;
   // New connections use `prepared` from now on. On shard 0.
   void apply(Prepared prepared);
+  // Rejects new connections and re-authentications until the next apply(). Outgoing connections keep their settings,
+  // so that the node can still receive a correction. On shard 0, as is is_closed().
+  void close();
+  [[nodiscard]] bool is_closed() const { return is_closed_ && use_.accepts; }
   // Ends pending requests to identity providers. On shard 0.
   [[nodiscard]] runtime::Task<void> cancel();
 
@@ -67,6 +71,8 @@ class SecuredListener {
   // After apply(); null for a direction that is not used.
   [[nodiscard]] transport::ListenerSecurityRef server() const { return server_; }
   [[nodiscard]] transport::ClientSecurityRef client() const { return client_; }
+  // What server() had before close(). Only if server() is not null; any thread.
+  [[nodiscard]] std::shared_ptr<const transport::ListenerSecurity> loaded() const { return loaded_->get(); }
 
  private:
   [[nodiscard]] Result<Prepared> read(const ListenerSettings& settings) const;
@@ -79,6 +85,8 @@ class SecuredListener {
   std::optional<config::SecurityProtocol> protocol_;  // set by the first apply()
   PropertyMap sasl_settings_;                         // in use
   std::shared_ptr<transport::Reloadable<transport::ListenerSecurity>> server_;
+  std::shared_ptr<transport::Reloadable<transport::ListenerSecurity>> loaded_;
+  bool is_closed_ = false;
   std::shared_ptr<transport::Reloadable<transport::ClientSecurity>> client_;
 };
 

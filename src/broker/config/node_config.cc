@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <broker/config/alter.h>
 
@@ -31,6 +32,13 @@ TextMap accepted(TextMap given, bool per_broker, std::vector<std::string>& rejec
     out.emplace(name, std::move(text));
   }
   return out;
+}
+
+Result<ServerConfig> layered_config(const ServerConfig& file, const TextMap& cluster, const TextMap& broker) {
+  TextMap texts = file.originals();
+  lay_over(texts, cluster);
+  lay_over(texts, broker);
+  return ServerConfig::from(std::move(texts));
 }
 
 }  // namespace
@@ -65,17 +73,36 @@ NodeConfig NodeConfig::with_dynamic(TextMap cluster, TextMap broker) const {
   out.cluster_ = accepted(std::move(cluster), false, out.rejected_);
   out.broker_ = accepted(std::move(broker), true, out.rejected_);
   if (out.cluster_.empty() && out.broker_.empty()) return out;
-  TextMap texts = from_file_.originals();
-  lay_over(texts, out.cluster_);
-  lay_over(texts, out.broker_);
-  auto current = ServerConfig::from(std::move(texts));
-  if (current) {
+  if (auto current = layered_config(from_file_, out.cluster_, out.broker_)) {
     out.current_ = std::move(*current);
-  } else {
-    out.rejected_.push_back(current.error().message);
-    out.cluster_.clear();
-    out.broker_.clear();
+    return out;
   }
+  // Add the entries one at a time. An entry may depend on a later one, so repeat while that makes progress.
+  struct Level {
+    TextMap& kept;
+    TextMap pending;
+  };
+  std::array<Level, 2> levels = {
+      {{out.broker_, std::exchange(out.broker_, {})}, {out.cluster_, std::exchange(out.cluster_, {})}}};
+  std::vector<std::string> conflicts;
+  for (std::size_t added = 1; added > 0;) {
+    added = 0;
+    conflicts.clear();
+    for (Level& level : levels) {
+      added += std::erase_if(level.pending, [&](const auto& entry) {
+        level.kept.insert(entry);
+        auto current = layered_config(from_file_, out.cluster_, out.broker_);
+        if (current) {
+          out.current_ = std::move(*current);
+          return true;
+        }
+        level.kept.erase(entry.first);
+        conflicts.push_back(current.error().message);
+        return false;
+      });
+    }
+  }
+  out.rejected_.insert(out.rejected_.end(), conflicts.begin(), conflicts.end());
   return out;
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include <broker/config/node_config.h>
 #include <gtest/gtest.h>
+#include <security/options.h>
 
 namespace dohle::broker::config {
 namespace {
@@ -213,6 +215,28 @@ TEST(ServerConfig, WhatIsNotServedIsNotIgnored) {
   const auto result = check_served(good(with({{"authorizer.class.name", "com.example.OwnAuthorizer"}})));
   ASSERT_FALSE(result);
   EXPECT_NE(result.error().message.find("authorizer.class.name"), std::string::npos);
+}
+
+TEST(ServerConfig, ConflictingDynamicSettingLeavesTheOthersInEffect) {
+  const NodeConfig file(good(combined()));
+  const NodeConfig node = file.with_dynamic({{"message.max.bytes", "1000"}, {"max.connections.per.ip", "0"}},
+                                            {{"log.cleaner.threads", "2"}});
+  EXPECT_EQ(node.current().values().get_int("message.max.bytes"), 1000);
+  EXPECT_EQ(node.current().values().get_int("log.cleaner.threads"), 2);
+  EXPECT_FALSE(node.cluster().contains("max.connections.per.ip"));
+  EXPECT_EQ(node.rejected().size(), 1);
+}
+
+// A setting without a row would stop every node that uses it.
+TEST(ServerConfig, TableOfSecurityOptionsKnowsEverySetting) {
+  for (const Setting& setting : settings(Table::kServer)) {
+    const std::string key = "listener.name.l.plain." + std::string(setting.name);
+    const security::OptionScope scope{security::OptionScope::Program::kNode, true, true, {"l"}};
+    for (const auto& finding : security::review_options({{key, "x"}}, {}, scope)) {
+      EXPECT_FALSE(finding.reason.contains("this security option")) << key;
+      if (finding.support == security::OptionSupport::kWorks) EXPECT_NE(setting.effect, Effect::kMoot) << key;
+    }
+  }
 }
 
 }  // namespace

@@ -224,6 +224,8 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "Connections that were closed because their SASL session had expired."},
     {kCertificateExpiry, "dohle_tls_certificate_expiry_timestamp_seconds", kGauge, "listener, store",
      "When the first certificate of the keystore or truststore expires."},
+    {kListenerClosed, "dohle_listener_closed", kGauge, "listener",
+     "1 while a secured listener rejects all connections because its dynamic settings cannot be applied."},
     {kFrameBytes, "dohle_request_frame_bytes", kGauge, "", "Memory of requests that are being read or processed."},
     {kFrameWaits, "dohle_request_frame_waits_total", kCounter, "",
      "Requests whose reading was held back until there was memory for them."},

@@ -121,6 +121,7 @@ enum class Metric : std::uint8_t {
   kFailedReauthentications,
   kExpiredConnections,
   kCertificateExpiry,
+  kListenerClosed,
   kFrameBytes,
   kFrameWaits,
   kBufferBytes,

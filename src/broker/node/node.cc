@@ -368,7 +368,7 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
 
 runtime::Task<Result<>> NodeOfRoles::begin_serving() {
   co_await broker_->follow_metadata();
-  co_await security_->wait_reloaded();  // the static settings may admit clients that the dynamic ones reject
+  DOHLE_CO_TRY(co_await security_->wait_reloaded());  // the file may admit clients that dynamic settings reject
   // Before others hear that this broker is there: whom it refused then would take it for dead.
   DOHLE_CO_TRY(listen_for_clients());
   lifecycle_->set_ready();

@@ -1,12 +1,12 @@
 #include <client/security_config.h>
 
-#include <cstdlib>
 #include <optional>
 #include <string>
 
 #include <base/config_keys.h>
 #include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
+#include <security/options.h>
 
 namespace dohle::client {
 namespace {
@@ -27,15 +27,18 @@ Result<SecurityConfig> SecurityConfig::from(const Properties& properties, runtim
   const bool has_tls = protocol == "SSL" || protocol == "SASL_SSL";
   const bool has_sasl = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
   SecurityConfig out;
+  if (!has_tls && !has_sasl) return out;
+  const auto java = security::load_java_environment(jvm_options, files);
+  DOHLE_TRY(security::check_options(properties, java, {.uses_tls = has_tls, .uses_sasl = has_sasl}));
   if (has_tls) {
-    DOHLE_ASSIGN(out.tls, tls::TlsContext::load(properties, tls::TlsRole::kClient, files));
+    const PropertyMap ssl = security::with_jvm_tls_defaults(properties, java.properties);
+    DOHLE_ASSIGN(out.tls, tls::TlsContext::load(ssl, tls::TlsRole::kClient, files));
   }
   if (has_sasl) {
     const auto lookup = [&properties](std::string_view name) {
       const auto found = properties.find(name);
       return found == properties.end() ? std::nullopt : std::optional(found->second);
     };
-    const auto java = security::load_java_environment(jvm_options, files);
     DOHLE_ASSIGN(out.sasl, security::read_sasl_client_config(lookup, java));
   }
   return out;
@@ -53,9 +56,8 @@ transport::ClientSecurityRef SecurityConfig::on(runtime::Shard& shard) const {
 Result<std::shared_ptr<const SecurityConfig>> load_security_config(const Properties& properties) {
   DOHLE_ASSIGN(const std::string protocol, security_protocol_of(properties));
   if (protocol == "PLAINTEXT") return nullptr;
-  const char* jvm_options = std::getenv("KAFKA_OPTS");
-  DOHLE_ASSIGN(auto config, SecurityConfig::from(properties, *runtime::make_system_files(),
-                                                 jvm_options != nullptr ? jvm_options : ""));
+  DOHLE_ASSIGN(auto config,
+               SecurityConfig::from(properties, *runtime::make_system_files(), security::process_jvm_options()));
   config.make_thread = runtime::make_live_io_thread;
   return std::make_shared<const SecurityConfig>(std::move(config));
 }

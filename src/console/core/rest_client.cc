@@ -1,10 +1,12 @@
 #include "core/rest_client.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include <base/base64.h>
 #include <fmt/format.h>
+#include <security/rest_security.h>
 
 namespace dohle::console {
 
@@ -12,7 +14,8 @@ runtime::Task<client::Answer<http::ClientResponse>> RestClient::send(http::Clien
   using protocol::ErrorCode;
   if (is_cancelled_) co_return client::failure(ErrorCode::kNetworkException, "The console is stopping.");
   if (client_ == nullptr) {
-    const auto tls = service_->ssl.empty() ? http::TlsSettings{} : http::load_tls_settings(service_->ssl, *files_);
+    const bool uses_tls = request.server.is_https || std::ranges::any_of(service_->urls, &http::Url::is_https);
+    const auto tls = uses_tls ? security::load_https_client_settings(service_->ssl, *files_) : http::TlsSettings{};
     auto made = tls ? http::Client::make({.tls = *tls, .connect_timeout = std::chrono::seconds(2)}) : fail(tls.error());
     if (!made) co_return client::failure(ErrorCode::kUnknownServerError, made.error().message);
     client_ = std::move(*made);

@@ -5,6 +5,7 @@
 #include <base/reader.h>
 #include <metadata/delta.h>
 #include <metadata/storage_format.h>
+#include <protocol/messages/config_record.h>
 #include <protocol/messages/remove_user_scram_credential_record.h>
 #include <protocol/messages/user_scram_credential_record.h>
 #include <raft/snapshot_reader.h>
@@ -17,7 +18,8 @@ Result<> replay_if_credential(MetadataDelta& delta, Bytes framed_record) {
   Reader reader(framed_record);
   reader.read_uvarint();  // frame version
   const auto type = static_cast<std::int16_t>(reader.read_uvarint());
-  if (type != protocol::UserScramCredentialRecord::kType && type != protocol::RemoveUserScramCredentialRecord::kType) {
+  if (type != protocol::UserScramCredentialRecord::kType && type != protocol::RemoveUserScramCredentialRecord::kType &&
+      type != protocol::ConfigRecord::kType) {
     return {};
   }
   return delta.replay(framed_record);

@@ -30,6 +30,7 @@ class MechanismSettings {
                     std::string_view listener);
 
   [[nodiscard]] SaslMechanism mechanism() const { return mechanism_; }
+  [[nodiscard]] const JavaEnvironment& java() const { return java_; }
   [[nodiscard]] const PropertyMap& system_properties() const { return java_.properties; }
 
   // With the listener and mechanism prefix, else with the listener prefix, else without. Trimmed; blank counts as

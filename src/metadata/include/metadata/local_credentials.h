@@ -10,8 +10,8 @@
 
 namespace dohle::metadata {
 
-// An image with nothing but the SCRAM credentials of the newest snapshot, or of the bootstrap records, and of the log
-// after it, committed or not. Its last offset is that of the log. Blocks.
+// An image with only the SCRAM credentials and the dynamic settings (which hold passwords too) of the newest snapshot,
+// or of the bootstrap records, and of the log after it, committed or not. Its last offset is that of the log. Blocks.
 [[nodiscard]] Result<ImageRef> read_local_credentials(runtime::FileSystem& files, const std::string& metadata_log_dir);
 
 }  // namespace dohle::metadata

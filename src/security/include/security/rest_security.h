@@ -5,6 +5,7 @@
 #include <base/properties.h>
 #include <base/result.h>
 #include <http/server_security.h>
+#include <http/tls.h>
 #include <runtime/file_system.h>
 
 namespace dohle::security {
@@ -23,5 +24,10 @@ struct RestSecurityInput {
 [[nodiscard]] Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& input);
 // listener.name.metrics.ssl.* over ssl.*; metrics.password.file.
 [[nodiscard]] Result<http::ServerSecurity> metrics_security(const RestSecurityInput& input);
+// ssl.*; the console has its own login.
+[[nodiscard]] Result<http::ServerSecurity> console_security(const RestSecurityInput& input);
+
+// For a client of these APIs: `ssl` holds its ssl.* settings, and the JVM's trust store is the default.
+[[nodiscard]] Result<http::TlsSettings> load_https_client_settings(const PropertyMap& ssl, runtime::FileSystem& files);
 
 }  // namespace dohle::security

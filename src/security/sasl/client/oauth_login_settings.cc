@@ -5,29 +5,21 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <base/base64.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
 #include "ascii.h"
 #include "sasl/client/client_mechanism.h"
 #include "sasl/oauth/bearer_message.h"
+#include "sasl/oauth/strimzi_options.h"
 
 namespace dohle::security {
 namespace {
 
 constexpr std::string_view kTokenUrlSetting = "sasl.oauthbearer.token.endpoint.url";
+constexpr std::string_view kJwtAssertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 constexpr std::string_view kUnsecuredLogin = "oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler";
 constexpr std::string_view kStrimziLogin = "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler";
-
-// "&name=value"; empty for an empty value.
-std::string form_field(std::string_view name, std::string_view value) {
-  return value.empty() ? "" : fmt::format("&{}={}", name, http::encode_percent(value));
-}
-
-std::string basic_authorization(const std::string& id, const std::string& secret) {
-  return "Basic " + base64_encode(as_bytes(id + ':' + secret));
-}
 
 Result<PropertyMap> read_extensions(const MechanismSettings& settings, const JaasEntry& login,
                                     std::string_view prefix) {
@@ -85,8 +77,7 @@ Result<> read_client_credentials(const MechanismSettings& settings, const JaasEn
       !settings.text("sasl.oauthbearer.assertion.claim.iss").empty()) {
     DOHLE_ASSIGN(out.assertion, read_assertion_settings(settings));
     out.form += form_field("client_id", id) + form_field("scope", scope) +
-                form_field("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer") +
-                "&client_assertion=";
+                form_field("client_assertion_type", kJwtAssertionType) + "&client_assertion=";
     return {};
   }
   if (id.empty() || secret.empty()) {
@@ -127,31 +118,60 @@ Result<OAuthLoginSettings> read_kafka_login(const MechanismSettings& settings, c
                                                 retriever, out.endpoint.server ? "an HTTP" : "a file"));
 }
 
-Result<OAuthLoginSettings> read_strimzi_login(const MechanismSettings& settings, const JaasEntry& login) {
+// Ends the form with a field whose value is the option `name`, or the content of the file in `name`.location.
+Result<> append_strimzi_secret(const StrimziOptions& options, std::string_view field, const std::string& name,
+                               OAuthLoginSettings& out) {
+  DOHLE_ASSIGN(std::string file, options.file(name + ".location"));
+  out.form += file.empty() ? form_field(field, options.text(name)) : fmt::format("&{}=", field);
+  if (!file.empty()) out.assertion = AssertionSettings{.file = std::move(file)};
+  return {};
+}
+
+// In Strimzi's order: a refresh token, a user's password, the client's secret, a client assertion.
+Result<> read_strimzi_grant(const StrimziOptions& options, OAuthLoginSettings& out) {
+  const std::string id = options.text("oauth.client.id");
+  const bool has_secret = options.has("oauth.client.secret");
+  const auto has_token = [&](const std::string& name) { return options.has(name) || options.has(name + ".location"); };
+  if (id.empty()) return options.error("oauth.client.id is required");
+  const bool has_user = options.has("oauth.password.grant.username");
+  if (has_secret || has_user) out.authorization = strimzi_authorization(id, options.text("oauth.client.secret"));
+  if (has_token("oauth.refresh.token")) {
+    out.form = options.token_form("refresh_token") + form_field("client_id", id);
+    return append_strimzi_secret(options, "refresh_token", "oauth.refresh.token", out);
+  }
+  if (has_user) {
+    if (!options.has("oauth.password.grant.password"))
+      return options.error("oauth.password.grant.password is required");
+    out.form = options.token_form("password") + form_field("username", options.text("oauth.password.grant.username")) +
+               form_field("password", options.text("oauth.password.grant.password"));
+    return {};
+  }
+  out.form = options.token_form();
+  if (has_secret) return {};
+  if (!has_token("oauth.client.assertion")) {
+    return options.error("oauth.client.secret, a client assertion, a refresh token or a user's password is required");
+  }
+  out.form += form_field("client_id", id) +
+              form_field("client_assertion_type", options.text("oauth.client.assertion.type", kJwtAssertionType));
+  return append_strimzi_secret(options, "client_assertion", "oauth.client.assertion", out);
+}
+
+Result<OAuthLoginSettings> read_strimzi_login(const MechanismSettings& settings, JaasEntry login) {
   constexpr std::string_view kFileOption = "oauth.access.token.location";
-  constexpr std::string_view kUrlOption = "oauth.token.endpoint.uri";
-  DOHLE_TRY(check_strimzi_options(settings, login));
-  OAuthLoginSettings out{.fixed_token = option_of(login, "oauth.access.token")};
+  const StrimziOptions options(settings, login, StrimziOptions::Use::kLogin);
+  OAuthLoginSettings out{.fixed_token = options.text("oauth.access.token")};
+  for (auto& [name, value] : login.options) value = options.text(name, value);
   DOHLE_ASSIGN(out.extensions, read_extensions(settings, login, "oauth.sasl.extension."));
-  if (const std::string path = option_of(login, kFileOption); !path.empty()) {
-    DOHLE_TRY(check_oauth_file(settings, kFileOption, path));
+  DOHLE_ASSIGN(out.max_lifetime_seconds, options.number("oauth.max.token.expiry.seconds", 0));
+  DOHLE_ASSIGN(const std::string path, options.file(kFileOption));
+  if (!path.empty()) {
     out.endpoint = {.description = std::string(kFileOption), .path = path};
-    return out;
-  }
-  if (!out.fixed_token.empty()) {
+  } else if (!out.fixed_token.empty()) {
     out.source = OAuthLoginSettings::Source::kFixed;
-    return out;
+  } else {
+    DOHLE_ASSIGN(out.endpoint, options.endpoint("oauth.token.endpoint.uri"));
+    DOHLE_TRY(read_strimzi_grant(options, out));
   }
-  const std::string url = option_of(login, kUrlOption);
-  const std::string id = option_of(login, "oauth.client.id");
-  const std::string secret = option_of(login, "oauth.client.secret");
-  if (url.empty() || id.empty() || secret.empty()) {
-    return settings.login_error("oauth.token.endpoint.uri, oauth.client.id and oauth.client.secret are required");
-  }
-  DOHLE_ASSIGN(out.endpoint, read_oauth_endpoint(settings, login, kUrlOption, url));
-  out.authorization = basic_authorization(id, secret);
-  out.form = "grant_type=client_credentials" + form_field("scope", option_of(login, "oauth.scope")) +
-             form_field("audience", option_of(login, "oauth.audience"));
   return out;
 }
 
@@ -205,8 +225,9 @@ Result<OAuthLoginSettings> read_token_source(const MechanismSettings& settings) 
 
 Result<OAuthLoginSettings> read_oauth_login_settings(const MechanismSettings& settings) {
   DOHLE_ASSIGN(OAuthLoginSettings out, read_token_source(settings));
-  std::int64_t connect_ms = 10'000;
-  std::int64_t read_ms = 10'000;
+  const bool is_strimzi = settings.scoped_text(kLoginHandlerSetting) == kStrimziLogin;
+  std::int64_t connect_ms = is_strimzi ? out.endpoint.connect_timeout / std::chrono::milliseconds(1) : 10'000;
+  std::int64_t read_ms = is_strimzi ? out.endpoint.read_timeout / std::chrono::milliseconds(1) : 10'000;
   std::int64_t min_period_seconds = 60;
   std::int64_t buffer_seconds = 300;
   out.refresh = {.window_factor = 0.8, .window_jitter = 0.05, .retry_backoff_ms = 100, .max_retry_backoff_ms = 10'000};

@@ -43,6 +43,8 @@ struct OAuthLoginSettings {
   std::string form;           // the request's body; an assertion is appended to it
   std::optional<AssertionSettings> assertion;
 
+  std::int64_t max_lifetime_seconds = 0;  // a token is replaced as if it expired by then; 0: no limit
+
   std::string fixed_token;
 
   Json unsigned_claims = Json::object();

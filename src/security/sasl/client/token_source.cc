@@ -100,6 +100,9 @@ runtime::Task<void> TokenSource::refresh() {
   if (const auto jwt = parse_jwt(token_.value)) {
     token_.expires_at_ms = time_claim_ms(jwt->claims, "exp").value_or(token_.expires_at_ms);
   }
+  if (settings_.max_lifetime_seconds > 0) {
+    token_.expires_at_ms = std::min(token_.expires_at_ms, now_ms() + settings_.max_lifetime_seconds * 1000);
+  }
   const double random = static_cast<double>(runtime_.shard->random().below(1000)) / 1000;
   const std::int64_t delay_ms = token_refresh_delay_ms(timing, token_.expires_at_ms - now_ms(), random);
   // A file is read for each login: whoever writes it decides when the token changes.

@@ -1,22 +1,26 @@
 #include "sasl/oauth/endpoint.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/base64.h>
 #include <base/json.h>
 #include <base/property_lists.h>
 #include <base/text_encoding.h>
+#include <base/trim.h>
 #include <fmt/format.h>
 #include <runtime/shard.h>
+#include <security/options.h>
 
 #include "ascii.h"
+#include "options/jvm_network.h"
 
 namespace dohle::security {
 namespace {
 
-constexpr std::size_t kMaxOAuthResponseBytes = 1U << 20U;
+constexpr std::size_t kMaxOAuthResponseBytes = 2U << 20U;  // above kMaxJwtBytes
+constexpr int kMaxRedirects = 20;
 
 Result<> check_allow_list(const MechanismSettings& settings, std::string_view property, std::string_view setting,
                           const std::string& value) {
@@ -52,11 +56,61 @@ std::unexpected<Error> http_status_error(const http::ClientResponse& response) {
               fmt::format("HTTP status {}{}{}", response.status, code.empty() ? "" : ", ", code));
 }
 
+// From the text, because parse_url() drops a trailing slash that some providers need.
+std::string request_target_of(const std::string& url) {
+  const std::string without_fragment = url.substr(0, url.find('#'));
+  const std::size_t start = without_fragment.find_first_of("/?", url.find("//") + 2);
+  std::string target = without_fragment.substr(std::min(start, without_fragment.size()));
+  return target.starts_with('/') ? target : '/' + target;
+}
+
+// RFC 3986, section 5.2, except that the server resolves dot segments.
+std::string resolve_location(const http::ClientRequest& request, std::string location) {
+  if (location.find("://") < location.find_first_of("/?#")) return location;
+  if (location.starts_with("//")) return (request.server.is_https ? "https:" : "http:") + location;
+  const std::string path = request.target.substr(0, request.target.find('?'));
+  if (!location.starts_with('/')) {
+    location.insert(0, location.starts_with('?') ? path : path.substr(0, path.rfind('/') + 1));
+  }
+  return request.server.origin() + location;
+}
+
+bool is_redirect(const http::ClientResponse& response) {
+  return ((response.status >= 301 && response.status <= 303) || response.status == 307 || response.status == 308) &&
+         !response.header("Location").empty();
+}
+
+// Turns `request` into the one that follows the redirect.
+Result<> follow_redirect(const OAuthEndpoint& endpoint, const http::ClientResponse& response,
+                         http::ClientRequest& request) {
+  const std::string url = resolve_location(request, std::string(response.header("Location")));
+  auto server = http::parse_url(url);
+  if (!server) return fail(Errc::kMalformed, "the target of a redirect is invalid: " + server.error().message);
+  const std::string shown = (server->origin() + server->path).substr(0, 200);
+  if (server->is_https != request.server.is_https) {
+    return fail(Errc::kPermissionDenied, fmt::format("the redirect to {} changes the scheme", shown));
+  }
+  if (endpoint.redirect_urls && std::ranges::count(*endpoint.redirect_urls, url) == 0) {
+    return fail(Errc::kPermissionDenied,
+                fmt::format("the redirect to {} is not allowed; list it in -D{}", shown, kAllowedUrlsProperty));
+  }
+  if (server->origin() != request.server.origin()) {
+    std::erase_if(request.headers, [](const http::Header& header) { return header.name == "Authorization"; });
+  }
+  if (response.status < 307) {
+    request.method = "GET";
+    request.body = {};
+  }
+  server->path.clear();
+  request.server = std::move(*server);
+  request.target = request_target_of(url);
+  return {};
+}
+
 }  // namespace
 
-Result<OAuthEndpoint> read_oauth_endpoint(const MechanismSettings& settings, const JaasEntry& login,
+Result<OAuthEndpoint> make_oauth_endpoint(const MechanismSettings& settings, PropertyMap ssl_options,
                                           std::string_view setting, const std::string& url) {
-  DOHLE_TRY(check_allow_list(settings, "org.apache.kafka.sasl.oauthbearer.allowed.urls", setting, url));
   OAuthEndpoint endpoint;
   if (std::string_view path = url; consume_prefix(path, "file:")) {
     consume_prefix(path, "//");
@@ -67,18 +121,30 @@ Result<OAuthEndpoint> read_oauth_endpoint(const MechanismSettings& settings, con
   auto server = http::parse_url(url);
   if (!server) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", setting, server.error().message));
   endpoint.description = fmt::format("{} ({}{})", setting, server->origin(), server->path);
-  // From the text, because parse_url() drops a trailing slash that some providers need.
-  const std::string without_fragment = url.substr(0, url.find('#'));
-  const std::size_t start = without_fragment.find_first_of("/?", url.find("//") + 2);
-  endpoint.path = without_fragment.substr(std::min(start, without_fragment.size()));
-  if (!endpoint.path.starts_with('/')) endpoint.path.insert(0, "/");
+  endpoint.path = request_target_of(url);
   server->path.clear();
   endpoint.server = std::move(*server);
+  const PropertyMap& jvm = settings.system_properties();
+  endpoint.system_properties = jvm;
+  endpoint.ssl_options = with_jvm_tls_defaults(ssl_options.empty() ? jvm_key_store(jvm) : std::move(ssl_options), jvm);
+  return endpoint;
+}
+
+Result<> check_oauth_url(const MechanismSettings& settings, std::string_view setting, const std::string& url) {
+  return check_allow_list(settings, kAllowedUrlsProperty, setting, url);
+}
+
+Result<OAuthEndpoint> read_oauth_endpoint(const MechanismSettings& settings, const JaasEntry& login,
+                                          std::string_view setting, const std::string& url) {
+  DOHLE_TRY(check_oauth_url(settings, setting, url));
+  PropertyMap ssl_options;
   for (const auto& [option, value] : login.options) {
     std::string_view name = option;
-    consume_prefix(name, "oauth.");  // Strimzi
-    if (name.starts_with("ssl.")) endpoint.ssl_options.emplace(name, value);
+    consume_prefix(name, "oauth.");
+    if (name.starts_with("ssl.")) ssl_options.emplace(name, value);
   }
+  DOHLE_ASSIGN(OAuthEndpoint endpoint, make_oauth_endpoint(settings, std::move(ssl_options), setting, url));
+  endpoint.redirect_urls = list_items(setting_text(settings.system_properties(), kAllowedUrlsProperty));
   return endpoint;
 }
 
@@ -87,22 +153,12 @@ Result<> check_oauth_file(const MechanismSettings& settings, std::string_view se
   return check_allow_list(settings, "org.apache.kafka.sasl.oauthbearer.allowed.files", setting, path);
 }
 
-Result<> check_strimzi_options(const MechanismSettings& settings, const JaasEntry& login) {
-  constexpr std::array<std::string_view, 14> kSupported = {
-      "oauth.access.token",   "oauth.access.token.location", "oauth.audience",
-      "oauth.check.audience", "oauth.check.issuer",          "oauth.check.access.token.type",
-      "oauth.client.id",      "oauth.client.secret",         "oauth.jwks.endpoint.uri",
-      "oauth.scope",          "oauth.jwks.refresh.seconds",  "oauth.token.endpoint.uri",
-      "oauth.username.claim", "oauth.valid.issuer.uri"};
-  for (const auto& [name, value] : login.options) {
-    if (!name.starts_with("oauth.") || name.starts_with("oauth.ssl.") || name.starts_with("oauth.sasl.extension.")) {
-      continue;
-    }
-    if (std::ranges::count(kSupported, name) == 0) {
-      return settings.login_error(fmt::format("the option {} is not supported", name));
-    }
-  }
-  return {};
+std::string form_field(std::string_view name, std::string_view value) {
+  return value.empty() ? "" : fmt::format("&{}={}", name, http::encode_percent(value));
+}
+
+std::string basic_authorization(const std::string& id, const std::string& secret) {
+  return "Basic " + base64_encode(as_bytes(id + ':' + secret));
 }
 
 Result<std::string> read_oauth_file(const SaslRuntime& runtime, const std::string& path) {
@@ -116,17 +172,11 @@ bool is_unavailable(const Error& error) { return error.code == Errc::kClosed || 
 runtime::Task<Result<std::string>> OAuthEndpointClient::fetch(std::vector<http::Header> headers, std::string body) {
   Result<std::string> content;
   if (endpoint_.server) {
-    headers.push_back({"Accept", "application/json"});
-    headers.push_back({"Cache-Control", "no-cache"});
-    if (!body.empty()) headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
-    http::ClientRequest request{.method = body.empty() ? "GET" : "POST",
-                                .server = *endpoint_.server,
-                                .target = endpoint_.path,
-                                .headers = std::move(headers),
-                                .body = body,
-                                .timeout = endpoint_.connect_timeout + endpoint_.read_timeout,
-                                .max_response_bytes = kMaxOAuthResponseBytes};
-    content = co_await send(std::move(request));
+    for (std::int64_t retries = 0;; ++retries) {
+      content = co_await post_or_get(headers, body);
+      if (content || !is_unavailable(content.error()) || retries == endpoint_.retries) break;
+      if (!co_await runtime::sleep_for(endpoint_.retry_pause, &stop_)) break;
+    }
   } else {
     content = co_await blocking_.run([this] { return read_oauth_file(runtime_, endpoint_.path); });
   }
@@ -134,18 +184,48 @@ runtime::Task<Result<std::string>> OAuthEndpointClient::fetch(std::vector<http::
   co_return fail(content.error().code, fmt::format("{}: {}", endpoint_.description, content.error().message));
 }
 
-runtime::Task<Result<std::string>> OAuthEndpointClient::send(http::ClientRequest request) {
-  if (!client_) {
-    DOHLE_CO_ASSIGN(client_, co_await blocking_.run([this] { return make_client(); }));
+runtime::Task<Result<std::string>> OAuthEndpointClient::post_or_get(std::vector<http::Header> headers,
+                                                                    const std::string& body) {
+  std::string authorization = endpoint_.authorization;
+  if (!endpoint_.bearer_token_file.empty()) {
+    const auto read = [this] { return read_oauth_file(runtime_, endpoint_.bearer_token_file); };
+    DOHLE_CO_ASSIGN(const std::string token, co_await blocking_.run(read));
+    authorization = fmt::format("Bearer {}", trimmed(token));
   }
-  if (is_cancelled_) co_return fail(Errc::kCancelled, "the request was cancelled");
-  DOHLE_CO_ASSIGN(http::ClientResponse response, co_await blocking_.run([&] { return client_->send(request); }));
-  if (response.status != 200 && response.status != 201) co_return http_status_error(response);
-  co_return std::move(response.body);
+  if (headers.empty() && !authorization.empty()) headers.push_back({"Authorization", std::move(authorization)});
+  if (endpoint_.sends_accept_header) headers.push_back({"Accept", "application/json"});
+  headers.push_back({"Cache-Control", "no-cache"});
+  if (!body.empty()) headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
+  http::ClientRequest request{.method = body.empty() ? "GET" : "POST",
+                              .server = *endpoint_.server,
+                              .target = endpoint_.path,
+                              .headers = std::move(headers),
+                              .body = body,
+                              .max_response_bytes = kMaxOAuthResponseBytes};
+  runtime::Clock& clock = runtime_.shard->clock();
+  const runtime::MonotonicTime deadline = clock.now() + endpoint_.connect_timeout + endpoint_.read_timeout;
+  for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
+    request.timeout = deadline - clock.now();
+    DOHLE_CO_ASSIGN(http::ClientResponse response, co_await send(request));
+    if (response.status == 200 || response.status == 201) co_return std::move(response.body);
+    if (!is_redirect(response)) co_return http_status_error(response);
+    DOHLE_CO_TRY(follow_redirect(endpoint_, response, request));
+  }
+  co_return fail(Errc::kMalformed, fmt::format("there are more than {} redirects", kMaxRedirects));
 }
 
-Result<std::unique_ptr<http::Client>> OAuthEndpointClient::make_client() const {
-  http::ClientOptions options{.connect_timeout = endpoint_.connect_timeout};
+runtime::Task<Result<http::ClientResponse>> OAuthEndpointClient::send(const http::ClientRequest& request) {
+  const std::optional<http::Url> proxy = jvm_proxy_for(request.server, endpoint_.system_properties);
+  std::unique_ptr<http::Client>& client = clients_[proxy ? 1 : 0];
+  if (!client) {
+    DOHLE_CO_ASSIGN(client, co_await blocking_.run([&] { return make_client(proxy); }));
+  }
+  if (stop_.stopped()) co_return fail(Errc::kCancelled, "the request was cancelled");
+  co_return co_await blocking_.run([&] { return client->send(request); });
+}
+
+Result<std::unique_ptr<http::Client>> OAuthEndpointClient::make_client(std::optional<http::Url> proxy) const {
+  http::ClientOptions options{.proxy = std::move(proxy), .connect_timeout = endpoint_.connect_timeout};
   if (const PropertyMap& ssl = endpoint_.ssl_options; endpoint_.server->is_https && !ssl.empty()) {
     DOHLE_ASSIGN(options.tls, runtime_.load_http_tls ? runtime_.load_http_tls(ssl) : pem_trust_settings(ssl));
   }
@@ -153,8 +233,10 @@ Result<std::unique_ptr<http::Client>> OAuthEndpointClient::make_client() const {
 }
 
 void OAuthEndpointClient::cancel() {
-  is_cancelled_ = true;
-  if (client_) client_->cancel();
+  for (const auto& client : clients_) {
+    if (client) client->cancel();
+  }
+  stop_.stop();
 }
 
 }  // namespace dohle::security

@@ -1,7 +1,9 @@
 // An identity provider's JWKS or token endpoint: an http, https or file URL.
 #pragma once
 
+#include <array>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +12,7 @@
 
 #include <base/result.h>
 #include <http/client.h>
+#include <runtime/sync.h>
 #include <runtime/task.h>
 
 #include "sasl/blocking_calls.h"
@@ -22,18 +25,35 @@ struct OAuthEndpoint {
   std::optional<http::Url> server;
   std::string path;  // of the file if there is no server, otherwise the request's target
   PropertyMap ssl_options;
+  PropertyMap system_properties;                          // for the proxy
+  std::optional<std::vector<std::string>> redirect_urls;  // the only targets of redirects; nothing: any
+  std::string authorization;                              // the header of requests that have none of their own
+  std::string bearer_token_file;                          // the same, read for each request
+  bool sends_accept_header = true;
+  std::int64_t retries = 0;  // while it is unavailable
+  runtime::Duration retry_pause{};
   runtime::Duration connect_timeout = std::chrono::seconds(5);
   runtime::Duration read_timeout = std::chrono::seconds(5);
 };
 
+inline constexpr std::string_view kAllowedUrlsProperty = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+
+// `setting` names the URL in messages. `ssl_options` override the JVM's default stores.
+[[nodiscard]] Result<OAuthEndpoint> make_oauth_endpoint(const MechanismSettings& settings, PropertyMap ssl_options,
+                                                        std::string_view setting, const std::string& url);
+[[nodiscard]] Result<> check_oauth_url(const MechanismSettings& settings, std::string_view setting,
+                                       const std::string& url);
+// For Kafka's own handlers.
 // The URL must be listed in the system property org.apache.kafka.sasl.oauthbearer.allowed.urls (CVE-2025-27817).
 [[nodiscard]] Result<OAuthEndpoint> read_oauth_endpoint(const MechanismSettings& settings, const JaasEntry& login,
                                                         std::string_view setting, const std::string& url);
 // The path must be listed in org.apache.kafka.sasl.oauthbearer.allowed.files. An empty one passes.
 [[nodiscard]] Result<> check_oauth_file(const MechanismSettings& settings, std::string_view setting,
                                         const std::string& path);
-// Fails on an `oauth.*` option of Strimzi's handlers that is not supported: ignoring it could drop a check.
-[[nodiscard]] Result<> check_strimzi_options(const MechanismSettings& settings, const JaasEntry& login);
+
+// "&name=value", percent-encoded; empty for an empty value.
+[[nodiscard]] std::string form_field(std::string_view name, std::string_view value);
+[[nodiscard]] std::string basic_authorization(const std::string& id, const std::string& secret);
 
 // Blocks. Fails with kInvalidConfig.
 [[nodiscard]] Result<std::string> read_oauth_file(const SaslRuntime& runtime, const std::string& path);
@@ -47,18 +67,21 @@ class OAuthEndpointClient {
       : endpoint_(endpoint), runtime_(runtime), blocking_(blocking) {}
 
   // GET, or POST if there is a body. Returns the body of a successful response, or the content of the file.
+  // Redirects are followed within the timeout, if they keep the scheme and the endpoint allows their target.
   [[nodiscard]] runtime::Task<Result<std::string>> fetch(std::vector<http::Header> headers = {}, std::string body = {});
   void cancel();
 
  private:
-  [[nodiscard]] runtime::Task<Result<std::string>> send(http::ClientRequest request);
-  [[nodiscard]] Result<std::unique_ptr<http::Client>> make_client() const;
+  [[nodiscard]] runtime::Task<Result<std::string>> post_or_get(std::vector<http::Header> headers,
+                                                               const std::string& body);
+  [[nodiscard]] runtime::Task<Result<http::ClientResponse>> send(const http::ClientRequest& request);
+  [[nodiscard]] Result<std::unique_ptr<http::Client>> make_client(std::optional<http::Url> proxy) const;
 
   const OAuthEndpoint& endpoint_;
   const SaslRuntime& runtime_;
   BlockingCalls& blocking_;
-  std::unique_ptr<http::Client> client_;
-  bool is_cancelled_ = false;
+  std::array<std::unique_ptr<http::Client>, 2> clients_;  // direct, and through the proxy
+  runtime::StopSource stop_;
 };
 
 }  // namespace dohle::security

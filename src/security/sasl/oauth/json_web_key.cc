@@ -98,9 +98,10 @@ EVP_PKEY* make_public_key(const Json& jwk, const std::string& type) {
   return build_public_key("EC", builder.get());
 }
 
-bool is_for_signatures(const Json& jwk) {
+bool is_for_signatures(const Json& jwk, KeyUse use) {
+  if (use == KeyUse::kAny) return true;
   const Json* operations = jwk.find("key_ops");
-  return jwk.text_of("use", "sig") == "sig" &&
+  return jwk.text_of("use", use == KeyUse::kSignature ? "" : "sig") == "sig" &&
          (operations == nullptr || std::ranges::count(operations->items(), Json("verify")) > 0);
 }
 
@@ -159,23 +160,22 @@ std::vector<std::uint8_t> make_signature(Bytes input, const JwsAlgorithm& algori
 
 }  // namespace
 
-Result<std::vector<JsonWebKey>> parse_jwks(std::string_view text) {
+Result<std::vector<JsonWebKey>> parse_jwks(std::string_view text, KeyUse use) {
   const ErrorQueueCleaner cleaner;
   const auto json = parse_json(text);
   const Json* listed = json ? json->find("keys") : nullptr;
-  if (listed == nullptr || listed->items().size() > kMaxJwksKeys) {
+  if (listed == nullptr || !listed->is_array() || listed->items().size() > kMaxJwksKeys) {
     return fail(Errc::kMalformed, fmt::format("it is not a JSON Web Key Set of at most {} keys", kMaxJwksKeys));
   }
   std::vector<JsonWebKey> keys;
   for (const Json& jwk : listed->items()) {
-    if (!is_for_signatures(jwk)) continue;
+    if (!is_for_signatures(jwk, use)) continue;
     const std::string type = jwk.text_of("kty") == "RSA" ? "RSA" : jwk.text_of("crv");
     if (EVP_PKEY* key = make_public_key(jwk, type)) {
       keys.push_back({jwk.text_of("kid"), jwk.text_of("alg"), type, {key, EVP_PKEY_free}});
     }
   }
-  if (!keys.empty()) return keys;
-  return fail(Errc::kMalformed, "the key set has no signature key of type RSA (2048 bits or more), EC or Ed25519");
+  return keys;
 }
 
 Result<> verify_jwt_signature(const Jwt& jwt, const std::vector<JsonWebKey>& keys) {

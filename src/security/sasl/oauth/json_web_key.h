@@ -2,6 +2,7 @@
 // keys never come from a token's header.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,8 +23,13 @@ struct JsonWebKey {
   std::shared_ptr<EVP_PKEY> key;
 };
 
-// Skips keys that are not for signatures, of unknown types, invalid or too short. kMalformed if none is left.
-[[nodiscard]] Result<std::vector<JsonWebKey>> parse_jwks(std::string_view text);
+// Which keys of a set may verify tokens, by their "use" parameter.
+enum class KeyUse : std::uint8_t { kSignatureOrUnstated, kSignature, kAny };
+
+// Skips keys that are not for signatures, of unknown types, invalid or too short. The result may be empty, which is how
+// an issuer withdraws its keys (RFC 7517, section 5). kMalformed if the text is not a key set.
+[[nodiscard]] Result<std::vector<JsonWebKey>> parse_jwks(std::string_view text,
+                                                         KeyUse use = KeyUse::kSignatureOrUnstated);
 
 // kNotFound if no key fits the token's id and algorithm, so that a newer key set might; otherwise kPermissionDenied.
 [[nodiscard]] Result<> verify_jwt_signature(const Jwt& jwt, const std::vector<JsonWebKey>& keys);

@@ -1,6 +1,7 @@
 #include "sasl/oauth/jwt.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <base/ascii.h>
@@ -28,9 +29,14 @@ bool claim_contains(const Json* claim, const std::string& value) {
   return is_value(*claim) || std::ranges::any_of(claim->items(), is_value);
 }
 
-std::string describe_claim(const Json& claims, std::string_view name) {
-  const Json* claim = claims.find(name);
-  return claim == nullptr ? "missing" : claim->dump().substr(0, 200);
+// As in Kafka, a string is one scope, and a claim that is neither a string nor an array is ignored.
+bool has_distinct_scopes(const Json* claim) {
+  if (claim == nullptr) return true;
+  if (claim->is_string()) return !trimmed(claim->as_string()).empty();
+  std::set<std::string_view> seen = {""};
+  return std::ranges::all_of(claim->items(), [&seen](const Json& scope) {
+    return scope.is_string() && seen.insert(trimmed(scope.as_string())).second;
+  });
 }
 
 Result<std::int64_t> check_validity_period(const Json& claims, const ClaimRules& rules, std::int64_t now_ms) {
@@ -43,6 +49,10 @@ Result<std::int64_t> check_validity_period(const Json& claims, const ClaimRules&
   const std::int64_t expires_at_ms = *time_claim_ms(claims, "exp");
   if (now_ms - rules.clock_skew_ms >= expires_at_ms) {
     return fail(Errc::kPermissionDenied, fmt::format("the token expired {} s ago", (now_ms - expires_at_ms) / 1000));
+  }
+  for (const std::string_view name : {"iat", "nbf"}) {
+    if (time_claim_ms(claims, name).value_or(0) <= expires_at_ms) continue;
+    return fail(Errc::kPermissionDenied, fmt::format("the token's '{}' claim is after its expiry", name));
   }
   if (const std::int64_t from_ms = time_claim_ms(claims, "nbf").value_or(0); now_ms + rules.clock_skew_ms < from_ms) {
     return fail(Errc::kPermissionDenied, fmt::format("the token becomes valid in {} s", (from_ms - now_ms) / 1000));
@@ -80,6 +90,11 @@ std::optional<std::int64_t> time_claim_ms(const Json& claims, std::string_view n
   return static_cast<std::int64_t>(std::min(*seconds, kMaxSeconds) * 1000);
 }
 
+std::string describe_claim(const Json& claims, std::string_view name) {
+  const Json* claim = claims.find(name);
+  return claim == nullptr ? "missing" : claim->dump().substr(0, 200);
+}
+
 Result<TokenSubject> check_claims(const Json& claims, const ClaimRules& rules, std::int64_t now_ms) {
   DOHLE_ASSIGN(const std::int64_t expires_at_ms, check_validity_period(claims, rules, now_ms));
   if (!rules.issuer.empty() && claims.text_of("iss") != rules.issuer) {
@@ -91,8 +106,16 @@ Result<TokenSubject> check_claims(const Json& claims, const ClaimRules& rules, s
     return fail(Errc::kPermissionDenied, fmt::format("the token's audience is {}, expected one of: {}",
                                                      describe_claim(claims, "aud"), fmt::join(rules.audiences, ", ")));
   }
-  if (rules.requires_bearer_type && claims.text_of("typ", claims.text_of("token_type")) != "Bearer") {
-    return fail(Errc::kPermissionDenied, "the token's 'typ' claim is not \"Bearer\" (oauth.check.access.token.type)");
+  if (rules.requires_distinct_scopes && !has_distinct_scopes(claims.find(rules.scope_claim))) {
+    return fail(Errc::kPermissionDenied,
+                fmt::format("the token's '{}' claim has an empty or repeated value", rules.scope_claim));
+  }
+  // The library that Kafka uses checks the types of the registered claims, even of those that are not needed.
+  const auto is_text = [](const Json* claim) { return claim == nullptr || claim->is_null() || claim->is_string(); };
+  const Json* audience = claims.find("aud");
+  if (!is_text(claims.find("sub")) || !is_text(claims.find("jti")) || !is_text(claims.find("iss")) ||
+      (!rules.audiences.empty() && !std::ranges::all_of(audience->items(), &Json::is_string))) {
+    return fail(Errc::kPermissionDenied, "the token's 'sub', 'jti', 'iss' or 'aud' claim is not a string");
   }
   std::string subject(trimmed(claims.text_of(rules.subject_claim)));
   if (subject.empty()) {

@@ -13,7 +13,7 @@
 
 namespace dohle::security {
 
-inline constexpr std::size_t kMaxJwtBytes = 64 * 1024;
+inline constexpr std::size_t kMaxJwtBytes = 1U << 20U;
 
 struct Jwt {
   Json header;
@@ -34,7 +34,7 @@ struct ClaimRules {
   std::string issuer;                  // empty: not checked
   std::int64_t clock_skew_ms = 0;
   bool requires_issued_at = false;
-  bool requires_bearer_type = false;  // Strimzi's check that it is an access token
+  bool requires_distinct_scopes = false;  // and none that is blank
   std::string scope_claim = "scope";
   std::vector<std::string> required_scopes;
 };
@@ -44,7 +44,9 @@ struct TokenSubject {
   std::int64_t expires_at_ms = 0;
 };
 
-// Fails with kPermissionDenied. Does not check the scopes.
+// A claim for a message: its JSON, shortened, or "missing".
+[[nodiscard]] std::string describe_claim(const Json& claims, std::string_view name);
+// Fails with kPermissionDenied. Does not check the required scopes.
 [[nodiscard]] Result<TokenSubject> check_claims(const Json& claims, const ClaimRules& rules, std::int64_t now_ms);
 [[nodiscard]] bool has_required_scopes(const Json& claims, const ClaimRules& rules);
 

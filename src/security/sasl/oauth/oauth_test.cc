@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <base/base64.h>
@@ -30,7 +31,7 @@ struct SigningKey {
     BIO_read(out, pem.data(), static_cast<int>(pem.size()));
     std::vector<std::uint8_t> point(65);
     EVP_PKEY_get_octet_string_param(key, "pub", point.data(), point.size(), nullptr);
-    Json jwk = Json::object().add("kty", "EC").add("crv", "P-256").add("kid", key_id);
+    Json jwk = Json::object().add("kty", "EC").add("crv", "P-256").add("kid", key_id).add("use", "sig");
     jwk.add("x", base64url_encode(Bytes(point).subspan(1, 32))).add("y", base64url_encode(Bytes(point).last(32)));
     jwks = Json::object().add("keys", Json::array({jwk})).dump();
     BIO_free(out);
@@ -171,6 +172,36 @@ TEST_F(OAuth, FollowsKeyRotationWithFewRequestsAndSurvivesAnOutage) {
   EXPECT_THAT(start_server(listener).error().message, HasSubstr("HTTP status 503"));
 }
 
+TEST_F(OAuth, EmptyKeySetWithdrawsKeysButOtherResponsesDoNot) {
+  for (const auto& [response, keeps_keys] : {std::pair("{}", true),
+                                             {R"({"keys":7})", true},
+                                             {"<html>", true},
+                                             {R"({"keys":[]})", false},
+                                             {R"({"keys":[{"kty":"oct"}]})", false}}) {
+    provider.run([&] { jwks = key.jwks; });
+    start_server(listener).value();
+    provider.run([&] { jwks = response; });
+    shards.advance(std::chrono::hours(1));
+    EXPECT_EQ(present(key.sign(claims())) == "anna", keeps_keys) << response;
+  }
+}
+
+TEST_F(OAuth, KeysExpireAfterTenFailedRefreshIntervals) {
+  status = 503;
+  shards.advance(std::chrono::minutes(599));
+  EXPECT_EQ(present(key.sign(claims())), "anna");
+  shards.advance(std::chrono::minutes(1));
+  EXPECT_THAT(present(key.sign(claims())), HasSubstr("HTTP status 503"));
+  status = 200;
+  shards.advance(std::chrono::seconds(5));
+  EXPECT_EQ(present(key.sign(claims())), "anna");
+}
+
+TEST_F(OAuth, LimitsTokenSize) {
+  EXPECT_EQ(present(key.sign(claims().add("padding", std::string(700'000, 'x')))), "anna");
+  EXPECT_THAT(present(key.sign(claims().add("padding", std::string(800'000, 'x')))), HasSubstr("longer than 1048576"));
+}
+
 TEST_F(OAuth, ClientCredentialsAreCachedAndRefreshed) {
   issue();
   configure_client(
@@ -208,26 +239,79 @@ TEST_F(OAuth, JwtBearerGrantSendsSignedAssertion) {
   EXPECT_EQ(assertion.claims.text_of("iss"), "me");
 }
 
-TEST_F(OAuth, StrimziHandlers) {
-  const auto with_options = [this](const std::string& more) {
+struct StrimziOAuth : OAuth {
+  Result<> start_validator(const std::string& options) {
     listener["listener.name.l.oauthbearer.sasl.server.callback.handler.class"] =
         "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler";
     listener["listener.name.l.oauthbearer.sasl.jaas.config"] =
         jaas_of("oauthbearer.OAuthBearerLoginModule",
                 "oauth.jwks.endpoint.uri=\"" + url +
-                    "/keys\" oauth.valid.issuer.uri=idp oauth.check.access.token.type=false " + more);
+                    "/keys\" oauth.valid.issuer.uri=idp oauth.check.access.token.type=false " + options);
     return start_server(listener);
-  };
-  EXPECT_FALSE(with_options("oauth.custom.claim.check=x"));
-  with_options("oauth.username.claim=aud").value();
+  }
+  [[nodiscard]] std::string login_entry(const std::string& options) const {
+    return jaas_of("oauthbearer.OAuthBearerLoginModule",
+                   "oauth.client.id=a oauth.token.endpoint.uri=\"" + url + "/token\" " + options);
+  }
+  Result<> configure_login(const std::string& options) {
+    return configure_client(
+        {{"sasl.login.callback.handler.class", "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler"},
+         {"sasl.jaas.config", login_entry(options)}});
+  }
+};
+
+TEST_F(StrimziOAuth, RejectsOptionsThatItCannotApply) {
+  for (const char* options :
+       {"oauth.custom.claim.check=x", R"(oauth.custom.claim.check="")", R"(oauth.custom.claim.check="@..a")",
+        R"(oauth.custom.claim.check="@.a[*] == 1")", R"j(oauth.custom.claim.check="@.a.length() > 1")j",
+        R"(oauth.custom.claim.check="!@.a == 1")", R"(oauth.custom.claim.check="@.a&&@.b")", "oauth.check.audience=on",
+        "oauth.check.audience=true", "oauth.fallback.username.claim=a", "oauth.username.prefix=a",
+        "oauth.introspection.endpoint.uri=a", R"(oauth.jwks.expiry.seconds="10")"}) {
+    EXPECT_FALSE(start_validator(options)) << options;
+  }
+}
+
+TEST_F(StrimziOAuth, KeysExpireAndTheStartMayPrecedeTheIssuer) {
+  status = 503;
+  start_validator("oauth.fail.fast=false").value();
+  EXPECT_THAT(present(key.sign(claims())), HasSubstr("HTTP status 503"));
+  status = 200;
+  shards.advance(std::chrono::seconds(1));
+  EXPECT_EQ(present(key.sign(claims())), "anna");
+  status = 503;
+  shards.advance(std::chrono::seconds(359));
+  EXPECT_EQ(present(key.sign(claims())), "anna");
+  shards.advance(std::chrono::seconds(1));
+  EXPECT_THAT(present(key.sign(claims())), HasSubstr("HTTP status 503"));
+}
+
+TEST_F(StrimziOAuth, LogsInWithEachGrantAndNoAllowedList) {
+  java.properties.clear();
+  java.oauth_variables = {{"OAUTH_SCOPE", "s"}};
+  start_validator("oauth.username.claim=aud").value();
   issue();
-  configure_client(
-      {{"sasl.login.callback.handler.class", "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler"},
-       {"sasl.jaas.config",
-        jaas_of("oauthbearer.OAuthBearerLoginModule",
-                "oauth.client.id=a oauth.client.secret=b oauth.token.endpoint.uri=\"" + url + "/token\"")}})
-      .value();
-  EXPECT_EQ(outcome(), "kafka");
+  write("from-file\n");
+  for (const auto& [options, form, authorization] :
+       {std::tuple(R"(oauth.client.secret="b:")", "client_credentials&scope=s", "Basic YTpiJTNB"),
+        {R"(oauth.refresh.token.location="/s/f")", "refresh_token&scope=s&client_id=a&refresh_token=from-file", ""},
+        {"oauth.password.grant.username=u oauth.password.grant.password=p", "password&scope=s&username=u&password=p",
+         "Basic YTo="},
+        {"oauth.client.assertion=x oauth.client.assertion.type=t",
+         "client_credentials&scope=s&client_id=a&client_assertion_type=t&client_assertion=x", ""}}) {
+    configure_login(options).value();
+    EXPECT_EQ(outcome(), "kafka");
+    EXPECT_EQ(last_request.body, std::string("grant_type=") + form);
+    const auto header = last_request.find_header("Authorization");
+    EXPECT_EQ(header ? *header : "", authorization);
+  }
+}
+
+TEST_F(StrimziOAuth, Cve2025x27817ConnectorsNeedTheAllowedLists) {
+  java.properties.clear();
+  java.trusted_jaas_settings = login_entry("oauth.client.secret=worker");
+  EXPECT_TRUE(configure_login("oauth.client.secret=worker"));
+  EXPECT_THAT(configure_login("oauth.client.secret=b").error().message, HasSubstr("allowed.urls"));
+  EXPECT_THAT(configure_login(R"(oauth.access.token.location="/s/f")").error().message, HasSubstr("allowed.files"));
 }
 
 }  // namespace

@@ -19,6 +19,10 @@ runtime::Task<Result<>> JwksCache::start() {
   const runtime::MonotonicTime deadline = clock_.now() + settings_.max_retry_backoff;
   for (std::int64_t retries = 0;; ++retries) {
     co_await reload({});
+    if (!last_attempt_ && !settings_.is_needed_at_start) {
+      log::warn("security", "Starting without the JWKS: {}", last_attempt_.error().message);
+      co_return Result<>();
+    }
     if (last_attempt_ || !is_unavailable(last_attempt_.error()) || clock_.now() >= deadline) break;
     const runtime::Duration backoff = exponential_backoff(settings_.retry_backoff, deadline - clock_.now(), retries);
     if (!co_await runtime::sleep_for(backoff, &stop_)) break;
@@ -32,13 +36,18 @@ void JwksCache::cancel() {
 }
 
 runtime::Task<Result<>> JwksCache::verify(const Jwt& jwt) {
-  // Only one login waits for a periodic refresh; the others use the present keys meanwhile.
-  if (!keys_.empty() && clock_.now() - loaded_at_ >= settings_.refresh_interval && !loading_.is_held()) {
-    co_await reload(std::min(settings_.refresh_interval, kMinJwksReloadInterval));
+  // While the endpoint is failing, only one login waits for it; the others use the present keys.
+  if (!keys_.empty() && clock_.now() - loaded_at_ >= settings_.refresh_interval &&
+      (last_attempt_ || !loading_.is_held())) {
+    co_await reload(std::min(settings_.refresh_interval, settings_.min_reload_interval));
+  }
+  if (!keys_.empty() && !last_attempt_ && clock_.now() - loaded_at_ >= settings_.max_age) {
+    log::error("security", "The keys of the JWKS have expired: {}", last_attempt_.error().message);
+    keys_.clear();
   }
   Result<> verified = verify_jwt_signature(jwt, keys_);
   if (verified || verified.error().code != Errc::kNotFound) co_return verified;
-  co_await reload(kMinJwksReloadInterval);
+  co_await reload(settings_.min_reload_interval);
   if (!last_attempt_) co_return fail(Errc::kClosed, last_attempt_.error().message);
   co_return verify_jwt_signature(jwt, keys_);
 }
@@ -47,9 +56,14 @@ runtime::Task<void> JwksCache::reload(runtime::Duration min_age) {
   const runtime::Mutex::Hold hold = co_await loading_.lock();
   if (attempted_at_ && clock_.now() - *attempted_at_ < min_age) co_return;
   const Result<std::string> text = co_await client_.fetch();
-  auto keys = text ? parse_jwks(*text) : fail(text.error());
-  attempted_at_ = clock_.now();
+  auto keys = text ? parse_jwks(*text, settings_.key_use) : fail(text.error());
+  const bool is_first = !std::exchange(attempted_at_, clock_.now());
   if (keys) {
+    if (keys->empty() && (!keys_.empty() || is_first)) {
+      log::warn("security",
+                "{} has no signature key of type RSA (2048 bits or more), EC or Ed25519; all tokens are rejected",
+                settings_.endpoint.description);
+    }
     keys_ = std::move(*keys);
     loaded_at_ = clock_.now();
     last_attempt_ = {};

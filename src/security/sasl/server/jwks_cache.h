@@ -18,11 +18,15 @@ inline constexpr runtime::Duration kMinJwksReloadInterval = std::chrono::seconds
 struct JwksSettings {
   OAuthEndpoint endpoint;
   runtime::Duration refresh_interval{};
+  runtime::Duration max_age{};  // keys that could not be reloaded for this long are not used
+  runtime::Duration min_reload_interval = kMinJwksReloadInterval;
+  KeyUse key_use = KeyUse::kSignatureOrUnstated;
+  bool is_needed_at_start = true;
   runtime::Duration retry_backoff{};      // at the start; doubles
   runtime::Duration max_retry_backoff{};  // the total wait at the start
 };
 
-// Its arguments must outlive it. While the endpoint is unavailable, the last keys stay in use.
+// Its arguments must outlive it. While the endpoint is unavailable, the last keys stay in use until `max_age`.
 class JwksCache {
  public:
   JwksCache(const JwksSettings& settings, const SaslRuntime& runtime);
@@ -30,7 +34,7 @@ class JwksCache {
   // The first load, with retries.
   [[nodiscard]] runtime::Task<Result<>> start();
   void cancel();
-  // kClosed if the token's key is unknown and the last load failed. `jwt` must outlive the task.
+  // kClosed if the last load failed, and the token's key is unknown or expired. `jwt` must outlive the task.
   [[nodiscard]] runtime::Task<Result<>> verify(const Jwt& jwt);
 
  private:

@@ -11,51 +11,80 @@
 #include "sasl/oauth/bearer_message.h"
 #include "sasl/server/oauth_validator_settings.h"
 #include "sasl/server/server_mechanism.h"
+#include "sasl/server/strimzi_validator.h"
+#include "sasl/server/token_validator.h"
 
 namespace dohle::security {
 namespace {
 
+constexpr std::string_view kStrimziValidator = "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler";
+
+class KafkaTokenValidator final : public TokenValidator {
+ public:
+  KafkaTokenValidator(const OAuthValidatorSettings& settings, const SaslRuntime& runtime)
+      : rules_(settings.rules),
+        clock_(runtime.shard->clock()),
+        keys_(settings.jwks ? std::make_unique<JwksCache>(*settings.jwks, runtime) : nullptr) {}
+
+  runtime::Task<Result<>> start() override {
+    if (!keys_) co_return Result<>();
+    co_return co_await keys_->start();
+  }
+  void cancel() override {
+    if (keys_) keys_->cancel();
+  }
+
+  runtime::Task<Result<ValidToken>> validate(std::string token) override {
+    DOHLE_CO_ASSIGN(const Jwt jwt, parse_jwt(token));
+    if (keys_) {
+      DOHLE_CO_TRY(co_await keys_->verify(jwt));
+    } else if (jwt.header.text_of("alg") != "none" || !jwt.signature.empty()) {
+      co_return fail(Errc::kPermissionDenied,
+                     "the token is signed, but the listener has the validator for unsigned tokens");
+    }
+    DOHLE_CO_ASSIGN(TokenSubject subject, check_claims(jwt.claims, rules_, clock_.wall_ms()));
+    ValidToken valid{.subject = std::move(subject)};
+    if (!has_required_scopes(jwt.claims, rules_)) valid.lacking_scopes = rules_.required_scopes;
+    co_return valid;
+  }
+
+ private:
+  const ClaimRules& rules_;
+  runtime::Clock& clock_;
+  std::unique_ptr<JwksCache> keys_;  // null for unsigned tokens
+};
+
 class OAuthServerExchange final : public SaslServerExchange {
  public:
-  // `keys` is null for unsigned tokens.
-  OAuthServerExchange(const ClaimRules& rules, JwksCache* keys, runtime::Clock& clock)
-      : rules_(rules), keys_(keys), clock_(clock) {}
+  explicit OAuthServerExchange(TokenValidator& validator) : validator_(validator) {}
 
   runtime::Task<SaslServerStep> evaluate(std::string message) override {
     // Kafka would take another token here. One attempt for each exchange bounds the work before authentication.
     if (rejection_) co_return *rejection_;
     const auto request = parse_bearer_message(message);
     if (!request) co_return failed_step(request.error().message);
-    const auto jwt = parse_jwt(request->token);
-    if (!jwt) co_return reject(jwt.error().message);
-    if (keys_ == nullptr) {
-      if (jwt->header.text_of("alg") != "none" || !jwt->signature.empty()) {
-        co_return reject("the token is signed, but the listener has the validator for unsigned tokens");
-      }
-    } else if (const Result<> verified = co_await keys_->verify(*jwt); !verified) {
-      if (!is_unavailable(verified.error())) co_return reject(verified.error().message);
-      co_return SaslServerStep{.cause = verified.error().message, .is_retriable = true};
-    }
-    co_return accept_claims(jwt->claims, request->authorization_id);
+    auto token = co_await validator_.validate(request->token);
+    if (token) co_return accept_token(std::move(*token), request->authorization_id);
+    if (!is_unavailable(token.error())) co_return reject(token.error().message);
+    co_return SaslServerStep{.cause = token.error().message, .is_retriable = true};
   }
 
  private:
-  SaslServerStep accept_claims(const Json& claims, const std::string& authorization_id) {
-    auto subject = check_claims(claims, rules_, clock_.wall_ms());
-    if (!subject) return reject(subject.error().message);
-    if (!has_required_scopes(claims, rules_)) {
-      const Json scopes(fmt::format("[{}]", fmt::join(rules_.required_scopes, ", ")));
+  SaslServerStep accept_token(ValidToken token, const std::string& authorization_id) {
+    TokenSubject& subject = token.subject;
+    if (!token.lacking_scopes.empty()) {
+      const Json scopes(fmt::format("[{}]", fmt::join(token.lacking_scopes, ", ")));
       return reject("the token lacks a required scope",
                     fmt::format(R"({{"status":"insufficient_scope", "scope":{}}})", scopes.dump()));
     }
-    if (!authorization_id.empty() && authorization_id != subject->name) {
+    if (!authorization_id.empty() && authorization_id != subject.name) {
       return failed_step(
-          fmt::format("user '{}' asked to act as '{}'", abbreviated(subject->name), abbreviated(authorization_id)),
+          fmt::format("user '{}' asked to act as '{}'", abbreviated(subject.name), abbreviated(authorization_id)),
           fmt::format("Authentication failed: Client requested an authorization id ({}) that is different from the "
                       "token's principal name ({})",
-                      abbreviated(authorization_id), abbreviated(subject->name)));
+                      abbreviated(authorization_id), abbreviated(subject.name)));
     }
-    return authenticated_step({.user = std::move(subject->name), .expires_at_ms = subject->expires_at_ms}, "");
+    return authenticated_step({.user = std::move(subject.name), .expires_at_ms = subject.expires_at_ms}, "");
   }
 
   SaslServerStep reject(const std::string& cause, const std::string& error = R"({"status":"invalid_token"})") {
@@ -65,39 +94,35 @@ class OAuthServerExchange final : public SaslServerExchange {
     return step;
   }
 
-  const ClaimRules& rules_;
-  JwksCache* keys_;
-  runtime::Clock& clock_;
+  TokenValidator& validator_;
   std::optional<SaslServerStep> rejection_;
 };
 
 class OAuthServer final : public ServerMechanism {
  public:
-  OAuthServer(const OAuthValidatorSettings& settings, const SaslRuntime& runtime)
-      : rules_(settings.rules),
-        clock_(runtime.shard->clock()),
-        keys_(settings.jwks ? std::make_unique<JwksCache>(*settings.jwks, runtime) : nullptr) {}
+  explicit OAuthServer(std::unique_ptr<TokenValidator> validator) : validator_(std::move(validator)) {}
 
-  runtime::Task<Result<>> start() override { return keys_ ? keys_->start() : ServerMechanism::start(); }
-  void cancel() override {
-    if (keys_) keys_->cancel();
-  }
-  std::unique_ptr<SaslServerExchange> begin() override {
-    return std::make_unique<OAuthServerExchange>(rules_, keys_.get(), clock_);
-  }
+  runtime::Task<Result<>> start() override { return validator_->start(); }
+  void cancel() override { validator_->cancel(); }
+  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<OAuthServerExchange>(*validator_); }
 
  private:
-  const ClaimRules& rules_;
-  runtime::Clock& clock_;
-  std::unique_ptr<JwksCache> keys_;
+  std::unique_ptr<TokenValidator> validator_;
 };
 
 }  // namespace
 
 Result<ServerMechanismFactory> configure_oauth_server(const MechanismSettings& settings) {
+  if (settings.scoped_text(kServerHandlerSetting) == kStrimziValidator) {
+    DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
+    DOHLE_ASSIGN(StrimziValidatorSettings validator, read_strimzi_validator(StrimziOptions(settings, login)));
+    return [validator = std::move(validator)](const ServerContext& context) {
+      return std::make_unique<OAuthServer>(make_strimzi_validator(validator, context.runtime));
+    };
+  }
   DOHLE_ASSIGN(OAuthValidatorSettings validator, read_oauth_validator_settings(settings));
   return [validator = std::move(validator)](const ServerContext& context) {
-    return std::make_unique<OAuthServer>(validator, context.runtime);
+    return std::make_unique<OAuthServer>(std::make_unique<KafkaTokenValidator>(validator, context.runtime));
   };
 }
 

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::string_view kUnsecuredValidator =
     "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
-constexpr std::string_view kStrimziValidator = "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler";
+// Keys that could not be reloaded stay in use for this many refresh intervals.
+constexpr int kMaxJwksRefreshes = 10;
 
 Result<std::int64_t> integer_option(const MechanismSettings& settings, const JaasEntry& login, std::string_view name,
                                     std::int32_t default_value) {
@@ -35,6 +36,7 @@ void override_claim_name(std::string& claim, std::string_view name) {
 Result<JwksSettings> read_jwks_settings(const MechanismSettings& settings, const JaasEntry& login,
                                         std::string_view setting, const std::string& url, std::int64_t refresh_ms) {
   JwksSettings jwks{.refresh_interval = std::chrono::milliseconds(refresh_ms)};
+  jwks.max_age = std::min(jwks.refresh_interval, runtime::Duration::max() / kMaxJwksRefreshes) * kMaxJwksRefreshes;
   DOHLE_ASSIGN(jwks.endpoint, read_oauth_endpoint(settings, login, setting, url));
   if (!jwks.endpoint.server) jwks.refresh_interval = std::min(jwks.refresh_interval, kMinJwksReloadInterval);
   std::int64_t backoff_ms = 100;
@@ -78,7 +80,9 @@ Result<OAuthValidatorSettings> read_kafka_validator(const MechanismSettings& set
   OAuthValidatorSettings out{.rules = {.subject_claim = settings.text("sasl.oauthbearer.sub.claim.name", "sub"),
                                        .audiences = list_items(settings.text("sasl.oauthbearer.expected.audience")),
                                        .issuer = settings.text("sasl.oauthbearer.expected.issuer"),
-                                       .requires_issued_at = true}};
+                                       .requires_issued_at = true,
+                                       .requires_distinct_scopes = true,
+                                       .scope_claim = settings.text("sasl.oauthbearer.scope.claim.name", "scope")}};
   DOHLE_TRY(require_expectation(settings, "sasl.oauthbearer.allow.unverified.audience", !out.rules.audiences.empty()));
   DOHLE_TRY(require_expectation(settings, "sasl.oauthbearer.allow.unverified.issuer", !out.rules.issuer.empty()));
   std::int64_t skew_seconds = 30;
@@ -88,28 +92,6 @@ Result<OAuthValidatorSettings> read_kafka_validator(const MechanismSettings& set
        config_key("sasl.oauthbearer.jwks.endpoint.refresh.ms", refresh_ms, 1, kMaxRefreshMs, "Key reload interval.")}));
   out.rules.clock_skew_ms = skew_seconds * 1000;
   DOHLE_ASSIGN(out.jwks, read_jwks_settings(settings, login, kUrlSetting, url, refresh_ms));
-  return out;
-}
-
-Result<OAuthValidatorSettings> read_strimzi_validator(const MechanismSettings& settings, const JaasEntry& login) {
-  constexpr std::string_view kUrlOption = "oauth.jwks.endpoint.uri";
-  DOHLE_TRY(check_strimzi_options(settings, login));
-  const auto is_false = [&login](std::string_view name) { return ascii_lower(option_of(login, name)) == "false"; };
-  OAuthValidatorSettings out{.rules = {.issuer = option_of(login, "oauth.valid.issuer.uri"),
-                                       .requires_bearer_type = !is_false("oauth.check.access.token.type")}};
-  override_claim_name(out.rules.subject_claim, option_of(login, "oauth.username.claim"));
-  if (out.rules.issuer.empty() && !is_false("oauth.check.issuer")) {
-    return settings.login_error("oauth.valid.issuer.uri is required unless oauth.check.issuer is false");
-  }
-  if (login.options.contains("oauth.check.audience") && !is_false("oauth.check.audience")) {
-    out.rules.audiences = {option_of(login, "oauth.client.id")};
-    if (out.rules.audiences.front().empty()) return settings.login_error("oauth.check.audience needs oauth.client.id");
-  }
-  const std::string url = option_of(login, kUrlOption);
-  if (url.empty()) return settings.login_error(fmt::format("{} is required", kUrlOption));
-  DOHLE_ASSIGN(const auto seconds, integer_option(settings, login, "oauth.jwks.refresh.seconds", 300));
-  DOHLE_ASSIGN(out.jwks,
-               read_jwks_settings(settings, login, kUrlOption, url, std::max<std::int64_t>(seconds, 1) * 1000));
   return out;
 }
 
@@ -131,7 +113,6 @@ Result<OAuthValidatorSettings> read_oauth_validator_settings(const MechanismSett
   DOHLE_ASSIGN(const auto found, settings.find_login());
   const JaasEntry login = found.value_or(JaasEntry());
   const std::string handler = settings.scoped_text(kServerHandlerSetting);
-  if (handler == kStrimziValidator) return read_strimzi_validator(settings, login);
   if (is_kafka_class(handler, kUnsecuredValidator)) return read_unsecured_validator(settings, login);
   DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"oauthbearer.OAuthBearerValidatorCallbackHandler",
                                                          "oauthbearer.secured.OAuthBearerValidatorCallbackHandler"}));

@@ -1,4 +1,4 @@
-// How a listener validates OAuth tokens.
+// How a listener validates OAuth tokens with Kafka's own callback handlers.
 #pragma once
 
 #include <optional>

@@ -61,6 +61,7 @@ class PlainServer final : public ServerMechanism {
 }  // namespace
 
 Result<ServerMechanismFactory> configure_plain_server(const MechanismSettings& settings) {
+  if (is_oauth_over_plain(settings)) return configure_oauth_over_plain(settings);
   DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"plain.internals.PlainServerCallbackHandler"}));
   DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
   PropertyMap passwords;

@@ -40,6 +40,8 @@ using ServerMechanismFactory = std::function<std::unique_ptr<ServerMechanism>(co
 [[nodiscard]] Result<ServerMechanismFactory> configure_plain_server(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_scram_server(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_oauth_server(const MechanismSettings& settings);
+[[nodiscard]] bool is_oauth_over_plain(const MechanismSettings& settings);
+[[nodiscard]] Result<ServerMechanismFactory> configure_oauth_over_plain(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_gssapi_server(const MechanismSettings& settings);
 
 [[nodiscard]] inline SaslServerStep challenge_step(std::string response) {

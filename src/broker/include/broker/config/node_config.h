@@ -32,8 +32,8 @@ class NodeConfig {
   // Nothing dynamic.
   explicit NodeConfig(ServerConfig from_file);
   // `cluster` is what is stored for the broker resource "", `broker` for this node's id. Entries that may not be set
-  // dynamically, or there, or that do not parse, are left out and named in rejected(). If the rest does not fit
-  // together, the dynamic configuration as a whole is left out.
+  // dynamically, or there, or that do not parse, are left out and named in rejected(). So is an entry that
+  // conflicts with the others, which stay in effect.
   [[nodiscard]] NodeConfig with_dynamic(TextMap cluster, TextMap broker) const;
 
   [[nodiscard]] const ServerConfig& from_file() const { return from_file_; }

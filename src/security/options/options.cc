@@ -1,0 +1,255 @@
+#include <security/options.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/property_lists.h>
+#include <fmt/format.h>
+
+#include "ascii.h"
+#include "options/option_table.h"
+
+namespace dohle::security {
+namespace {
+
+using Program = OptionScope::Program;
+
+// A setting's key, split at the prefixes that a program allows.
+struct SettingName {
+  std::string listener;  // in lower case; empty without the prefix
+  bool has_mechanism = false;
+  std::string base;
+};
+
+SettingName split_setting_name(std::string_view key, Program program) {
+  SettingName out;
+  if (program == Program::kRestServer) consume_prefix(key, "listeners.https.");
+  const std::string lower = ascii_lower(key);
+  if (std::string_view rest = lower; program != Program::kClient && consume_prefix(rest, "listener.name.")) {
+    out.listener = consume_until(rest, '.').value_or("");
+    key = rest;
+  }
+  for (const std::string_view mechanism : {"plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer.", "gssapi."}) {
+    if (program == Program::kNode && !out.has_mechanism) out.has_mechanism = consume_prefix(key, mechanism);
+  }
+  out.base = key;
+  return out;
+}
+
+bool has_listed_value(const OptionRow& row, std::string_view value) {
+  const std::string pattern = ascii_lower(row.values);
+  const std::string lower = ascii_lower(trimmed_setting(value));
+  if (!row.names.contains(".class")) return matches_pattern(pattern, lower);
+  return std::ranges::all_of(list_items(lower), [&](const auto& name) { return matches_pattern(pattern, name); });
+}
+
+OptionFinding apply_option_row(const OptionRow& row, std::string option, std::string_view value) {
+  const bool is_listed = !row.values.empty() && has_listed_value(row, value);
+  if (row.support == OptionSupport::kStops && is_listed) {
+    return {OptionSupport::kNoEffect, std::move(option), "its value is harmless"};
+  }
+  if (row.support == OptionSupport::kStops) return {row.support, std::move(option), std::string(row.reason)};
+  if (!row.values.empty() && !is_listed) {
+    return {OptionSupport::kStops, std::move(option),
+            fmt::format("{} is not supported: {}", trimmed_setting(value), row.reason)};
+  }
+  return {row.support, std::move(option), std::string(row.support == OptionSupport::kWorks ? "" : row.reason)};
+}
+
+class OptionReview {
+ public:
+  OptionReview(const PropertyMap& settings, const JavaEnvironment& java, const OptionScope& scope)
+      : settings_(settings), java_(java), scope_(scope) {
+    uses_strimzi_ = scope.uses_sasl && std::ranges::any_of(settings, [](const auto& setting) {
+                      return setting.first.ends_with("callback.handler.class") &&
+                             setting.second.contains("io.strimzi.kafka.oauth.");
+                    });
+  }
+
+  std::vector<OptionFinding> run() && {
+    for (const auto& [key, value] : settings_) {
+      if (!trimmed_setting(value).empty()) review_setting(key, value);
+    }
+    review_jaas_file();
+    review_jvm_options();
+    for (const auto& [variable, value] : java_.oauth_variables) {
+      review_strimzi_option(strimzi_option_of_variable(variable), variable, value);
+    }
+    return std::move(findings_);
+  }
+
+ private:
+  // `unused` is why the option cannot matter here, or empty.
+  void add(OptionFinding finding, std::string_view unused = {}) {
+    if (!unused.empty()) finding = {OptionSupport::kNoEffect, std::move(finding.option), std::string(unused)};
+    findings_.push_back(std::move(finding));
+  }
+
+  void add_row(OptionTable table, std::string_view name, std::string option, std::string_view value,
+               std::string_view unused = {}) {
+    if (const OptionRow* row = find_option_row(table, name)) {
+      add(apply_option_row(*row, std::move(option), value), unused);
+    }
+  }
+
+  [[nodiscard]] std::string_view why_unused(const SettingName& name) const {
+    if (scope_.program == Program::kNode && !name.listener.empty() && !scope_.listeners.contains(name.listener)) {
+      return "the node has no such listener";
+    }
+    if (scope_.program == Program::kClient && matches_pattern("authentication.*|principal.*|authorizer.*", name.base)) {
+      return "Kafka's clients do not read it either";
+    }
+    if (name.base.starts_with("ssl.") && !scope_.uses_tls) return "TLS is not in use";
+    if (name.base.starts_with("sasl.") && !scope_.uses_sasl) return "SASL is not in use";
+    return name.base.starts_with("security.providers") ? why_jvm_is_unused() : "";
+  }
+
+  [[nodiscard]] std::string_view why_jvm_is_unused() const {
+    return scope_.uses_tls || scope_.uses_sasl ? "" : "neither TLS nor SASL is in use";
+  }
+
+  [[nodiscard]] const OptionRow* find_own_setting(std::string_view base) const {
+    OptionTable own = OptionTable::kRestSetting;
+    if (scope_.program == Program::kNode) own = OptionTable::kNodeSetting;
+    if (scope_.program == Program::kClient) own = OptionTable::kClientSetting;
+    const OptionRow* row = find_option_row(own, base);
+    return row != nullptr ? row : find_option_row(OptionTable::kCommonSetting, base);
+  }
+
+  void review_setting(const std::string& key, std::string_view value) {
+    if (matches_pattern("config.providers.*.class", key)) return review_config_provider(key, value);
+    const SettingName name = split_setting_name(key, scope_.program);
+    const OptionRow* row = find_own_setting(name.base);
+    if (row == nullptr) return review_foreign_setting(key, name, value);
+    OptionFinding finding = apply_option_row(*row, key, value);
+    std::string_view unused = why_unused(name);
+    if (scope_.program == Program::kRestServer && !name.listener.empty()) {
+      finding = {OptionSupport::kStops, key, "settings for one listener of a REST API are not supported"};
+    }
+    const bool lacks_prefix = scope_.program == Program::kNode && (name.listener.empty() || !name.has_mechanism) &&
+                              matches_pattern("sasl.jaas.config|sasl.login.class|sasl.*.handler.class", name.base);
+    if (lacks_prefix && finding.support == OptionSupport::kWorks) {
+      unused = "it needs the prefix listener.name.LISTENER.MECHANISM., as in Kafka";
+    }
+    add(std::move(finding), unused);
+    if (name.base != "sasl.jaas.config" || !unused.empty()) return;
+    // The mechanism that needs the entry reports a syntax error.
+    if (const auto entry = parse_jaas_setting(value)) review_login(*entry, key);
+  }
+
+  void review_foreign_setting(const std::string& key, const SettingName& name, std::string_view value) {
+    // Programs share files: a Connect worker's settings are also those of its clients.
+    for (const auto table : {OptionTable::kNodeSetting, OptionTable::kClientSetting, OptionTable::kRestSetting}) {
+      if (find_option_row(table, name.base) == nullptr) continue;
+      return add({OptionSupport::kNoEffect, key, "it is a setting of another kind of program"});
+    }
+    add_row(OptionTable::kUnknownSetting, name.base, key, value, why_unused(name));
+  }
+
+  void review_config_provider(const std::string& key, std::string_view value) {
+    constexpr std::string_view kProperty = "org.apache.kafka.automatic.config.providers";
+    const auto allowed = list_items(setting_text(java_.properties, kProperty));
+    if (allowed.empty() || std::ranges::count(allowed, trimmed_setting(value)) > 0) return;
+    add({OptionSupport::kStops, key, fmt::format("-D{} does not allow this class", kProperty)});
+  }
+
+  void review_jaas_file() {
+    const bool has_own_login =
+        scope_.program == Program::kClient &&
+        (!setting_text(settings_, "sasl.jaas.config").empty() || settings_.contains("sasl.username"));
+    if (!scope_.uses_sasl || !java_.jaas_file || has_own_login) return;
+    std::set<std::string> sections = {scope_.program == Program::kNode ? "KafkaServer" : "KafkaClient"};
+    for (const std::string& listener : scope_.listeners) sections.insert(listener + ".KafkaServer");
+    for (const auto& [section, entries] : *java_.jaas_file) {
+      if (!sections.contains(section)) continue;
+      for (const JaasEntry& entry : entries) review_login(entry, fmt::format("section {} of the JAAS file", section));
+    }
+  }
+
+  // The system property that forbids the module, if any. A list of allowed modules overrides the other.
+  [[nodiscard]] std::optional<std::string_view> forbidding_property(const std::string& module) const {
+    constexpr std::string_view kAllowed = "org.apache.kafka.allowed.login.modules";
+    constexpr std::string_view kDisallowed = "org.apache.kafka.disallowed.login.modules";
+    const bool has_allowed = java_.properties.contains(kAllowed);
+    const std::string_view property = has_allowed ? kAllowed : kDisallowed;
+    const bool is_listed = std::ranges::count(list_items(setting_text(java_.properties, property)), module) > 0;
+    return is_listed == has_allowed ? std::nullopt : std::optional(property);
+  }
+
+  void review_login(const JaasEntry& entry, std::string_view source) {
+    const auto described = [source](std::string_view name) { return fmt::format("{} in {}", name, source); };
+    if (const auto property = forbidding_property(entry.login_module)) {
+      return add({OptionSupport::kStops, described(entry.login_module), fmt::format("-D{} forbids it", *property)});
+    }
+    add_row(OptionTable::kLoginModule, entry.login_module, described(entry.login_module), "");
+    if (findings_.back().support == OptionSupport::kStops) return;
+    for (const auto& [name, value] : entry.options) {
+      if (name.starts_with("oauth.")) {
+        review_strimzi_option(name, described(name), value);
+        continue;
+      }
+      const bool is_tls = name.starts_with("ssl.") && find_option_row(OptionTable::kCommonSetting, name) != nullptr;
+      add_row(is_tls ? OptionTable::kCommonSetting : OptionTable::kJaasOption, name, described(name), value);
+    }
+  }
+
+  void review_strimzi_option(std::string_view name, std::string option, std::string_view value) {
+    add_row(OptionTable::kStrimziOption, name, std::move(option), value,
+            uses_strimzi_ ? "" : "none of Strimzi's callback handlers is in use");
+  }
+
+  void review_jvm_options() {
+    const std::string_view unused = why_jvm_is_unused();
+    for (const auto& [name, value] : java_.properties) {
+      if (name.starts_with("oauth.")) {
+        review_strimzi_option(name, "-D" + name, value);
+      } else if (name == "java.security.auth.login.config" && !java_.jaas_file) {
+        add({OptionSupport::kNoEffect, "-D" + name, java_.jaas_file.error().message});
+      } else {
+        add_row(OptionTable::kSystemProperty, name, "-D" + name, value, unused);
+      }
+    }
+    for (const std::string& option : java_.option_files) {
+      add({OptionSupport::kStops, option, "a file of JVM options is not read; put its options into KAFKA_OPTS"},
+          unused);
+    }
+    if (!java_.security_properties) {
+      return add({OptionSupport::kStops, "-Djava.security.properties", java_.security_properties.error().message},
+                 unused);
+    }
+    for (const auto& [name, value] : *java_.security_properties) {
+      add_row(OptionTable::kSecurityProperty, name, name + " in the file of -Djava.security.properties", value, unused);
+    }
+  }
+
+  const PropertyMap& settings_;
+  const JavaEnvironment& java_;
+  const OptionScope& scope_;
+  bool uses_strimzi_ = false;
+  std::vector<OptionFinding> findings_;
+};
+
+}  // namespace
+
+std::vector<OptionFinding> review_options(const PropertyMap& settings, const JavaEnvironment& java,
+                                          const OptionScope& scope) {
+  return OptionReview(settings, java, scope).run();
+}
+
+Result<> check_options(const PropertyMap& settings, const JavaEnvironment& java, const OptionScope& scope) {
+  std::string message;
+  for (const OptionFinding& finding : review_options(settings, java, scope)) {
+    if (finding.support != OptionSupport::kStops) continue;
+    message += fmt::format("{}{}: {}", message.empty() ? "" : ". ", finding.option, finding.reason);
+  }
+  if (message.empty()) return {};
+  return fail(Errc::kInvalidConfig, std::move(message));
+}
+
+bool has_security_property(const PropertyMap& system_properties) {
+  return !review_options({}, {.properties = system_properties}, {}).empty();
+}
+
+}  // namespace dohle::security

@@ -1,0 +1,115 @@
+// Strimzi's OAuth over PLAIN: the password is an access token, or the secret with which the node requests one.
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "ascii.h"
+#include "sasl/oauth/bearer_message.h"
+#include "sasl/server/endpoint_pool.h"
+#include "sasl/server/server_mechanism.h"
+#include "sasl/server/strimzi_validator.h"
+
+namespace dohle::security {
+namespace {
+
+struct OAuthOverPlainSettings {
+  StrimziValidatorSettings validator;
+  std::optional<OAuthEndpoint> token_endpoint;  // without it, every password is a token
+  std::string token_form;
+  bool takes_user_from_token = false;  // only Strimzi's principal builder does; Kafka's takes the PLAIN user name
+};
+
+class OAuthOverPlainServer final : public ServerMechanism {
+ public:
+  OAuthOverPlainServer(const OAuthOverPlainSettings& settings, const SaslRuntime& runtime)
+      : settings_(settings), validator_(make_strimzi_validator(settings.validator, runtime)) {
+    if (settings.token_endpoint) tokens_.emplace(*settings.token_endpoint, runtime);
+  }
+
+  runtime::Task<Result<>> start() override { return validator_->start(); }
+  void cancel() override {
+    validator_->cancel();
+    if (tokens_) tokens_->cancel();
+  }
+  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<Exchange>(*this); }
+
+ private:
+  class Exchange final : public SaslServerExchange {
+   public:
+    explicit Exchange(OAuthOverPlainServer& server) : server_(server) {}
+
+    runtime::Task<SaslServerStep> evaluate(std::string message) override {
+      std::string_view password = message;
+      const auto authorization_id = consume_until(password, '\0');
+      const auto user = consume_until(password, '\0');
+      if (!user || user->empty() || password.empty() || password.contains('\0')) {
+        co_return failed_step("malformed PLAIN message");
+      }
+      if (!authorization_id->empty() && authorization_id != user) {
+        co_return failed_step(
+            fmt::format("user '{}' asked to act as '{}'", abbreviated(*user), abbreviated(*authorization_id)),
+            kForeignAuthorizationId);
+      }
+      auto name = co_await server_.authenticate(*user, password);
+      // As in Kafka, a PLAIN session does not end with its token; connections.max.reauth.ms limits it.
+      if (name) co_return authenticated_step({.user = std::move(*name)}, "");
+      SaslServerStep step = failed_step(fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
+      step.is_retriable = is_unavailable(name.error());
+      co_return step;
+    }
+
+   private:
+    OAuthOverPlainServer& server_;
+  };
+
+  // Returns the name of the principal. The arguments must outlive the task.
+  runtime::Task<Result<std::string>> authenticate(std::string_view user, std::string_view password) {
+    const bool is_token = consume_prefix(password, "$accessToken:") || !tokens_;
+    std::string token(password);
+    if (!is_token) {
+      DOHLE_CO_ASSIGN(const Json response,
+                      co_await tokens_->fetch(strimzi_authorization(user, password), settings_.token_form));
+      token = response.text_of("access_token");
+    }
+    if (!is_valid_bearer_token(token)) co_return fail(Errc::kMalformed, "there is no valid access token");
+    DOHLE_CO_ASSIGN(ValidToken valid, co_await validator_->validate(std::move(token)));
+    if (is_token && valid.subject.name != user) {
+      co_return fail(Errc::kPermissionDenied, fmt::format("the token is for '{}'", abbreviated(valid.subject.name)));
+    }
+    if (!settings_.takes_user_from_token) valid.subject.name = user;
+    co_return std::move(valid.subject.name);
+  }
+
+  const OAuthOverPlainSettings& settings_;
+  std::unique_ptr<TokenValidator> validator_;
+  std::optional<EndpointPool> tokens_;
+};
+
+}  // namespace
+
+bool is_oauth_over_plain(const MechanismSettings& settings) {
+  return settings.scoped_text(kServerHandlerSetting) ==
+         "io.strimzi.kafka.oauth.server.plain.JaasServerOauthOverPlainValidatorCallbackHandler";
+}
+
+Result<ServerMechanismFactory> configure_oauth_over_plain(const MechanismSettings& settings) {
+  constexpr std::string_view kTokenUrl = "oauth.token.endpoint.uri";
+  DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
+  const StrimziOptions options(settings, login);
+  OAuthOverPlainSettings plain{.token_form = options.token_form()};
+  plain.takes_user_from_token = settings.text("principal.builder.class").ends_with(".OAuthKafkaPrincipalBuilder");
+  DOHLE_ASSIGN(plain.validator, read_strimzi_validator(options));
+  if (options.has(kTokenUrl)) {
+    DOHLE_ASSIGN(plain.token_endpoint, options.endpoint(kTokenUrl));
+    // A file would not check the secret.
+    if (!plain.token_endpoint->server) return options.error(fmt::format("{} must be an HTTP URL", kTokenUrl));
+  }
+  return [plain = std::move(plain)](const ServerContext& context) {
+    return std::make_unique<OAuthOverPlainServer>(plain, context.runtime);
+  };
+}
+
+}  // namespace dohle::security
