@@ -16,6 +16,7 @@
 #include <protocol/messages/list_offsets_response.h>
 #include <replication/broker_peers.h>
 
+#include "authentication/node_security.h"
 #include "node/broker_part.h"
 #include "node/quorum_part.h"
 
@@ -98,6 +99,11 @@ runtime::Task<std::string> NodeHealth::why_not_ready() {
     co_return "it is waiting for the metadata quorum to elect a leader";
   }
   if (phase_ == Phase::kStarting) co_return "it is registering with the controller or loading its logs";
+  if (const NodeSecurity* security = parts_.broker.broker().node_security()) {
+    // Without the cause, because this endpoint needs no login.
+    if (!security->why_closed().empty())
+      co_return "a listener is closed, because its security settings cannot be applied";
+  }
   const metadata::ImageRef image = parts_.quorum.metadata(0).image();
   if (!is_broker) {
     co_return has_replayed_own_controller_registration(*image) ? "" : "it is catching up with the metadata log";

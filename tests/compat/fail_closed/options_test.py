@@ -1,5 +1,6 @@
 """Options that stop a program, dynamic settings that cannot be applied, issuers that fail, and `dohle doctor --config`."""
 import concurrent.futures
+import http.client
 import os
 import pathlib
 import shutil
@@ -109,6 +110,11 @@ def test_dynamic_settings_never_fall_back_to_the_file():
 
     def is_closed():
         return b'dohle_listener_closed{listener="SECURE"} 1' in urllib.request.urlopen(f'http://127.0.0.1:{METRICS}/metrics').read()
+
+    def readiness():
+        connection = http.client.HTTPConnection('127.0.0.1', METRICS, timeout=30)
+        connection.request('GET', '/health/ready')
+        return connection.getresponse().read()
     assert node.start() and admitted() == ['former'] and not is_closed()
     shutil.copy('node.pem', 'next.pem')
     assert alter('--add-config', f'listener.name.secure.ssl.keystore.location=next.pem,{JAAS}=[{PLAIN} user_present="present-secret";]')[0] == 0
@@ -116,8 +122,9 @@ def test_dynamic_settings_never_fall_back_to_the_file():
     node.stop()
     os.remove('next.pem')
     assert node.start() and admitted() == [] and is_closed() and 'next.pem' in node.log
+    eventually(lambda: b'not ready: a listener is closed' in readiness())
     shutil.copy('node.pem', 'next.pem')
-    eventually(lambda: admitted() == ['present'])
+    eventually(lambda: admitted() == ['present'] and b'is ready' in readiness())
     # A broker rejects these, but a controller stores them without validation.
     controller = ('--bootstrap-controller', f'127.0.0.1:{CONTROLLER}')
     for key, value in [('ssl.client.auth', 'requird'), ('principal.builder.class', 'com.example.Builder')]:
