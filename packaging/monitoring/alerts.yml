@@ -93,6 +93,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has corrupt records that it has not repaired from other replicas"
           description: The node's log names the partitions and offsets. Check the disk.
+      - alert: DohleCommittedRecordsTruncated
+        expr: dohle_log_truncated_committed_files > 0 or increase(dohle_log_truncated_unsaved_offsets_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has truncated committed records that a new leader lacks"
+          description: They are saved in {{ $labels.logdirectory }} for a limited time. Restore them with dohle restore-records, or delete the .truncated files.
       - alert: DohleUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 5m
