@@ -99,6 +99,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has truncated committed records that a new leader lacks"
           description: They are saved in {{ $labels.logdirectory }} for a limited time. Restore them with dohle restore-records, or delete the .truncated files.
+      - alert: DohleSlowProduceRequests
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(dohle_request_duration_seconds_bucket{request="Produce"}[5m]))) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of Produce requests on {{ $labels.instance }} take longer than {{ $value | humanizeDuration }}"
+          description: With acks=all they wait for the disks of the whole ISR. Look for slow syncs, lagging followers and memory pressure.
       - alert: DohleUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 5m

@@ -3,10 +3,12 @@
 image:
   repository: dohle # built by `make image`, and pushed to a registry of yours
   tag: "" # by default the chart's appVersion
+  digest: "" # sha256:...; replaces the tag
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
 
 fullnameOverride: "" # fixed
+commonLabels: {} # of every resource and pod
 clusterDomain: cluster.local # fixed
 clusterId: "" # fixed; by default derived from the namespace and the name of the release
 
@@ -21,7 +23,7 @@ config: {}
 broker:
   replicas: 3
   allowScaleDown: false # set it once the brokers with the highest ids are drained
-  persistence: # fixed, as Kubernetes does not let the claim template of a StatefulSet change
+  persistence: # fixed, but docs/KUBERNETES.md shows how to enlarge the volumes
     enabled: true # false loses a node's data with its pod
     size: 20Gi
     storageClass: ""
@@ -40,6 +42,7 @@ broker:
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
+  initContainers: []
 
 controller:
   replicas: 3 # fixed
@@ -73,8 +76,11 @@ rack:
 tls:
   # Encrypts all listeners; fixed whether it is set. A Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it.
   secretName: ""
-  # An entry of that Secret with both key and certificates, such as tls-combined.pem. With it a renewed certificate needs no restart.
+  # An entry of that Secret with both key and certificates, such as tls-combined.pem, in place of tls.key and tls.crt.
   combinedPem: ""
+  # When ca.crt changes, nodes trust both authorities for this long before and after they change their certificate. It must exceed the time
+  # that a kubelet takes to update a mounted Secret.
+  caOverlapSeconds: 180
 
 sasl:
   # Requires SCRAM-SHA-512 on all listeners; fixed whether it is set. A Secret whose keys are user names and whose values are their passwords.
@@ -94,7 +100,8 @@ external:
   bootstrapNodePort: 30092
   firstNodePort: 30100 # broker N gets this plus N
   annotations: {} # of the Services; {id} stands for the broker's id, or for "bootstrap"
-  loadBalancerSourceRanges: []
+  loadBalancerSourceRanges: [] # LoadBalancer only
+  externalTrafficPolicy: "" # Local preserves the addresses of clients; Kubernetes' default is Cluster
   allowWithoutSasl: false
 
 networkPolicy:

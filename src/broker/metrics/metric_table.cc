@@ -26,6 +26,8 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "Error codes in responses: top-level, and of each partition of a Produce or Fetch."},
     {kRequestSeconds, "dohle_request_seconds_total", kCounter, "request",
      "Time from the last byte of a request to its response, waiting for records or members included."},
+    {kRequestDuration, "dohle_request_duration_seconds", prometheus::Type::kHistogram, "request",
+     "The distribution of that time, for each kind of request that the node has served."},
     {kLogSize, "kafka_log_log_size", kGauge, "topic, partition", "Size in bytes of the local replica's segments."},
     {kLogStart, "kafka_log_log_logstartoffset", kGauge, "topic, partition", "Log start offset of the local replica."},
     {kLogEnd, "kafka_log_log_logendoffset", kGauge, "topic, partition",

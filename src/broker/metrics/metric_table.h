@@ -19,6 +19,7 @@ enum class Metric : std::uint8_t {
   kRequests,
   kRequestErrors,
   kRequestSeconds,
+  kRequestDuration,
   kLogSize,
   kLogStart,
   kLogEnd,

@@ -4,6 +4,8 @@ import json
 import os
 import pathlib
 import re
+import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -150,6 +152,16 @@ class Combined(Release):
         assert [pod.uid for pod in self.kubelet.running('broker')][:3] == before
         expect('Created topic', self.tool('topics', '--create', '--topic=wide', '--replication-factor=4'))
 
+    def larger_volumes(self):
+        """the StatefulSet is replaced by one with larger volumes while its pods keep running"""
+        before = [pod.uid for pod in self.kubelet.running('broker')]
+        self.values['broker']['persistence'] = {'size': '100Gi'}
+        expect('Enlarging volumes', self.upgrade(succeeds=False))
+        plane.run('kubectl', 'delete', 'statefulset', 'kafka-dohle-broker', '--cascade=orphan', f'--namespace={self.namespace}')
+        self.upgrade()
+        self.wait('the pods are adopted', self.is_rolled_out)
+        assert [pod.uid for pod in self.kubelet.running('broker')] == before
+
     def other_layout(self):
         """a node does not start on the volume of a cluster with another quorum, as after a reinstallation"""
         pod = self.kubelet.running('broker')[0]
@@ -159,8 +171,12 @@ class Combined(Release):
         expect('belongs to a cluster with mode=combined .* has mode=separate', pod.log.read_text())
 
     def full_restart(self):
-        """after all pods are killed at once, the cluster returns with every acknowledged record"""
+        """after all pods are killed at once and two controllers lose their volumes, the cluster returns with every acknowledged record"""
         pods = self.kubelet.running('broker')
+        for pod in pods:
+            pod.process.send_signal(signal.SIGSTOP)
+        for pod in pods[:2]:
+            shutil.rmtree(self.kubelet.work / f'data-{pod.name}' / 'log')
         for pod in pods:
             pod.lose()
         self.wait('the pods are back', lambda: all(pod.is_gone for pod in pods) and sum(pod.is_ready for pod in self.kubelet.running('broker')) == 4)
@@ -187,7 +203,7 @@ class Separate(Release):
         self.secret('rest', {'passwords': 'ops: secret\n'})
         connect = {'enabled': True, 'config': SMALL_CONNECT['config'] | {'rest.password.file': '/etc/kafka/rest/passwords'},
                    'extraVolumes': [{'name': 'rest', 'secret': {'secretName': 'rest'}}], 'extraVolumeMounts': [{'name': 'rest', 'mountPath': '/etc/kafka/rest'}]}
-        self.values = {'mode': 'separate', 'config': SMALL | PATIENT_QUORUM, 'tls': {'secretName': 'tls'}, 'sasl': {'secretName': 'users'},
+        self.values = {'mode': 'separate', 'config': SMALL | PATIENT_QUORUM, 'tls': {'secretName': 'tls', 'caOverlapSeconds': 8}, 'sasl': {'secretName': 'users'},
                        'authorization': {'enabled': True, 'superUsers': ['admin', 'connect', 'registry']},
                        'connect': connect, 'registry': {'enabled': True}, 'console': {'enabled': True},
                        'external': {'enabled': True, 'type': 'NodePort', 'bootstrapNodePort': NODE_PORTS[0], 'firstNodePort': NODE_PORTS[1]},
@@ -227,6 +243,22 @@ class Separate(Release):
         assert [pod.name for pod in old if not (pod.is_gone and pod.passed_pre_stop)] == []
         expect('^orders\n$', self.tool('topics', '--list', config=self.client('shop', 'changed')))
 
+    def new_authority(self):
+        """nodes change to a new certificate and authority while they run, and a restarted broker rejoins them"""
+        certificate(WORK, 'ca')
+        certificate(WORK, 'tls', '-CA', WORK / 'ca.crt', '-CAkey', WORK / 'ca.key')
+        entries = {name: (WORK / name).read_text() for name in ('ca.crt', 'tls.crt', 'tls.key')}
+        entries['both.pem'] = entries['tls.key'] + entries['tls.crt']
+        plane.call('PATCH', f'{self.kubelet.api}/secrets/tls', {'stringData': entries})
+        nodes = self.kubelet.running('controller') + self.kubelet.running('broker')
+        for pod in nodes:
+            pod.refresh('tls')
+        self.wait('the old authority is dropped', lambda: all((pod.root / 'opt/kafka/config/truststore.pem').read_text() == entries['ca.crt'] for pod in nodes))
+        nodes[-1].lose()
+        self.wait('the broker is back', lambda: nodes[-1].is_gone and sum(pod.is_ready for pod in self.kubelet.running('broker')) == 3)
+        assert self.tool('console-producer', '--topic=orders', '--message-send-max-retries=100', stdin='renewed\n') == ''
+        assert not any(pod.is_gone for pod in nodes[:-1])
+
 
 class Static:
     def __init__(self):
@@ -238,11 +270,25 @@ class Static:
         for settings in ('broker.replicas=1,controller.replicas=1,broker.persistence.enabled=false,safeToStopWaitSeconds=0,image.pullSecrets={pull}',
                          'external.enabled=true,external.host=kafka-\\{id\\}.example.com,external.annotations.host=\\{id\\},sasl.secretName=users,'
                          'broker.persistence.storageClass=fast,broker.nodeSelector.disk=ssd,broker.podLabels.team=a,broker.extraEnv[0].name=LOG_FORMAT,'
-                         'networkPolicy.clients[0].podSelector.matchLabels.kafka=client,connect.enabled=true,connect.podAnnotations.a=b'):
+                         'networkPolicy.clients[0].podSelector.matchLabels.kafka=client,connect.enabled=true,connect.podAnnotations.a=b,external.externalTrafficPolicy=Local'):
             plane.run('kubectl', 'create', '--dry-run=server', '--validate=strict', '--filename=-', stdin=render(f'--set={settings}'))
         monitoring = render('--set=metrics.podMonitor=true,connect.enabled=true,metrics.labels.release=x,fullnameOverride=kafka', f'--set-file=metrics.rules={ROOT}/packaging/monitoring/alerts.yml')
         assert monitoring.count('kind: PodMonitor') == 2 and 'alert: DohleDiskFull' in monitoring
         expect('"static/kafka/dohle-nodes", targetLabel: job', monitoring)
+
+    def pod_values(self):
+        """labels, the image digest, init containers and the traffic policy reach the resources"""
+        digest = 'sha256:' + 'a' * 64
+        init = {'name': 'prepare', 'image': 'dohle', 'securityContext': {'allowPrivilegeEscalation': False, 'capabilities': {'drop': ['ALL']}}}
+        text = render(f'--set=commonLabels.team=data,image.digest={digest},connect.enabled=true,external.enabled=true,external.allowWithoutSasl=true',
+                      '--set=external.type=NodePort,external.externalTrafficPolicy=Local,broker.resources.limits.cpu=1000m',
+                      f'--set-json=broker.initContainers={json.dumps([init])}')
+        created = plane.run('kubectl', 'create', '--dry-run=client', '--validate=false', '--filename=-', '--output=jsonpath={@}{"\\n"}', stdin=text)
+        resources = [json.loads(line) for line in created.splitlines()]
+        pods = {resource['kind']: resource['spec']['template'] for resource in resources if 'template' in resource.get('spec', {})}
+        assert {each['metadata']['labels']['team'] for each in [*resources, *pods.values()]} == {'data'}
+        assert {pod['spec']['containers'][0]['image'] for pod in pods.values()} == {f'dohle@{digest}'}
+        assert pods['StatefulSet']['spec']['initContainers'] == [init] and text.count('externalTrafficPolicy: Local') == 4
 
     def internal_topics(self):
         """the replication factors of the registry and Connect follow the number of brokers, and cannot be reduced at startup"""
@@ -259,6 +305,9 @@ class Static:
                                   ('console.enabled=true', 'needs a login'), ('authorization.enabled=true', 'needs sasl'),
                                   ('connect.enabled=true,sasl.secretName=x', 'Any pod could use'), ('config.metrics\\.password\\.file=x', 'preStop hook'),
                                   ('authorization.enabled=true,config.super\\.users=x', 'lock the nodes out'),
+                                  ('broker.resources.limits.memory=2G', 'exceeds its limit'), ('broker.resources.limits.cpu=500m', 'requests.cpu'),
+                                  ('external.enabled=true,sasl.secretName=x,external.type=NodePort,external.loadBalancerSourceRanges={127.0.0.0/8}', 'not restrict'),
+                                  ('commonLabels.helm\\.sh/chart=x', 'remove it from commonLabels'), ('image.digest=latest', 'digest'),
                                   ('mode=separate,controller.persistence.enabled=false', 'loses all topics')):
             expect(message, render(f'--set={settings}', succeeds=False))
         expect('in quotes', render('--set-json=config={"log.flush.interval.messages": 9223372036854775807}', succeeds=False))

@@ -72,7 +72,7 @@ class ControlPlane:
                    '--enable-admission-plugins=PodTopologyLabels')
         wait_for('the API server is ready', self.is_ready)
         self.spawn('kube-controller-manager', f'--kubeconfig={work}/kubeconfig', '--secure-port=0', '--leader-elect=false',
-                   '--controllers=statefulset,deployment,replicaset,job,disruption')
+                   '--controllers=statefulset,deployment,replicaset,job,disruption,garbagecollector')
 
     def stop(self):
         for process in self.processes:

@@ -200,6 +200,17 @@ class Pod:
         for variable in self.container.get('env', []):
             self.environment[variable['name']] = self.value_of(variable)
 
+    def refresh(self, volume_name):
+        """Updates a mounted Secret, with all entries at once."""
+        (volume,) = (volume for volume in self.spec['volumes'] if volume['name'] == volume_name)
+        (mount,) = (mount for mount in self.container['volumeMounts'] if mount['name'] == volume_name)
+        target, fresh = self.root / mount['mountPath'][1:], self.root / 'fresh'
+        fresh.mkdir()
+        for name, content in self.files_of(volume).items():
+            (fresh / name).write_bytes(content)
+        target.rename(self.root / 'outdated')
+        fresh.rename(target)
+
     def start(self):
         self.process = self.run()
 

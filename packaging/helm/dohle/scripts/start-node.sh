@@ -47,6 +47,10 @@ if [ -d "$USERS" ]; then
   first_users=(--add-scram "SCRAM-SHA-512=[name=node,salt=$(printf %s "$CLUSTER_ID" | base64),password=$(password_of node)]")
 fi
 write_admin_properties
+if [ -n "${TLS_KEY_ENTRIES:-}" ]; then
+  read -ra entries <<<"$TLS_KEY_ENTRIES"
+  bash /etc/kafka/chart/renew-stores.sh /etc/kafka/secrets/tls /opt/kafka/config "$TLS_CA_OVERLAP_SECONDS" "${entries[@]}"
+fi
 
 /etc/kafka/docker/configure
 if [ ! -e "$KAFKA_LOG_DIRS/meta.properties" ]; then

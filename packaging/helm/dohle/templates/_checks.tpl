@@ -34,8 +34,36 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
 {{- end }}
 {{- end }}
 
+{{/* A Kubernetes quantity as a number. */}}
+{{- define "dohle.quantity" -}}
+{{- $units := dict "" 1.0 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024.0 "Mi" 1048576.0 "Gi" 1073741824.0 "Ti" 1099511627776.0 "Pi" 1125899906842624.0 -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
+{{- if not (hasKey $units $unit) }}{{ fail (printf "%v is not a quantity, such as 500m or 2Gi." .) }}{{ end -}}
+{{ mulf (trimSuffix $unit (toString .) | float64) (get $units $unit) }}
+{{- end }}
+
+{{/* Kubernetes accepts such a StatefulSet or Deployment, and then creates no pod. Argument: the values. */}}
+{{- define "dohle.checkResources" -}}
+{{- range $component, $values := pick . "broker" "controller" "connect" "registry" "console" "provisioning" }}
+  {{- $resources := $values.resources | default dict }}
+  {{- $isUsed := ternary (eq $.mode "separate") (dig "enabled" true $values) (eq $component "controller") }}
+  {{- range $name, $limit := ternary $resources.limits nil $isUsed }}
+    {{- $request := get ($resources.requests | default dict) $name }}
+    {{- if and $request $limit (gt (include "dohle.quantity" $request | float64) (include "dohle.quantity" $limit | float64)) }}
+      {{- fail (printf "%s.resources.requests.%s (%v) exceeds its limit (%v): set both." $component $name $request $limit) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "dohle.checks" -}}
 {{- $values := .Values }}
+{{- include "dohle.checkResources" $values }}
+{{- range $key, $_ := $values.commonLabels }}
+  {{- if or (has $key (list "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart")) (hasKey $values.metrics.labels $key) }}
+    {{- fail (printf "The label %s is set by the chart or by metrics.labels; remove it from commonLabels." $key) }}
+  {{- end }}
+{{- end }}
 {{- if gt (len (include "dohle.name" .)) 40 }}
   {{- fail "The name of the release is too long: set fullnameOverride to at most 40 characters." }}
 {{- end }}
@@ -62,6 +90,9 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
   {{- if and .enabled (not $values.sasl.secretName) (not .allowWithoutSasl) }}
     {{- fail "Anyone could use the external listener: set sasl.secretName, or external.allowWithoutSasl." }}
   {{- end }}
+  {{- if and .enabled (eq .type "NodePort") .loadBalancerSourceRanges }}
+    {{- fail "external.loadBalancerSourceRanges would not restrict a NodePort: remove it, or use type: LoadBalancer." }}
+  {{- end }}
   {{- if and .enabled (eq .type "LoadBalancer") (not (contains "{id}" .host)) }}
     {{- fail "With type: LoadBalancer, external.host needs a name with {id} in it, such as kafka-{id}.example.com." }}
   {{- end }}
@@ -85,6 +116,12 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
     {{- end }}
     {{- if and (hasSuffix "-broker" .metadata.name) (lt (int $values.broker.replicas) (int .spec.replicas)) (not $values.broker.allowScaleDown) }}
       {{- fail "Drain the brokers that would be removed (kafka-reassign-partitions.sh --drain-broker), and then set broker.allowScaleDown." }}
+    {{- end }}
+    {{- $persistence := (ternary $values.broker $values.controller (hasSuffix "-broker" .metadata.name)).persistence }}
+    {{- range .spec.volumeClaimTemplates }}
+      {{- if ne (include "dohle.quantity" .spec.resources.requests.storage) (include "dohle.quantity" $persistence.size) }}
+        {{- fail "Kubernetes does not let persistence.size change in a StatefulSet: see Enlarging volumes in docs/KUBERNETES.md." }}
+      {{- end }}
     {{- end }}
     {{- if not $values.allowUpgradeWhileUnready }}{{ include "dohle.checkReadiness" . }}{{ end }}
   {{- end }}

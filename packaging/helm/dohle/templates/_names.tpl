@@ -36,4 +36,7 @@ labels:
   app.kubernetes.io/version: {{ $.Chart.AppVersion | quote }}
   app.kubernetes.io/managed-by: {{ $.Release.Service }}
   helm.sh/chart: {{ $.Chart.Name }}-{{ $.Chart.Version }}
+  {{- range $key, $value := $.Values.commonLabels }}
+  {{ $key }}: {{ quote $value }}
+  {{- end }}
 {{- end }}

@@ -2,7 +2,7 @@
 
 {{- define "dohle.podLabels" -}}
 {{ include "dohle.selector" (initial .) }}
-{{- with (last .).podLabels }}
+{{- with merge (dict) ((last .).podLabels | default dict) (first .).Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}
@@ -20,7 +20,7 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- range $key, $value := pick (last .) "nodeSelector" "tolerations" "affinity" "priorityClassName" "topologySpreadConstraints" }}
+{{- range $key, $value := pick (last .) "nodeSelector" "tolerations" "affinity" "priorityClassName" "topologySpreadConstraints" "initContainers" }}
 {{- with $value }}
 {{ $key }}: {{ toJson . }}
 {{- end }}
@@ -43,7 +43,9 @@ topologySpreadConstraints:
 {{- $ := first . -}}
 {{- $component := index . 1 -}}
 name: {{ $component }}
-image: {{ printf "%s:%s" $.Values.image.repository ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
+{{- with $.Values.image }}
+image: {{ ternary (printf "%s:%s" .repository (.tag | default $.Chart.AppVersion)) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
+{{- end }}
 imagePullPolicy: {{ $.Values.image.pullPolicy }}
 securityContext: {{ toJson $.Values.containerSecurityContext }}
 resources: {{ toJson (last .).resources }}

@@ -74,17 +74,16 @@ share.coordinator.state.topic.min.isr: {{ $minIsr }}
 {{- /* Longer than the kubelet's largest restart delay, so that voters that wait for each other run at the same time. */}}
 initial.broker.registration.timeout.ms: 900000
 {{- if .Values.tls.secretName }}
+{{- /* renew-stores.sh writes them. */}}
 ssl.keystore.type: PEM
+ssl.keystore.location: /opt/kafka/config/keystore.pem
 ssl.truststore.type: PEM
-ssl.truststore.location: /etc/kafka/secrets/tls/ca.crt
-{{- if .Values.tls.combinedPem }}
-ssl.keystore.location: /etc/kafka/secrets/tls/{{ .Values.tls.combinedPem }}
-{{- else }}
+ssl.truststore.location: /opt/kafka/config/truststore.pem
+{{- if not .Values.tls.combinedPem }}
+{{- /* For `config`, which may take ssl.key.password from the Secret. */}}
 config.providers: dir
 config.providers.dir.class: org.apache.kafka.common.config.provider.DirectoryConfigProvider
 config.providers.dir.param.allowed.paths: /etc/kafka/secrets/tls
-ssl.keystore.key: ${dir:/etc/kafka/secrets/tls:tls.key}
-ssl.keystore.certificate.chain: ${dir:/etc/kafka/secrets/tls:tls.crt}
 {{- end }}
 {{- end }}
 {{- if .Values.sasl.secretName }}

@@ -56,6 +56,10 @@ spec:
             - {name: BROKER_LISTENERS, value: "CLIENT://:9092,REPLICATION://:9091{{ if $isExternal }},EXTERNAL://:9094{{ end }}"}
             - {name: BROKER_ADVERTISED_LISTENERS, value: "CLIENT://{{ $host }}:9092,REPLICATION://{{ $host }}:9091"}
             {{- end }}
+            {{- if $.Values.tls.secretName }}
+            - {name: TLS_KEY_ENTRIES, value: {{ $.Values.tls.combinedPem | default "tls.key tls.crt" | quote }}}
+            - {name: TLS_CA_OVERLAP_SECONDS, value: {{ $.Values.tls.caOverlapSeconds | default 180 | quote }}}
+            {{- end }}
             {{- if and $isBroker $.Values.rack.enabled }}
             - name: KAFKA_BROKER_RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $.Values.rack.label }}']"}}

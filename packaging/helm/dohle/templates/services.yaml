@@ -35,6 +35,9 @@ metadata:
   annotations: {{ toJson $external.annotations | replace "{id}" $id }}
 spec:
   type: {{ $external.type }}
+  {{- with $external.externalTrafficPolicy }}
+  externalTrafficPolicy: {{ . }}
+  {{- end }}
   {{- with $external.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
