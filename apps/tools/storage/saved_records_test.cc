@@ -10,6 +10,7 @@
 
 #include <records/builder.h>
 #include <records/control.h>
+#include <runtime/memory/manual_clock.h>
 #include <runtime/memory/memory_file_system.h>
 
 namespace dohle::app {
@@ -59,7 +60,8 @@ Result<SavedRecords> open_content(runtime::MemoryFileSystem& files, const std::s
 TEST(SavedRecords, RestoresWhatACommittedReaderWouldSee) {
   for (unsigned seed = 0; seed < 50; ++seed) {
     DrawnTail tail(seed);
-    runtime::MemoryFileSystem files;
+    const runtime::ManualClock clock;
+    runtime::MemoryFileSystem files(clock);
     auto saved = open_content(files, tail.content).value();
     EXPECT_EQ(saved.counts().complete, std::ssize(tail.complete));
     EXPECT_EQ(saved.counts().aborted, std::ssize(tail.aborted));
@@ -73,7 +75,8 @@ TEST(SavedRecords, RestoresWhatACommittedReaderWouldSee) {
 }
 
 TEST(SavedRecords, RejectsDamagedAndForeignFiles) {
-  runtime::MemoryFileSystem files;
+  const runtime::ManualClock clock;
+  runtime::MemoryFileSystem files(clock);
   std::string content = DrawnTail(1).content;
   EXPECT_EQ(open_content(files, content.substr(0, content.size() - 1)).error().code, Errc::kCorrupt);
   EXPECT_EQ(open_content(files, content.substr(content.find('\n') + 1)).error().code, Errc::kMalformed);
