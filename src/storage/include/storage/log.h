@@ -209,8 +209,10 @@ class Log {
   [[nodiscard]] bool take_repaired();
   // Its directory has rejected appends for lack of space, and has not seen enough free space since.
   [[nodiscard]] bool is_disk_full() const;
+  // See CommitLog::is_stalled().
+  [[nodiscard]] bool is_disk_stalled() const;
 
-  // Removes files whose file.delete.delay.ms has passed.
+  // Removes files whose file.delete.delay.ms has passed; on a full disk, without that delay.
   void delete_due_files();
   // Indexes that a start on a full disk could not write; now and then.
   void write_left_behind();
