@@ -16,6 +16,8 @@ constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr std::size_t kMostKeptWaiting = 1000;
 // Time for the shards to close their connections.
 constexpr runtime::Duration kEvictionInterval = std::chrono::milliseconds(10);
+// So few are not the cause of a shortage, and peers and operators need them.
+constexpr std::int32_t kMinConnectionsKept = 64;
 constexpr runtime::Duration kEvictionWarningInterval = std::chrono::minutes(1);
 }  // namespace
 
@@ -46,7 +48,8 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
       room_.reset();
       co_await room_.wait();
     }
-    if (peer && options_.is_short_of_descriptors && options_.is_short_of_descriptors()) {
+    const bool may_evict = peer && options_.is_short_of_descriptors && limits_.total() > kMinConnectionsKept;
+    if (may_evict && options_.is_short_of_descriptors()) {
       evict_connections();
       co_await runtime::sleep_for(kEvictionInterval, &stop_);
       if (options_.is_short_of_descriptors()) continue;  // which closes the new connection
@@ -89,7 +92,8 @@ Task<void> Server::keep_waiting([[maybe_unused]] std::unique_ptr<runtime::Accept
 
 void Server::evict_connections() {
   const auto now = shards_->at(0).clock().now();
-  if (stopping_ || (evicted_at_ && now - *evicted_at_ < kEvictionInterval)) return;
+  if (stopping_ || limits_.total() <= kMinConnectionsKept) return;
+  if (evicted_at_ && now - *evicted_at_ < kEvictionInterval) return;
   evicted_at_ = now;
   if (now >= warn_at_) {
     warn_at_ = now + kEvictionWarningInterval;

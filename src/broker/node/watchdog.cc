@@ -121,7 +121,8 @@ void Watchdog::hand_over_if_unfit() {
   bool is_unfit = false;
   if (blocked_shard_ || has_stalled_disk()) {
     const metadata::ImageRef image = parts_.quorum.metadata(0).image();
-    const bool can_withdraw = metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment();
+    const bool can_withdraw =
+        metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment();
     const bool has_successor = std::ranges::any_of(image->cluster().brokers, [this](const auto& entry) {
       return entry.first != parts_.broker.broker().id().value() && !entry.second->fenced;
     });
@@ -133,7 +134,8 @@ void Watchdog::hand_over_if_unfit() {
 metadata::NodeEvidence Watchdog::evidence() const {
   metadata::NodeEvidence evidence;
   for (const auto& disk : disks_) evidence.disks.push_back(disk->evidence());
-  for (const auto& path : parts_.logs.failed_directories()) evidence.disks.push_back({.path = path, .is_offline = true});
+  for (const auto& path : parts_.logs.failed_directories())
+    evidence.disks.push_back({.path = path, .is_offline = true});
   evidence.blocked_shard = blocked_shard_;
   const auto evicted_at = parts_.server.last_eviction();
   evidence.is_short_of_descriptors =

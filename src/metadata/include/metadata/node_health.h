@@ -74,7 +74,7 @@ struct RoleEvidence {
   bool has_replayed_registration = true;  // of a dedicated controller
   bool is_fenced = false;
   ReplicaCounts replicas;
-  bool has_been_in_sync = true;  // with all its replicas, at some time since it started
+  bool has_been_in_sync = true;   // with all its replicas, at some time since it started
   bool most_brokers_lag = false;  // more than half of the active brokers are mostly out of sync
 };
 
@@ -91,7 +91,8 @@ struct NodeEvidence {
 // Causes come before their effects. Empty if the node is healthy.
 [[nodiscard]] std::vector<protocol::HealthProblem> assess_health(const NodeEvidence& evidence);
 
-// The details of the problems that keep the node from being ready, or that are serious, joined. Empty if there are none.
+// The details of the problems that keep the node from being ready, or that are serious, joined. Empty if there are
+// none.
 [[nodiscard]] std::string why_not_ready(std::span<const protocol::HealthProblem> problems);
 [[nodiscard]] std::string why_unreliable(std::span<const protocol::HealthProblem> problems);
 [[nodiscard]] bool blocks_placement(std::span<const protocol::HealthProblem> problems);
