@@ -129,9 +129,14 @@ std::vector<HealthProblem> assess_health(const NodeEvidence& evidence) {
     problems.push_back(health_problem(HealthCondition::kDescriptorsLow,
                                       "it has closed connections because few file descriptors are left"));
   }
-  // A report is cut off after kMaxHealthProblems.
-  std::ranges::stable_partition(problems, &HealthProblem::is_serious);
-  return problems;
+  // Serious problems first, because a report is cut off after kMaxHealthProblems.
+  std::vector<HealthProblem> ordered;
+  for (const bool is_serious : {true, false}) {
+    for (const HealthProblem& problem : problems) {
+      if (problem.is_serious == is_serious) ordered.push_back(problem);
+    }
+  }
+  return ordered;
 }
 
 std::string why_not_ready(std::span<const HealthProblem> problems) {
