@@ -17,6 +17,8 @@ TEST(MirrorProgressTest, IsSafeOnlyAfterAWholeRoundOverTheGroups) {
   MirrorProgress progress;
   const auto reports_safe = [&] {
     ++source.polls;
+    progress.begin_verification();
+    progress.end_verification({.differences = {}, .unknowns = {}, .notes = {}, .is_source_unchanged = true});
     return progress.update(tasks).contains("safe to switch");
   };
   for (source.records = 1; source.records <= 2; ++source.records) {
