@@ -215,7 +215,7 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   if (aliases[0] == aliases[1])
     return complain(
         fmt::format("--from and --to are the same cluster, or two with the same cluster id, {}.", aliases[0]));
-  if (!options.has("allow-reverse") && has_reverse_mirror(source, aliases[1])) {
+  if (!options.has("allow-reverse") && !options.has("verify") && has_reverse_mirror(source, aliases[1])) {
     return complain(
         "These clusters have been mirrored in the other direction, so records would be copied back to where they came "
         "from. Choose other topics, or stop that mirror and delete the originals, and then add --allow-reverse. See "
@@ -239,6 +239,68 @@ Checked<int> fail_over(const ParsedOptions& options) {
   }
   DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
   return promote_topics(target, selection_of(options), gap);
+}
+
+connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
+                                    .requires_equal_offsets = options.has("keep-offsets") || options.has("promote"),
+                                    .allows_extra_records = options.has("allow-reverse")};
+  if (options.has("source-alias")) {
+    verifier.flow["source.cluster.alias"] = options.text("source-alias", "");
+    verifier.flow.erase("replication.policy.class");
+  }
+  return verifier;
+}
+
+Checked<int> verify_or_promote(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  constexpr int kExitUnknown = 2;
+  const connect::VerifierOptions verifier = verifier_options(options, worker);
+  const auto result = connect::verify_mirror(verifier);
+  if (!result) return complain(result.error());
+  fmt::print("{}", verification_report(*result));
+  if (!result->is_complete()) return result->differences.empty() ? kExitUnknown : kExitFailure;
+  if (!options.has("promote")) return 0;
+  connect::MirrorTopicSelection selection = selection_of(options);
+  selection.source_cluster = verifier.flow.at("source.cluster.alias");
+  DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
+  return promote_topics(target, selection, 0);
+}
+
+runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
+                                                  connect::VerifierOptions options, MirrorProgress& progress) {
+  const auto verifier = connect::MirrorVerifier::open(shard, std::move(options));
+  if (!verifier) {
+    log::error("mirror", "The clusters cannot be compared: {}", verifier.error().message);
+    co_return runtime::Unit{};
+  }
+  const std::uint64_t on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
+  while (co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
+    progress.begin_verification();
+    progress.end_verification(co_await (*verifier)->verify());
+  }
+  stopped.remove(on_stop);
+  co_await (*verifier)->close();
+  co_return runtime::Unit{};
+}
+
+int run_migration(const ParsedOptions& options, const PropertyMap& file, connect::WorkerOptions worker) {
+  // Other tools log only errors.
+  log::set_level("mirror", log::Level::kWarn);
+  const std::vector<std::string> ids = connect::Config({}, file).list("clusters");
+  const PropertyMap source = options.has("allow-reverse") ? PropertyMap() : settings_under(file, ids[0] + ".");
+  worker.before_tasks = [settings = worker.settings, source, target_id = ids[1]](runtime::Shard& shard) {
+    return reject_other_mirrors(shard, settings, source, target_id);
+  };
+  MirrorProgress progress;
+  worker.beside_tasks = [verifier = verifier_options(options, worker), &progress](runtime::Shard& shard,
+                                                                                  runtime::StopSource& stopped) {
+    return verify_until_stopped(shard, stopped, verifier, progress);
+  };
+  worker.on_progress = [&progress](const std::vector<connect::TaskReport>& tasks) {
+    if (const std::string line = progress.update(tasks); !line.empty()) fmt::print("{}\n", line);
+    std::fflush(stdout);
+  };
+  return run_mirror_workers({std::move(worker)});
 }
 
 }  // namespace
@@ -279,6 +341,9 @@ int run_mirror(const Arguments& arguments) {
         "Copy a topic although the target has the same records, or another mirror copies them back."},
        {"keep-offsets", Takes::kNothing, "",
         "Give each record its source offset. The target must be Dohle; copies are read-only until they are promoted."},
+       {"verify", Takes::kNothing, "", "Only compare the clusters. Exit status: 0 equal, 1 different, 2 unknown."},
+       {"source-alias", Takes::kText, "name", "With --verify: the copies are named NAME.topic, as by MirrorMaker."},
+       {"promote", Takes::kNothing, "", "Verify the copies of --keep-offsets, and then make them writable."},
        {"fail-over", Takes::kNothing, "", "Promote the copies of a lost source, unverified. Needs --to and --topics."},
        {"offset-gap", Takes::kLong, "number", "The offsets that --fail-over skips. (default: 1000000000)"},
        {"from-config", Takes::kText, "properties file", "Client settings for the source cluster."},
@@ -288,22 +353,12 @@ int run_mirror(const Arguments& arguments) {
   return run_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
     if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
+    if (options.has("source-alias")) DOHLE_TRY(require(options, {"verify"}));
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
     auto workers = mirror_workers(file, {});
     if (!workers) return complain(workers.error());
-    // Other tools log only errors.
-    log::set_level("mirror", log::Level::kWarn);
-    const std::vector<std::string> ids = connect::Config({}, file).list("clusters");
-    workers->front().before_tasks =
-        [worker = workers->front().settings, target_id = ids[1],
-         source = options.has("allow-reverse") ? PropertyMap() : settings_under(file, ids[0] + ".")](
-            runtime::Shard& shard) { return reject_other_mirrors(shard, worker, source, target_id); };
-    workers->front().on_progress = [progress =
-                                        MirrorProgress()](const std::vector<connect::TaskReport>& tasks) mutable {
-      if (const std::string line = progress.update(tasks); !line.empty()) fmt::print("{}\n", line);
-      std::fflush(stdout);
-    };
-    return run_mirror_workers(std::move(*workers));
+    if (options.has("verify") || options.has("promote")) return verify_or_promote(options, workers->front());
+    return run_migration(options, file, std::move(workers->front()));
   });
 }
 

@@ -148,7 +148,8 @@ Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& stat
 
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
   std::map<TopicPartition, std::int64_t> wanted;
-  std::erase_if(topics, [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
+  std::erase_if(topics,
+                [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
   if (topics.empty()) co_return Result<>{};
   DOHLE_CO_ASSIGN(state.settings, co_await describe_effective_settings(admin, side_of(admin), topics));
   for (const std::string& name : topics) {
@@ -157,9 +158,10 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
       co_return fail(Errc::kWouldBlock, fmt::format("Failed to describe the topic {} on {}", name, side_of(admin)));
     for (const client::PartitionInfo& partition : topic->partitions) {
       wanted[{name, partition.index}] = client::kEarliestTimestamp;
-      state.logs[{name, partition.index}] = {.topic_id = topic->id,
-                                             .leader_epoch = partition.leader_epoch,
-                                             .is_compacted = state.settings[name]["cleanup.policy"].contains("compact")};
+      state.logs[{name, partition.index}] = {
+          .topic_id = topic->id,
+          .leader_epoch = partition.leader_epoch,
+          .is_compacted = state.settings[name]["cleanup.policy"].contains("compact")};
     }
   }
   const auto starts = co_await admin.list_offsets(wanted);
@@ -167,7 +169,8 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
   const auto ends = co_await admin.list_offsets(wanted, client::IsolationLevel::kReadCommitted);
   for (const auto& [key, high_watermark] : co_await admin.list_offsets(wanted)) {
     for (const auto* offset : {&starts.at(key), &ends.at(key), &high_watermark}) {
-      if (!*offset) co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), offset->error());
+      if (!*offset)
+        co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), offset->error());
     }
     LogState& log = state.logs.at(key);
     log.start = starts.at(key)->offset;
@@ -217,7 +220,8 @@ Task<runtime::Unit> ClusterVerifier::compare_partitions(std::vector<TopicPartiti
     if (!differences->empty()) continue;
     equal_partitions_.insert(key);
     if (const std::int64_t extra = comparison.extra_records(); extra > 0)
-      result_.notes.push_back(fmt::format("{}: {} records on the target are repeated, or not on the source", name, extra));
+      result_.notes.push_back(
+          fmt::format("{}: {} records on the target are repeated, or not on the source", name, extra));
   }
   co_return runtime::Unit{};
 }
@@ -231,7 +235,8 @@ Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& grou
   const auto copy = target_.groups.find(group);
   if (copy == target_.groups.end() || copy->second.is_share_group != original.is_share_group ||
       !copy->second.offsets.contains(copy_of(key))) {
-    if (target_.unknowns.empty()) report(fmt::format("it has offset {} on the source, and none on the target", committed));
+    if (target_.unknowns.empty())
+      report(fmt::format("it has offset {} on the source, and none on the target", committed));
     co_return client::Answer<>{};
   }
   const std::int64_t position = copy->second.offsets.at(copy_of(key)).first;
@@ -242,12 +247,14 @@ Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& grou
     if (ends.at(key)->offset >= 0) committed = std::min(committed, ends.at(key)->offset);
   }
   if (options_.requires_equal_offsets) {
-    if (position != committed) report(fmt::format("it has offset {} on the source, and {} on the target", committed, position));
+    if (position != committed)
+      report(fmt::format("it has offset {} on the source, and {} on the target", committed, position));
     co_return client::Answer<>{};
   }
   DOHLE_CO_ASSIGN(const bool is_safe, co_await comparisons_.at(key).skips_nothing(committed, position));
   if (!is_safe)
-    report(fmt::format("offset {} on the target skips records that follow offset {} on the source", position, committed));
+    report(
+        fmt::format("offset {} on the target skips records that follow offset {} on the source", position, committed));
   co_return client::Answer<>{};
 }
 
@@ -342,7 +349,8 @@ Task<Verification> ClusterVerifier::verify() {
   source_ = target_ = {};
   equal_partitions_.clear();
   result_ = {};
-  if (const auto compared = co_await compare_clusters(); !compared) result_.unknowns.push_back(compared.error().message);
+  if (const auto compared = co_await compare_clusters(); !compared)
+    result_.unknowns.push_back(compared.error().message);
   for (const ClusterState* state : {&source_, &target_})
     result_.unknowns.insert(result_.unknowns.end(), state->unknowns.begin(), state->unknowns.end());
   result_.partitions = std::ssize(source_.logs);

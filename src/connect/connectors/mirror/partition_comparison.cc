@@ -24,7 +24,8 @@ runtime::Task<client::Answer<bool>> skip_last_record(RecordReader& reader, std::
 
 bool PartitionComparison::can_continue(const LogState& source, const LogState& target) const {
   for (const auto& [before, now] : {std::pair(source_, source), std::pair(target_, target)}) {
-    if (before.topic_id != now.topic_id || before.is_compacted != now.is_compacted || before.end > now.end) return false;
+    if (before.topic_id != now.topic_id || before.is_compacted != now.is_compacted || before.end > now.end)
+      return false;
     if (before.start > now.start || (before.start < now.start && source.is_compacted)) return false;
   }
   if (state_.first_missing >= 0 && source.start > state_.first_missing) return false;
@@ -50,11 +51,13 @@ runtime::Task<client::Answer<std::vector<std::string>>> PartitionComparison::com
   }
   if (options_.requires_equal_offsets && !options_.allows_extra_records && state_.first_extra >= 0 &&
       !source.is_compacted) {
-    differences.push_back(fmt::format("the target has a record at offset {} that the source lacks", state_.first_extra));
+    differences.push_back(
+        fmt::format("the target has a record at offset {} that the source lacks", state_.first_extra));
   }
   if (options_.requires_equal_offsets &&
       (target.end < source.end || (target.end > source.end && !options_.allows_extra_records))) {
-    differences.push_back(fmt::format("the end offset is {} on the source and {} on the target", source.end, target.end));
+    differences.push_back(
+        fmt::format("the end offset is {} on the source and {} on the target", source.end, target.end));
   }
   co_return *(result_ = std::move(differences));
 }
@@ -64,8 +67,10 @@ runtime::Task<client::Answer<bool>> PartitionComparison::advance() {
     return std::max(last ? last->offset : 0, log.start);
   };
   const bool continues = state_.last_source.has_value();
-  RecordReader source(options_.source.cluster, options_.source.partition, from(state_.last_source, source_), source_.end);
-  RecordReader target(options_.target.cluster, options_.target.partition, from(state_.last_target, target_), target_.end);
+  RecordReader source(options_.source.cluster, options_.source.partition, from(state_.last_source, source_),
+                      source_.end);
+  RecordReader target(options_.target.cluster, options_.target.partition, from(state_.last_target, target_),
+                      target_.end);
   DOHLE_CO_ASSIGN(const bool has_source, co_await skip_last_record(source, state_.last_source, source_.start));
   DOHLE_CO_ASSIGN(const bool has_target, co_await skip_last_record(target, state_.last_target, target_.start));
   if (!has_source || !has_target) co_return false;
@@ -193,9 +198,8 @@ std::vector<std::string> PartitionComparison::key_differences() const {
     const bool is_on_target = target.offset >= 0 && !target.is_tombstone;
     if (differences.size() == kMaxDifferencesPerPartition) break;
     if (!is_on_source && is_on_target && !options_.allows_extra_records) {
-      differences.push_back(
-          fmt::format("offset {} of the target has a value for a key that the source has deleted, or never had",
-                      target.offset));
+      differences.push_back(fmt::format(
+          "offset {} of the target has a value for a key that the source has deleted, or never had", target.offset));
     } else if (is_on_source && (!is_on_target || !source.is_copied_as(target) ||
                                 (options_.requires_equal_offsets && source.offset != target.offset))) {
       differences.push_back(

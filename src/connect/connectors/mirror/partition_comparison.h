@@ -64,7 +64,7 @@ class PartitionComparison {
   struct State {
     std::optional<Fingerprint> last_source;  // the last records that were taken
     std::optional<Fingerprint> last_target;
-    std::int64_t after_match = 0;    // on the target
+    std::int64_t after_match = 0;     // on the target
     std::int64_t first_missing = -1;  // on the source
     std::int64_t first_extra = -1;    // on the target, from the source's log start offset on
     std::int64_t matched = 0;
