@@ -242,9 +242,10 @@ Checked<int> fail_over(const ParsedOptions& options) {
 }
 
 connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  const bool keeps_offsets = options.has("keep-offsets") || options.has("promote");
   connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
-                                    .requires_equal_offsets = options.has("keep-offsets") || options.has("promote"),
-                                    .allows_extra_records = options.has("allow-reverse")};
+                                    .requires_equal_offsets = keeps_offsets,
+                                    .allows_extra_records = keeps_offsets && options.has("allow-reverse")};
   if (options.has("source-alias")) {
     verifier.flow["source.cluster.alias"] = options.text("source-alias", "");
     verifier.flow.erase("replication.policy.class");
