@@ -114,6 +114,7 @@ void Fetcher::find_positions() {
 // False when auto.offset.reset leaves it to the caller.
 bool Fetcher::begin_by_policy(const TopicPartition& partition, State& state) {
   if (config_.auto_offset_reset == OffsetReset::kNone) {
+    if (error_) return false;  // it may say why there is no position
     error_ = KafkaError{
         ErrorCode::kOffsetOutOfRange,
         fmt::format("Undefined offset with no reset policy for partition {}-{}", partition.topic, partition.partition)};

@@ -94,8 +94,8 @@ class ThreadParts : public ::testing::Test {
   }
 
   runtime::MemoryShards server_{1, 7};
-  runtime::MemoryShards thread_{server_.world(), {.machine = "thread", .files = &server_.files()}};
-  runtime::MemoryShards background_{server_.world(), {.machine = "background", .files = &server_.files()}};
+  runtime::MemoryShards thread_{server_.world(), {.machine = server_.name(), .files = &server_.files()}};
+  runtime::MemoryShards background_{server_.world(), {.machine = server_.name(), .files = &server_.files()}};
   std::optional<client::ScriptedCluster> cluster_;
   std::vector<std::int32_t> epochs_;
   std::optional<Instance> instance_;
