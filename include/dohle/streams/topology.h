@@ -89,7 +89,6 @@ struct SourceDefinition {
   DataType value = {};
   std::function<std::int64_t(const RawRecord&, std::int64_t)> timestamp_extractor = {};
   AutoOffsetReset offset_reset = AutoOffsetReset::kDefault;
-};  // `topics` are then its present matches
 };
 
 struct SinkDefinition {
