@@ -14,6 +14,7 @@
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
+#include <security/audit_log.h>
 #include <storage/log_manager.h>
 
 namespace dohle::broker {
@@ -29,6 +30,8 @@ struct NodeOptions {
   std::function<runtime::ProcessUsage()> process_usage;  // for the metrics; on shard 0
   // On shard 0. True: it was shown, and needs no line in the log.
   std::function<bool(const storage::LoadProgress&)> on_load_progress;
+  // For audit.log.topic, which needs a client; may be empty.
+  decltype(security::AuditEnvironment::open_topic) open_audit_topic;
   std::string jvm_options;  // KAFKA_OPTS: may name a JAAS file
 };
 
