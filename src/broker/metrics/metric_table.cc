@@ -227,6 +227,8 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kAuditEvents, "dohle_audit_events_written_total", kCounter, "", "Events that the audit log has stored."},
     {kAuditDrops, "dohle_audit_events_dropped_total", kCounter, "", "Events that the audit log had no room for."},
     {kAuditPendingBytes, "dohle_audit_pending_bytes", kGauge, "", "Memory of audit events that wait to be stored."},
+    {kListenerClosed, "dohle_listener_closed", kGauge, "listener",
+     "1 while a secured listener rejects all connections because its dynamic settings cannot be applied."},
     {kFrameBytes, "dohle_request_frame_bytes", kGauge, "", "Memory of requests that are being read or processed."},
     {kFrameWaits, "dohle_request_frame_waits_total", kCounter, "",
      "Requests whose reading was held back until there was memory for them."},

@@ -124,6 +124,7 @@ enum class Metric : std::uint8_t {
   kAuditEvents,
   kAuditDrops,
   kAuditPendingBytes,
+  kListenerClosed,
   kFrameBytes,
   kFrameWaits,
   kBufferBytes,
