@@ -213,7 +213,7 @@ Json config_changes(std::int8_t type, const auto& configs, std::int16_t code) {
   constexpr std::array<std::string_view, 4> kOperations{"SET", "DELETE", "APPEND", "SUBTRACT"};
   Json out = Json::array();
   for (const auto& config : configs) {
-    if (out.items().size() == kMaxConfigs) return Json::object({{"truncated", true}});
+    if (out.items().size() == kMaxConfigs) return out.add(Json::object({{"truncated", true}}));
     Json change = Json::object({{"name", config.name.get()}});
     if constexpr (requires { config.config_operation; }) {
       const auto operation = static_cast<std::uint8_t>(config.config_operation);
@@ -237,10 +237,11 @@ void describe(const Events& events, const protocol::CreateTopicsRequest& request
     const bool is_assigned = !topic.assignments.empty();
     events.add(
         "TOPIC", topic.name.get(), code,
-        Json::object({{"partitions", is_assigned ? static_cast<int>(topic.assignments.size()) : topic.num_partitions},
-                      {"replication_factor", is_assigned ? static_cast<int>(topic.assignments[0].broker_ids.size())
-                                                         : topic.replication_factor},
-                      {"configs", config_changes(kTopic, topic.configs, code)}}));
+        Json::object(
+            {{"partition_count", is_assigned ? static_cast<int>(topic.assignments.size()) : topic.num_partitions},
+             {"replication_factor",
+              is_assigned ? static_cast<int>(topic.assignments[0].broker_ids.size()) : topic.replication_factor},
+             {"configs", config_changes(kTopic, topic.configs, code)}}));
   }
 }
 
@@ -257,7 +258,8 @@ void describe(const Events& events, const protocol::CreatePartitionsRequest& req
   NameResults results;
   for (const auto& row : response.results) results.add(row.name.get(), row.error_code);
   for (const auto& topic : request.topics) {
-    events.add("TOPIC", topic.name.get(), results.of(topic.name.get()), Json::object({{"partitions", topic.count}}));
+    events.add("TOPIC", topic.name.get(), results.of(topic.name.get()),
+               Json::object({{"partition_count", topic.count}}));
   }
 }
 

@@ -84,7 +84,11 @@ void append_audit_text(std::string& out, std::string_view text) {
 std::string audit_members(const AuditEvent& event) {
   constexpr std::array<std::string_view, 4> kOutcomes{"success", "failure", "denied", "unknown"};
   std::string out = fmt::format(R"("category":"{}")", to_string(event.category));
-  append_audit_member(out, "action", event.action);
+  // A message's name, such as "CreateTopicsRequest", stands for its API.
+  constexpr std::string_view kSuffix = "Request";
+  std::string_view action = event.action;
+  if (action.ends_with(kSuffix)) action.remove_suffix(kSuffix.size());
+  append_audit_member(out, "action", action);
   append_audit_member(out, "outcome", kOutcomes[static_cast<std::size_t>(event.outcome)]);
   append_audit_member(out, "principal", event.caller.principal);
   append_audit_member(out, "address", event.caller.address);

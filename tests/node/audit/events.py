@@ -81,10 +81,10 @@ def logins():
 
 def topics_and_partitions():
     changes('topics --create --topic t --partitions 2 --config retention.ms=7000000', 'CreateTopics', 'TOPIC:t',
-            partitions=2, configs=[{'name': 'retention.ms', 'value': '7000000'}])
+            partition_count=2, configs=[{'name': 'retention.ms', 'value': '7000000'}])
     assert len(expect('node', 'CreateTopics', 'TOPIC:t')) == 1
     changes('topics --create --topic t', 'CreateTopics', 'TOPIC:t', 'failure')
-    changes('topics --alter --topic t --partitions 3', 'CreatePartitions', 'TOPIC:t', partitions=3)
+    changes('topics --alter --topic t --partitions 3', 'CreatePartitions', 'TOPIC:t', partition_count=3)
     assert tool('console-producer', '--bootstrap-server', node().address(), '--topic', 'auto', data='SECRET\nSECRET\n')[0] == 0
     expect('node', 'CreateTopics', 'TOPIC:auto', details={'automatic': True})
     pathlib.Path('plan').write_text('{"version":1,"partitions":[{"topic":"auto","partition":0,"offset":1}]}')
