@@ -17,6 +17,14 @@ std::string directory_of(const std::string& path) {
   return path.substr(0, slash == 0 ? 1 : slash);
 }
 
+Result<> create_durable_directory(runtime::FileSystem& files, const std::string& path) {
+  const std::string parent = directory_of(path);
+  if (parent == path || files.exists(path)) return {};
+  DOHLE_TRY(create_durable_directory(files, parent));
+  DOHLE_TRY(files.create_directories(path));
+  return files.sync_directory(parent);
+}
+
 Result<> rotate_audit_file(runtime::FileSystem& files, const AuditFileSettings& settings) {
   const auto numbered = [&](int number) {
     return number == 0 ? settings.path : fmt::format("{}.{}", settings.path, number);
@@ -98,7 +106,8 @@ Result<std::unique_ptr<AuditOutput>> open_audit_file(runtime::Shards& shards, Au
                 fmt::format("audit.log.file is {}: {}", settings.path,
                             why.code == Errc::kLocked ? "another server writes to it" : why.message));
   };
-  if (const auto made = files.create_directories(directory_of(settings.path)); !made) return cannot_open(made.error());
+  if (const auto made = create_durable_directory(files, directory_of(settings.path)); !made)
+    return cannot_open(made.error());
   auto lock = files.lock(settings.path + ".lock");
   if (!lock) return cannot_open(lock.error());
   if (const auto file = files.open(settings.path, runtime::OpenMode::kCreate); !file) return cannot_open(file.error());

@@ -122,6 +122,7 @@ TEST_F(AuditLogTest, EveryEventIsWrittenOrCountedWhileTheDiskFails) {
   EXPECT_GT(std::min({denials, dropped_denials, changes, dropped_changes}), 0);
   EXPECT_EQ(log_->counts().dropped, dropped_denials + dropped_changes);
   const auto all = events();
+  ASSERT_FALSE(all.empty());
   for (std::size_t i = 0; i < all.size(); ++i) ASSERT_EQ(all[i].integer_of("sequence", 0), i + 1);
   EXPECT_EQ(all.front().text_of("action"), "LogStarted");
   EXPECT_EQ(all.back().text_of("action"), "LogStopped");
@@ -152,6 +153,7 @@ TEST_F(AuditLogTest, StopsWithoutAMarkerIfItCannotWrite) {
 
 TEST_F(AuditLogTest, ContinuesAfterATornLineAndKeepsTheConfiguredFiles) {
   ASSERT_TRUE(shards_.files().create_directories("/logs"));
+  ASSERT_TRUE(shards_.files().sync_directory("/"));
   ASSERT_TRUE(runtime::write_file_atomically(shards_.files(), "/logs/audit", "{\"torn"));
   ASSERT_TRUE(
       open({{"audit.log.file.max.bytes", "1000"}, {"audit.log.file.count", "2"}, {"audit.log.categories", "change"}}));
