@@ -23,7 +23,7 @@ struct OptionFinding {
   std::string reason;  // may be empty for kWorks
 };
 
-// Who reads the settings. Options for TLS or SASL have no effect on a program that does not use them.
+// The program that reads the settings. TLS and SASL options have no effect unless it uses that protocol.
 struct OptionScope {
   enum class Program : std::uint8_t { kNode, kClient, kRestServer };
   Program program = Program::kClient;
