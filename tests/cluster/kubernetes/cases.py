@@ -284,6 +284,11 @@ class Static:
         assert {pod['spec']['containers'][0]['image'] for pod in pods.values()} == {f'dohle@{digest}'}
         assert pods['StatefulSet']['spec']['initContainers'] == [init] and text.count('externalTrafficPolicy: Local') == 4
 
+    def reused_values(self):
+        """the chart renders without the values that an earlier release lacks, as with --reuse-values"""
+        absent = 'commonLabels=null,image.digest=null,tls.caOverlapSeconds=null,broker.initContainers=null,external.externalTrafficPolicy=null'
+        assert render(f'--set=tls.secretName=tls,{absent}') == render('--set=tls.secretName=tls')
+
     def internal_topics(self):
         """the replication factors of the registry and Connect follow the number of brokers, and cannot be reduced at startup"""
         for brokers, factor in ((1, 1), (5, 3)):

@@ -2,7 +2,7 @@
 
 {{- define "dohle.podLabels" -}}
 {{ include "dohle.selector" (initial .) }}
-{{- with merge (dict) ((last .).podLabels | default dict) (first .).Values.commonLabels }}
+{{- with merge (dict) ((last .).podLabels | default dict) ((first .).Values.commonLabels | default dict) }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}
