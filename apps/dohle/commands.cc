@@ -53,6 +53,7 @@ constexpr std::array kCommands{
     Command{"delete-records", "kafka-delete-records", "delete records up to given offsets", run_delete_records},
     Command{"log-dirs", "kafka-log-dirs", "show the size of partitions in log directories", run_log_dirs},
     Command{"dump-log", "kafka-dump-log", "show what is in log segments, indexes and snapshots", run_dump_log},
+    Command{"restore-records", "", "write records that a replica had to truncate back to a topic", run_restore_records},
     Command{"producer-perf-test", "kafka-producer-perf-test", "measure producer throughput", run_producer_perf},
     Command{"consumer-perf-test", "kafka-consumer-perf-test", "measure consumer throughput", run_consumer_perf},
     Command{"cluster", "kafka-cluster", "show the cluster id and endpoints; unregister nodes", run_cluster},

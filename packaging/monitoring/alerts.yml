@@ -93,6 +93,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has corrupt records that it has not repaired from other replicas"
           description: The node's log names the partitions and offsets. Check the disk.
+      - alert: DohleCommittedRecordsTruncated
+        expr: dohle_log_truncated_committed_files > 0 or increase(dohle_log_truncated_unsaved_offsets_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has truncated committed records that a new leader lacks"
+          description: They are saved in {{ $labels.logdirectory }} for a limited time. Restore them with dohle restore-records, or delete the .truncated files.
+      - alert: DohleSlowProduceRequests
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(dohle_request_duration_seconds_bucket{request="Produce"}[5m]))) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of Produce requests on {{ $labels.instance }} take longer than {{ $value | humanizeDuration }}"
+          description: With acks=all they wait for the disks of the whole ISR. Look for slow syncs, lagging followers and memory pressure.
       - alert: DohleUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 5m

@@ -53,7 +53,10 @@ void append_line(std::string& out, std::string_view name, std::string_view label
 
 }  // namespace
 
-std::string_view to_string(Type type) { return type == Type::kCounter ? "counter" : "gauge"; }
+std::string_view to_string(Type type) {
+  if (type == Type::kHistogram) return "histogram";
+  return type == Type::kCounter ? "counter" : "gauge";
+}
 
 Type type_of(std::string_view name) { return name.ends_with("_total") ? Type::kCounter : Type::kGauge; }
 

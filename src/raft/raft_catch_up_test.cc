@@ -219,6 +219,45 @@ TEST_F(RaftCatchUpTest, OfTwoVotersTheOtherOneHasEverything) {
   EXPECT_TRUE(has_leader());
 }
 
+// Whichever starts first, and however long the intact voter is away.
+TEST_F(RaftCatchUpTest, TwoEmptiedVotersFollowTheIntactThird) {
+  start_all(3);
+  for (const int intact_is_late_by : {0, 1, 3, 600}) {
+    SCOPED_TRACE(intact_is_late_by);
+    world.config.first_election_wait_ms = intact_is_late_by < 15 ? 15'000 : -1;
+    const auto last = world.append(world.await_leader(), {"committed"});
+    ASSERT_TRUE(last);
+    wait(2);
+    Node& intact = world.node((intact_is_late_by % 2) + 1);
+    for (Node* emptied : {&after(intact), &after(after(intact))}) replace_disk(*emptied);
+    world.stop(intact);
+    for (Node* emptied : {&after(intact), &after(after(intact))}) ASSERT_TRUE(world.start(*emptied));
+    wait(intact_is_late_by);
+    ASSERT_FALSE(has_leader());
+    ASSERT_TRUE(world.start(intact));
+    wait(20);
+    for (auto& node : world.nodes()) ASSERT_EQ(node->listener->records[last->value()], "committed") << node->id;
+  }
+}
+
+TEST_F(RaftCatchUpTest, FirstElectionWaitsForAnAbsentVoterOnlyAsConfigured) {
+  format(3);
+  world.config.first_election_wait_ms = 15'000;
+  for (const std::int32_t id : {1, 2}) ASSERT_TRUE(world.start(world.node(id)));
+  wait(14);
+  EXPECT_FALSE(has_leader());
+  wait(10);
+  EXPECT_TRUE(has_leader());
+}
+
+TEST_F(RaftCatchUpTest, FirstElectionOfAllVotersDoesNotWait) {
+  world.config.first_election_wait_ms = -1;
+  format(5);
+  for (auto& node : world.nodes()) ASSERT_TRUE(world.start(*node));
+  wait(5);
+  EXPECT_TRUE(has_leader());
+}
+
 TEST_F(RaftCatchUpTest, TwoOfThreeNewVotersStartAndRestartACluster) {
   format(3);
   for (int restarts = 0; restarts < 2; ++restarts) {

@@ -32,7 +32,8 @@ CoreConfig core_config(const RaftConfig& config, const Uuid& directory) {
                  .fetch_timeout_ms = config.fetch_timeout_ms,
                  .request_timeout_ms = config.request_timeout_ms,
                  .retry_backoff_ms = config.retry_backoff_ms,
-                 .auto_join = config.auto_join && config.can_vote};
+                 .auto_join = config.auto_join && config.can_vote,
+                 .first_election_wait_ms = config.first_election_wait_ms};
   for (std::size_t i = 0; i < config.bootstrap_servers.size(); ++i)
     out.bootstrap.push_back(-2 - static_cast<NodeId>(i));
   if (config.bootstrap_servers.empty() && config.static_voters) {

@@ -63,6 +63,9 @@ runtime::Task<void> RaftNodeImpl::watch_catch_up() {
   while (co_await runtime::sleep_for(kWatchInterval, &stop_) && core_.is_catching_up()) {
     if (!co_await all_voters_respond()) all_up_since = around_.shard.clock().now();
     if (stopping_ || !core_.is_catching_up()) break;
+    if (core_.awaits_voters(now()) && !core_.leader() && !std::exchange(withheld_vote_, true)) {
+      log::warn("raft", "not starting a new cluster, because another voter may hold its metadata: {}", abstention());
+    }
     if (had_file && !around_.shard.files().exists(catch_up_path())) {
       has_catch_up_file_ = false;
       log::warn("raft", "voting with a metadata log that may be incomplete, because {} was deleted", catch_up_path());

@@ -69,7 +69,7 @@ Task<Result<>> Partition::take_fetched(FetchPosition asked, Slice records, Leade
   } else if (begins_before && (marks.log_start >= asked.from || first->record_count() == 0)) {
     // The leader has deleted the offsets before ours, and the epochs that would show a divergence with them; or one
     // empty batch has replaced several of ours.
-    co_return co_await discard_from(asked, first->base_offset());
+    co_return co_await discard_from(asked, first->base_offset(), Discard::kToFetchAgain);
   }
   // One fetch may bring more than a segment holds.
   const auto segment_bytes = static_cast<std::size_t>(log_->config().segment_bytes);
@@ -119,7 +119,8 @@ Task<Result<>> Partition::cut_to(FetchPosition asked, Offset end) {
 
 // After an unclean election committed records may have to go. In a compacted log they may have replaced earlier records
 // of their keys, which the leader still has and which are the latest again: so the whole log is fetched again.
-Task<Result<>> Partition::discard_from(FetchPosition asked, Offset end) {
+Task<Result<>> Partition::discard_from(FetchPosition asked, Offset end, Discard reason) {
+  DOHLE_CO_TRY(co_await log_->save_before_truncation(end, reason == Discard::kDiverged, still_stands(asked)));
   const Offset compacted_end = std::max(log_->cleaned_end(), log_->config().cleanup_compact ? high_watermark() : end);
   if (end >= compacted_end || end <= log_->log_start()) {
     co_return co_await cut_to(asked, end);
@@ -138,7 +139,7 @@ Task<Result<>> Partition::cut_diverging(FetchPosition asked, storage::EpochEndOf
   }
   const Offset end = end_in_common(leader, log_->end_offset_for_epoch(leader.epoch), log_->log_end());
   DOHLE_MARK("replication.log_parts_from_leader");
-  co_return co_await discard_from(asked, end);
+  co_return co_await discard_from(asked, end, Discard::kDiverged);
 }
 
 Task<Result<>> Partition::cut_without_epochs() {
@@ -146,7 +147,7 @@ Task<Result<>> Partition::cut_without_epochs() {
   const auto pass = gate_.enter();
   if (const auto gap = log_->unverified_gap()) {
     DOHLE_MARK("replication.gap_fetched_again");
-    DOHLE_CO_TRY(co_await discard_from(position(), *gap));
+    DOHLE_CO_TRY(co_await discard_from(position(), *gap, Discard::kToFetchAgain));
   }
   const bool compares = log_->latest_epoch().has_value() || log_->log_end() == log_->log_start();
   if (compares || log_->log_end() == high_watermark()) co_return Result<>{};
@@ -163,7 +164,7 @@ Task<Result<>> Partition::fit_into(FetchPosition asked, Offset leader_start, Off
     case Refit::Way::kGoOn:
       co_return Result<>{};
     case Refit::Way::kCut:
-      co_return co_await discard_from(asked, wanted.at);
+      co_return co_await discard_from(asked, wanted.at, Discard::kDiverged);
     case Refit::Way::kStartAnew:
       DOHLE_MARK("replication.began_anew");
       log::info("replication",

@@ -69,6 +69,10 @@ storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
                  .buffer_load_factor = v.get_double("log.cleaner.io.buffer.load.factor"),
                  .bytes_per_second = v.get_double("log.cleaner.io.max.bytes.per.second")};
   out.stray_retention_ms = v.get_long("log.stray.retention.ms");
+  out.truncation_guard = {.retention_ms = v.get_long("log.truncated.retention.ms"),
+                          .retention_bytes = static_cast<std::uint64_t>(v.get_long("log.truncated.retention.bytes"))};
+  out.scan = {.bytes_per_second = v.get_long("log.scan.bytes.per.second"),
+              .interval_ms = v.get_long("log.scan.interval.ms")};
   out.producer_id_expiration_ms = v.get_int("producer.id.expiration.ms");
   out.producer_id_expiration_check_interval_ms = v.get_int("producer.id.expiration.check.interval.ms");
   return out;
@@ -96,6 +100,7 @@ raft::RaftConfig raft_config(const ServerConfig& server, std::string_view canoni
     out.static_voters = raft::VoterSet(std::move(voters));
   }
   out.auto_join = v.get_bool("controller.quorum.auto.join.enable");
+  out.first_election_wait_ms = v.get_int("controller.quorum.first.election.wait.ms");
   out.election_timeout_ms = v.get_int("controller.quorum.election.timeout.ms");
   out.fetch_timeout_ms = v.get_int("controller.quorum.fetch.timeout.ms");
   out.request_timeout_ms = v.get_int("controller.quorum.request.timeout.ms");

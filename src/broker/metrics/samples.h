@@ -11,6 +11,7 @@
 #include <base/buffer.h>
 #include <base/prometheus.h>
 
+#include "metrics/duration_histogram.h"
 #include "metrics/metric_table.h"
 
 namespace dohle::broker {
@@ -22,6 +23,7 @@ class Samples {
   // Adds to the sample with these labels.
   void add(Metric metric, double value) { add(metric, std::string(), value); }
   void add(Metric metric, std::string labels, double value);
+  void add(Metric metric, std::string labels, const DurationHistogram& histogram);
   // The sample with these labels is the largest of all that are given.
   void raise(Metric metric, std::string labels, double value);
   // A sample that nobody else has: for what there is a lot of.
@@ -35,6 +37,7 @@ class Samples {
   struct Family {
     std::map<std::string, double> sums;  // by labels
     std::map<std::string, double> largest;
+    std::map<std::string, DurationHistogram> histograms;
     std::string lines;
   };
   [[nodiscard]] Family& family(Metric metric) { return families_[static_cast<std::size_t>(metric)]; }

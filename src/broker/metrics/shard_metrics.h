@@ -12,6 +12,8 @@
 #include <protocol/error_code.h>
 #include <runtime/clock.h>
 
+#include "metrics/duration_histogram.h"
+
 namespace dohle::broker {
 
 struct TopicTraffic {
@@ -22,7 +24,7 @@ struct TopicTraffic {
 
 struct ApiTraffic {
   std::uint64_t requests = 0;
-  runtime::Duration time{0};
+  DurationHistogram durations;
   std::map<protocol::ErrorCode, std::uint64_t> errors;
 };
 
@@ -45,7 +47,7 @@ class ShardMetrics {
   // `handler` is the index of its row in handler_table().
   void served(std::size_t handler, runtime::Duration time) {
     ++apis_[handler].requests;
-    apis_[handler].time += time;
+    apis_[handler].durations.observe(time);
   }
   void failed(std::size_t handler, protocol::ErrorCode error) { ++apis_[handler].errors[error]; }
   // Topics that are gone are not told any more.

@@ -122,6 +122,14 @@ Task<Samples> samples_on(const ScrapeSources* sources, std::size_t shard) {
   co_return out;
 }
 
+void add_protection(const storage::ProtectionCounts& counts, Samples& out) {
+  const std::string labels = label_text({{"logdirectory", counts.directory}});
+  out.add(Metric::kTruncatedFiles, labels, number(counts.committed_files));
+  out.add(Metric::kTruncatedBytes, labels, number(counts.saved_bytes));
+  out.add(Metric::kUnsavedOffsets, labels, number(counts.unsaved_offsets));
+  out.add(Metric::kScannedBytes, labels, number(counts.scanned_bytes));
+}
+
 Task<Samples> cleaners(const ScrapeSources& sources) {
   std::vector<storage::CleanerStatus> found;
   for (std::size_t i = 0; i < sources.shards.size(); ++i) {
@@ -146,6 +154,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   out.add(Metric::kOfflineDirectories, 0);
   for (const auto& directory : sources.logs.directories()) add_directory(*directory, out);
   for (const auto& path : sources.logs.failed_directories()) add_offline_directory(path, true, out);
+  for (const auto& counts : sources.logs.protection_counts()) add_protection(counts, out);
   co_await add_cluster(sources.broker.at(0).image(), sources.is_active_controller(), out);
   add_elections(sources.elections.counts(), out);
   add_quorum(sources.raft, sources.broker.id().value(), out);

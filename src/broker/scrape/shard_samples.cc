@@ -28,7 +28,8 @@ void add_requests(const ShardMetrics& metrics, Samples& out) {
     const std::string_view api = protocol::find_api(handlers[i].api_key)->name;
     const std::string labels = label_text({{"request", api}});
     out.add(Metric::kRequests, labels, static_cast<double>(traffic.requests));
-    out.add(Metric::kRequestSeconds, labels, std::chrono::duration<double>(traffic.time).count());
+    out.add(Metric::kRequestSeconds, labels, traffic.durations.sum_seconds());
+    if (traffic.requests > 0) out.add(Metric::kRequestDuration, labels, traffic.durations);
     for (const auto& [error, count] : traffic.errors) {
       out.add(Metric::kRequestErrors, label_text({{"request", api}, {"error", protocol::name(error)}}),
               static_cast<double>(count));

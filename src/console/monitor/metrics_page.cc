@@ -47,4 +47,16 @@ std::map<std::string, Counters, std::less<>> parse_metrics_page(std::string_view
   return topics;
 }
 
+double sum_of_metric(std::string_view page, std::string_view name) {
+  double sum = 0;
+  while (!page.empty()) {
+    const std::string_view line = page.substr(0, page.find('\n'));
+    page.remove_prefix(std::min(line.size() + 1, page.size()));
+    if (!line.starts_with(name) || !line.substr(name.size()).starts_with('{')) continue;
+    const std::string_view sample = trimmed(line.substr(line.rfind('}') + 1));
+    sum += parse_number<double>(sample.substr(0, sample.find(' '))).value_or(0);
+  }
+  return sum;
+}
+
 }  // namespace dohle::console

@@ -13,4 +13,7 @@ namespace dohle::console {
 // By topic. Other lines, and lines that are not valid, are skipped.
 [[nodiscard]] std::map<std::string, Counters, std::less<>> parse_metrics_page(std::string_view page);
 
+// The sum of all series of the metric `name`; 0 if the page has none.
+[[nodiscard]] double sum_of_metric(std::string_view page, std::string_view name);
+
 }  // namespace dohle::console

@@ -145,6 +145,7 @@ Task<Unit> Monitor::collect_metrics(std::int32_t broker, Snapshot& snapshot) {
   auto counters = parse_metrics_page(page->body);
   std::erase_if(counters, [&](const auto& entry) { return !snapshot.topics.contains(entry.first); });
   snapshot.brokers[broker].counters = std::move(counters);
+  snapshot.brokers[broker].has_truncated_records = sum_of_metric(page->body, "dohle_log_truncated_committed_files") > 0;
   co_return Unit{};
 }
 

@@ -39,6 +39,7 @@ class ProblemList {
 void check_brokers(const Snapshot& snapshot, ProblemList& problems) {
   for (const auto& [id, broker] : snapshot.brokers) {
     if (!broker.is_alive) problems.add("broker_down", true, std::to_string(id));
+    if (broker.has_truncated_records) problems.add("records_truncated", true, std::to_string(id));
     for (const LogDirState& directory : broker.log_dirs) {
       const double min_free = static_cast<double>(directory.total_bytes) * kMinFreeDiskShare;
       if (directory.is_offline) {

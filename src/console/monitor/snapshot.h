@@ -71,6 +71,7 @@ struct BrokerState {
   bool is_alive = false;
   std::vector<LogDirState> log_dirs;
   std::optional<std::map<std::string, Counters, std::less<>>> counters;  // by topic, from its metrics page
+  bool has_truncated_records = false;  // committed ones that are not restored yet, from the same page
 };
 
 struct QuorumMember {

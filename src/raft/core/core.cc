@@ -23,6 +23,7 @@ Core::Core(CoreConfig config, const LogView& log, runtime::Random& random, Voter
       connections_(config_.request_timeout_ms, config_.retry_backoff_ms) {}
 
 void Core::initialize(std::optional<ElectionState> saved, TimeMs now) {
+  started_at_ = now;
   restore(saved.value_or(ElectionState{}), now);
   unsaved_ = election();
   const bool undecided = !std::holds_alternative<Candidate>(role_);
@@ -152,11 +153,18 @@ void Core::become_resigned(std::vector<ReplicaKey> successors, TimeMs now) {
   connections_.reset_all();
 }
 
+bool Core::awaits_voters(TimeMs now) const {
+  if (!is_catching_up() || log_.end().offset > Offset(0)) return false;
+  if (empty_voters_.has_seen_records()) return true;
+  const bool has_waited = config_.first_election_wait_ms >= 0 && now - started_at_ >= config_.first_election_wait_ms;
+  return !has_waited && !empty_voters_.are_all_empty(history_.voters(), {config_.node_id});
+}
+
 void Core::advance_election(TimeMs now) {
   if (!can_lead()) return;
   const auto* prospective = std::get_if<Prospective>(&role_);
   const auto* candidate = std::get_if<Candidate>(&role_);
-  if (prospective != nullptr && prospective->tally.won()) become_candidate(now);
+  if (prospective != nullptr && prospective->tally.won() && !awaits_voters(now)) become_candidate(now);
   if (candidate != nullptr && candidate->tally.won()) become_leader(now);
 }
 

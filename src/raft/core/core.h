@@ -20,6 +20,7 @@
 
 #include "core/connections.h"
 #include "core/election_state.h"
+#include "core/empty_voters.h"
 #include "core/leader_progress.h"
 #include "core/log_view.h"
 #include "core/messages.h"
@@ -40,6 +41,7 @@ struct CoreConfig {
   TimeMs election_backoff_max_ms = 1000;
   std::int16_t max_kraft_version = 1;
   bool auto_join = false;  // controller.quorum.auto.join.enable, of a node that can vote
+  TimeMs first_election_wait_ms = 0;  // for absent voters, before a majority starts a new cluster; -1: no limit
 };
 
 struct Unattached {
@@ -167,10 +169,12 @@ class Core {
   [[nodiscard]] bool auto_joins() const { return config_.auto_join; }
 
   // For a static voter that may have lost its log and its votes. Until it has all that a leader has committed, it takes
-  // part in no election but a new cluster's first one, unless end_catching_up() overrides that.
+  // part only in the elections that core/empty_voters.h allows, unless end_catching_up() overrides that.
   void begin_catching_up() { is_catching_up_ = true; }
   void end_catching_up() { is_catching_up_ = false; }
   [[nodiscard]] bool is_catching_up() const { return is_catching_up_; }
+  // Its log is empty, and it does not know yet that the cluster is new.
+  [[nodiscard]] bool awaits_voters(TimeMs now) const;
 
   // Outputs.
   [[nodiscard]] std::optional<ElectionState> take_unsaved() { return std::exchange(unsaved_, std::nullopt); }
@@ -237,6 +241,7 @@ class Core {
   [[nodiscard]] bool meant_for_us(const std::optional<ReplicaKey>& voter) const;
   [[nodiscard]] bool consistent_leader(LeaderEpoch epoch, std::optional<NodeId> leader) const;
   [[nodiscard]] bool can_grant(const VoteCall& call) const;
+  void note_log_of(NodeId voter, bool is_empty);
   [[nodiscard]] std::optional<ReplicaKey> voted() const;
   [[nodiscard]] ElectionState election() const;
   [[nodiscard]] std::vector<VoterEndpoint> endpoints_of(NodeId leader, const std::vector<VoterEndpoint>& told) const;
@@ -257,6 +262,8 @@ class Core {
   bool applying_ = false;  // a fetched reply is being written: what is fetched next would not be on disk
   bool shutting_down_ = false;
   bool is_catching_up_ = false;
+  EmptyVoters empty_voters_;
+  TimeMs started_at_ = 0;
   std::size_t next_bootstrap_ = 0;
   TimeMs wake_ = 0;
   std::optional<ElectionState> unsaved_;

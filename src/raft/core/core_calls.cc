@@ -48,7 +48,12 @@ std::vector<VoterEndpoint> Core::endpoints_of(NodeId leader, const std::vector<V
 bool Core::can_grant(const VoteCall& call) const {
   const bool up_to_date =
       std::pair(call.last.epoch, call.last.offset) >= std::pair(log_.end().epoch, log_.end().offset);
-  if (is_leader() || (is_catching_up() && call.last.offset > Offset(0))) return false;
+  if (is_leader()) return false;
+  if (is_catching_up() && call.last.offset > Offset(0)) {
+    if (!empty_voters_.are_all_empty(history_.voters(), {config_.node_id, call.candidate.id})) return false;
+  } else if (is_catching_up() && !call.pre_vote && empty_voters_.has_seen_records()) {
+    return false;
+  }
   if (const auto* state = std::get_if<Following>(&role_)) return call.pre_vote && !state->fetched && up_to_date;
   if (std::holds_alternative<Candidate>(role_) || std::holds_alternative<Resigned>(role_))
     return call.pre_vote && up_to_date;
@@ -57,6 +62,10 @@ bool Core::can_grant(const VoteCall& call) const {
     return key->id == call.candidate.id && (!key->directory || key->directory == call.candidate.directory);
   }
   return !leader() && up_to_date;
+}
+
+void Core::note_log_of(NodeId voter, bool is_empty) {
+  if (is_catching_up() && history_.voters().find(voter) != nullptr) empty_voters_.note(voter, is_empty);
 }
 
 VoteReply Core::handle(const VoteCall& call, TimeMs now) {
@@ -69,8 +78,9 @@ VoteReply Core::handle(const VoteCall& call, TimeMs now) {
   }
   if (call.epoch > epoch_) become_unattached(call.epoch, std::nullopt, now);
   if (!meant_for_us(call.voter)) return {head(ErrorCode::kInvalidVoterKey), false};
+  note_log_of(call.candidate.id, call.last.offset == Offset(0));
   const bool granted = can_grant(call);
-  if (granted && !call.pre_vote) end_catching_up();  // a majority has empty logs: the cluster is new
+  if (granted && !call.pre_vote && call.last.offset == Offset(0)) end_catching_up();  // the cluster is new
   if (granted && !call.pre_vote && !voted()) {
     // The candidate has at least as good a chance as we have: give it a full election time-out.
     if (const auto* state = std::get_if<Unattached>(&role_)) {

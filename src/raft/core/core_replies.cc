@@ -51,6 +51,7 @@ void Core::on_peer_gone(NodeId from, TimeMs now) {
 
 void Core::on_pre_vote_unsupported(NodeId from, std::uint64_t correlation, TimeMs now) {
   if (!connections_.answered(from, correlation)) return;
+  if (awaits_voters(now)) return connections_.pause(from, now);
   // The voter set may have changed since the request was sent.
   if (std::holds_alternative<Prospective>(role_) && can_lead()) become_candidate(now);
 }
@@ -63,6 +64,8 @@ void Core::on_reply(NodeId from, std::uint64_t correlation, const VoteReply& rep
     return;
   }
   if (auto* state = std::get_if<Prospective>(&role_)) {
+    // Only a voter with an empty log grants a pre-vote to another one.
+    if (log_.end().offset == Offset(0)) note_log_of(from, reply.granted);
     state->tally.record(from, reply.granted);
     if (state->tally.lost()) return lose_pre_election(now);
   } else if (auto* candidate = std::get_if<Candidate>(&role_)) {

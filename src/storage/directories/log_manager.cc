@@ -49,6 +49,8 @@ Result<std::unique_ptr<LogManager>> LogManager::open(runtime::Shards& shards, Lo
     if (holds_logs) {
       state->slots.push_back(std::make_unique<DirectorySlot>());
       state->slots.back()->directory = directory.get();
+      state->slots.back()->truncated =
+          std::make_shared<TruncatedFiles>(directory->path(), state->config.truncation_guard);
     }
     state->directories.push_back(std::move(directory));
   }
@@ -134,6 +136,15 @@ void LogManager::start() {
     logs->shard().executor().post([logs = logs.get()] { logs->start(); });
   }
   runtime::spawn(State::checkpoint_loop(state_.get()));
+}
+
+std::vector<ProtectionCounts> LogManager::protection_counts() const {
+  std::vector<ProtectionCounts> out;
+  for (const auto& slot : state_->slots) {
+    out.push_back(slot->truncated->counts());
+    out.back().scanned_bytes = slot->scanned_bytes.load();
+  }
+  return out;
 }
 
 const std::vector<std::string>& LogManager::failed_directories() const { return state_->failed; }
@@ -273,11 +284,21 @@ void LogManager::State::restore_reserves() {
   }
 }
 
+void LogManager::State::sweep_truncated_files() {
+  const std::int64_t wall_ms = shard_logs[0]->settled_clock().wall_ms();
+  for (const auto& slot : slots) {
+    if (slot->directory->offline() || !slot->truncated->may_have_files()) continue;
+    slot->directory->commit_log().run_in_background(
+        [truncated = slot->truncated, &files = shards.at(0).files(), wall_ms] { truncated->sweep(files, wall_ms); });
+  }
+}
+
 runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
   const auto pass = self->gate.enter();
   const auto& config = self->config;
   const auto& clock = self->shards.at(0).clock();
   self->restore_reserves();
+  self->sweep_truncated_files();
   for (auto& offsets : co_await gather(self)) self->flushed_before.push_back(std::move(offsets.recovery_points));
   std::int64_t last_recovery = clock.now().ms();
   std::int64_t last_start = last_recovery;
@@ -285,6 +306,7 @@ runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
                                      &self->stop)) {
     const std::int64_t now = clock.now().ms();
     self->restore_reserves();
+    self->sweep_truncated_files();
     Due due{.high_watermarks = true};
     if (now - last_recovery >= config.recovery_checkpoint_interval_ms) {
       static_cast<void>(co_await keep_clock(self));

@@ -65,6 +65,7 @@ class LogManager::State {
   [[nodiscard]] static runtime::Task<Result<>> checkpoint(State* self, Due due);
   [[nodiscard]] static runtime::Task<void> checkpoint_loop(State* self);
   void restore_reserves();
+  void sweep_truncated_files();
   // Writes down what shard 0 believes the wall clock says.
   [[nodiscard]] static runtime::Task<Result<>> keep_clock(State* self);
   [[nodiscard]] static runtime::Task<Result<>> shutdown(State* self, std::int64_t broker_epoch);

@@ -31,6 +31,7 @@ ShardLogsImpl::ShardLogsImpl(runtime::Shards& shards, std::size_t id, const LogM
       settled_clock_(shard_.clock()) {}
 
 LogServices ShardLogsImpl::services(LogDirectory& directory) {
+  const auto slot = std::ranges::find(directories_, &directory, [](const auto& each) { return each->directory; });
   return {.files = shard_.files(),
           .clock = shard_.clock(),
           .settled_clock = settled_clock_,
@@ -39,7 +40,8 @@ LogServices ShardLogsImpl::services(LogDirectory& directory) {
           .commits = outbox_to(directory.commit_log()),
           .tail_cache = tail_cache_,
           .open_files = open_files_,
-          .decompressor = decompressor_};
+          .decompressor = decompressor_,
+          .truncated_files = slot == directories_.end() ? nullptr : (*slot)->truncated.get()};
 }
 
 CommitOutbox& ShardLogsImpl::outbox_to(CommitLog& log) {
@@ -258,6 +260,7 @@ void ShardLogsImpl::start() {
   last_expiry_ms_ = last_retention_ms_;
   runtime::spawn(housekeeping(this));
   if (config_.cleaner.enabled) runtime::spawn(keep_clean(this));
+  if (config_.scan.bytes_per_second > 0) runtime::spawn(keep_scanning(this));
 }
 
 runtime::Task<void> ShardLogsImpl::housekeeping(ShardLogsImpl* self) {

@@ -19,6 +19,7 @@
 
 #include "directories/partition_names.h"
 #include "files/log_files.h"
+#include "files/truncated_files.h"
 #include "log/tail_cache.h"
 #include "segment/open_files.h"
 
@@ -31,6 +32,8 @@ struct DirectorySlot {
   std::atomic<bool> has_unopened{false};     // some had no room to be opened
   std::atomic<bool> closed_unsynced{false};  // some logs were, at a clean stop
   bool recovery_points_damaged = false;      // set before any log is opened
+  std::shared_ptr<TruncatedFiles> truncated;  // shared with work on the background thread
+  std::atomic<std::uint64_t> scanned_bytes{0};
 };
 using DirectorySlots = std::vector<std::unique_ptr<DirectorySlot>>;
 
@@ -133,6 +136,9 @@ class ShardLogsImpl final : public ShardLogs {
   [[nodiscard]] static runtime::Task<std::optional<TopicPartition>> find_dirtiest(ShardLogsImpl* self);
   [[nodiscard]] static runtime::Task<std::int64_t> delay_of(ShardLogsImpl* self, TopicPartition partition);
   [[nodiscard]] static runtime::Task<bool> clean(ShardLogsImpl* self, TopicPartition partition);
+  // shard_scanner.cc
+  [[nodiscard]] static runtime::Task<void> keep_scanning(ShardLogsImpl* self);
+  [[nodiscard]] static runtime::Task<void> scan(ShardLogsImpl* self, TopicPartition partition);
 
   void remove_due_directories(std::int64_t now_ms);
   void choose_closed_unsynced();

@@ -29,6 +29,7 @@ class LogRepair {
   // See Log.
   [[nodiscard]] runtime::Task<Result<std::vector<DamagedRange>>> find_damage();
   [[nodiscard]] runtime::Task<Result<RepairReport>> repair_segment(Offset base, ReplacementSource source);
+  [[nodiscard]] runtime::Task<Result<ScannedSegment>> scan_slowly(Offset from, double bytes_per_second);
 
  private:
   [[nodiscard]] Result<> check_wanted() const;

@@ -22,3 +22,13 @@ tests:
       - {eval_time: 10m, expr: ALERTS, exp_samples: []}
       - {eval_time: 41m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleUncleanLeaderElection"}', value: 1}]}
       - {eval_time: 60m, expr: ALERTS, exp_samples: []}
+
+  - name: one in fifty Produce requests becomes slow on one node
+    interval: 1m
+    input_series:
+      - {series: 'dohle_request_duration_seconds_bucket{job="dohle", instance="a", request="Produce", le="1"}', values: 0+1000x20 20980+980x30}
+      - {series: 'dohle_request_duration_seconds_bucket{job="dohle", instance="a", request="Produce", le="2.5"}', values: 0+1000x51}
+      - {series: 'dohle_request_duration_seconds_bucket{job="dohle", instance="a", request="Produce", le="+Inf"}', values: 0+1000x51}
+    promql_expr_test:
+      - {eval_time: 20m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 45m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleSlowProduceRequests"}', value: 1}]}

@@ -18,16 +18,17 @@ def check(text):
             told.append(name)
         elif line.startswith('# TYPE '):
             _, _, name, what = line.split(' ')
-            assert name == told[-1] and what in ('counter', 'gauge'), line
+            assert name == told[-1] and what in ('counter', 'gauge', 'histogram'), line
             kind[name] = what
         else:
             match = SAMPLE.fullmatch(line)
             assert match, line
-            assert match.group(1) == told[-1] and told[-1] in kind, f'{line} is not with its family'
+            suffixes = ('_bucket', '_sum', '_count') if kind.get(told[-1]) == 'histogram' else ('',)
+            assert match.group(1) in [told[-1] + suffix for suffix in suffixes] and told[-1] in kind, f'{line} is not with its family'
             assert match.group(1, 2) not in seen, f'{line} comes twice'
             seen.add(match.group(1, 2))
     assert len(told) > 30 and len(seen) > 40, (len(told), len(seen))
-    assert set(told) == {name for name, _ in seen}
+    assert set(told) == {name if name in kind else name.rpartition('_')[0] for name, _ in seen}
 
 
 def check_with_client(text):

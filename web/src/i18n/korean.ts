@@ -34,6 +34,7 @@ export const korean = {
   'Broker {id}': '브로커 {id}',
   Brokers: '브로커',
   'Brokers down: {count}': '중단된 브로커: {count}',
+  'Brokers that have truncated committed records: {count}': '커밋된 레코드를 잘라 낸 브로커: {count}',
   'Brokers that may hold replicas': '레플리카를 둘 수 있는 브로커',
   'Brokers up': '정상 브로커',
   'By key': '키에 따라',
@@ -425,6 +426,8 @@ export const korean = {
   'There is no active controller': '활성 컨트롤러가 없습니다',
   'There is no such cluster.': '해당 클러스터가 없습니다.',
   'There is no such page.': '해당 페이지가 없습니다.',
+  'They are saved for a limited time. Write them back with dohle restore-records.':
+    '레코드는 일정 기간만 보관됩니다. dohle restore-records로 복원하세요.',
   'They block read_committed consumers. Abort them with kafka-transactions.sh.':
     'read_committed 컨슈머가 진행하지 못합니다. kafka-transactions.sh로 중단하세요.',
   'They cannot be read or written. Start a broker that has an in-sync replica.':

@@ -11,7 +11,7 @@ namespace dohle::prometheus {
 
 inline constexpr const char* kContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-enum class Type : std::uint8_t { kCounter, kGauge };
+enum class Type : std::uint8_t { kCounter, kGauge, kHistogram };
 
 [[nodiscard]] std::string_view to_string(Type type);
 // By the naming convention: a name that ends in "_total" is a counter.

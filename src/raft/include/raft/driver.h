@@ -57,6 +57,7 @@ struct RaftConfig {
   std::vector<runtime::Endpoint> bootstrap_servers;    // controller.quorum.bootstrap.servers
   std::optional<VoterSet> static_voters;               // controller.quorum.voters; unset with bootstrap servers
   bool auto_join = false;                              // controller.quorum.auto.join.enable
+  std::int32_t first_election_wait_ms = 0;             // controller.quorum.first.election.wait.ms; -1: for all voters
   std::int32_t election_timeout_ms = 1000;             // controller.quorum.election.timeout.ms
   std::int32_t fetch_timeout_ms = 2000;                // controller.quorum.fetch.timeout.ms
   std::int32_t request_timeout_ms = 2000;              // controller.quorum.request.timeout.ms

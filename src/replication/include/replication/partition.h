@@ -222,8 +222,9 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   static void place(WatchList& list, Watch& watch);
   void tell_log_start();
   [[nodiscard]] runtime::Task<Result<>> cut_to(FetchPosition asked, Offset end);
-  // cut_to() where committed records may go.
-  [[nodiscard]] runtime::Task<Result<>> discard_from(FetchPosition asked, Offset end);
+  // cut_to() where committed records may go: saves them first.
+  enum class Discard : std::uint8_t { kDiverged, kToFetchAgain };
+  [[nodiscard]] runtime::Task<Result<>> discard_from(FetchPosition asked, Offset end, Discard reason);
   // For a turn at the log as it is now: whoever asked at `asked` still stands there, and the log has not been replaced.
   [[nodiscard]] std::function<bool()> still_stands(const FetchPosition& asked) const;
 

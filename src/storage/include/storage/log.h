@@ -179,6 +179,11 @@ class Log {
   [[nodiscard]] runtime::Task<Result<>> truncate_fully_and_start_at_waiting(Offset offset,
                                                                             std::optional<Offset> log_start,
                                                                             std::function<bool()> still_wanted);
+  // The truncation guard. A follower calls it before it truncates at `from`, and appends nothing in between: it saves
+  // the batches from there on durably, within the size limit (storage/truncated_file.h). If the leader has other
+  // records there (`is_diverged`), those below the high watermark are reported, and kNoSpace forbids the truncation.
+  [[nodiscard]] runtime::Task<Result<>> save_before_truncation(Offset from, bool is_diverged,
+                                                               std::function<bool()> still_wanted);
 
   // Before a producer's first records of a transaction are appended its coordinator is asked, with this number at hand:
   // the append brings it along, and it is void once anything else ended or began a transaction of the producer
@@ -200,6 +205,9 @@ class Log {
   [[nodiscard]] bool has_damage() const;
   // Scans the suspect segments, each once; those without damage are cleared. Sorted by offset.
   [[nodiscard]] runtime::Task<Result<std::vector<DamagedRange>>> find_damage(runtime::StopSource& stop);
+  // Checks the segment that holds `from`, at about this rate, and makes it suspect if it is damaged.
+  [[nodiscard]] runtime::Task<Result<ScannedSegment>> scan_segment(Offset from, double bytes_per_second,
+                                                                   runtime::StopSource& stop);
   // Where the range begins that find_damage() found around `offset`; else `offset`.
   [[nodiscard]] Offset start_of_damage_at(Offset offset) const;
   // Rewrites the segment with what `source` gives for its damaged ranges, all or nothing, while the log serves.

@@ -17,6 +17,7 @@
 #include <runtime/shard.h>
 #include <storage/log.h>
 #include <storage/log_directory.h>
+#include <storage/log_protection.h>
 
 namespace dohle::storage {
 
@@ -50,6 +51,8 @@ struct LogManagerConfig {
   // Of a shard in one directory; when more have something to write at a clean stop, the file system is synced for all.
   std::size_t logs_closed_one_by_one = 100;
   CleanerConfig cleaner;
+  TruncationGuardConfig truncation_guard;
+  ScanConfig scan;
   std::uint64_t reserve_bytes = 64U << 20U;  // kept free in each directory for groups, metadata and checkpoints
 };
 
@@ -170,6 +173,8 @@ class LogManager {
   [[nodiscard]] const std::vector<std::string>& failed_directories() const;
   // Sizes and offsets of all replicas, for DescribeLogDirs. From shard 0.
   [[nodiscard]] runtime::Task<std::vector<DirectoryDescription>> describe();
+  // One for each directory of log.dirs that is open. From any shard.
+  [[nodiscard]] std::vector<ProtectionCounts> protection_counts() const;
   // Clean stop, in Kafka's order: flush, producer snapshots, checkpoints, clean marker, locks. All Logs are gone then;
   // must have run before the manager is destroyed.
   [[nodiscard]] runtime::Task<Result<>> shutdown(std::int64_t broker_epoch);

@@ -13,6 +13,7 @@ namespace dohle::storage {
 
 class TailCachePool;  // tail_cache.h
 class OpenFiles;      // open_files.h
+class TruncatedFiles;
 
 struct LogServices {
   runtime::FileSystem& files;
@@ -24,6 +25,7 @@ struct LogServices {
   TailCachePool& tail_cache;
   OpenFiles& open_files;
   records::Decompressor& decompressor;
+  TruncatedFiles* truncated_files = nullptr;  // of the log's directory; null: truncated records are not saved
 };
 
 }  // namespace dohle::storage

@@ -115,6 +115,11 @@ struct ProducerInfo {
   Offset current_txn_first_offset = kNoOffset;
 };
 
+struct ScannedSegment {
+  Offset end;  // where the next segment begins, or the log ends
+  std::uint64_t bytes = 0;
+};
+
 // For topics with cleanup.policy=compact.
 struct CleaningNeed {
   double dirty_ratio = 0;

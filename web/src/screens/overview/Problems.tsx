@@ -62,6 +62,11 @@ const ADVICE: Record<Problem['kind'], Advice> = {
     nextStep: 'They block read_committed consumers. Abort them with kafka-transactions.sh.',
     section: 'topics',
   },
+  records_truncated: {
+    title: 'Brokers that have truncated committed records: {count}',
+    nextStep: 'They are saved for a limited time. Write them back with dohle restore-records.',
+    section: 'brokers',
+  },
   groups_behind: {
     title: 'Groups that fall behind: {count}',
     nextStep: 'Look for a stuck member, or add consumers.',

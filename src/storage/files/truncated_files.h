@@ -1,0 +1,41 @@
+// TruncatedFiles: the files of truncated records in one log directory, and their limits of size and age.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include <runtime/file_system.h>
+#include <storage/log_protection.h>
+
+namespace dohle::storage {
+
+// reserve(), note_saved() and sweep() run on the directory's background thread; the others on any thread.
+class TruncatedFiles {
+ public:
+  TruncatedFiles(std::string directory, TruncationGuardConfig config);
+
+  [[nodiscard]] const std::string& directory() const { return directory_; }
+  [[nodiscard]] ProtectionCounts counts() const;
+  // False when sweep() is known to have nothing to do.
+  [[nodiscard]] bool may_have_files() const { return may_have_files_.load(); }
+
+  // How many more bytes the size limit allows. Unconfirmed records get a tenth of it, so they never use it up.
+  [[nodiscard]] std::uint64_t room(bool is_committed) const;
+  // Counts `bytes` against the limit; false, and counts nothing, if they exceed room().
+  [[nodiscard]] bool reserve(std::uint64_t bytes, bool is_committed);
+  void note_saved(bool is_committed);
+  void note_unsaved(std::int64_t offsets) { unsaved_offsets_ += static_cast<std::uint64_t>(offsets); }
+  // Removes expired files and recounts the others, which an operator may have restored or deleted. Blocks.
+  void sweep(runtime::FileSystem& files, std::int64_t wall_ms);
+
+ private:
+  const std::string directory_;
+  const TruncationGuardConfig config_;
+  std::atomic<bool> may_have_files_{true};
+  std::atomic<std::uint64_t> committed_files_{0};
+  std::atomic<std::uint64_t> bytes_{0};
+  std::atomic<std::uint64_t> unsaved_offsets_{0};
+};
+
+}  // namespace dohle::storage
