@@ -44,6 +44,7 @@ void Partition::stop_leading() {
 void Partition::enter_epoch(LeaderEpoch epoch) {
   epoch_ = epoch;
   is_handing_over_ = false;
+  lost_ = {Offset(0), Offset(0)};
   wake_all();
 }
 
@@ -130,12 +131,21 @@ void Partition::after_failed_append(const Error& error) {
 runtime::Task<Result<>> Partition::wait_high_watermark(Offset end, runtime::Duration timeout) {
   auto keep = shared_from_this();
   if (failed_) co_return std::unexpected(*failed_);
+  if (is_lost(end)) co_return fail(Errc::kTimedOut, "the batch was damaged before it was replicated");
   if (high_watermark() >= end) co_return Result<>{};
   if (!is_leader()) co_return fail(Errc::kNotLeader, "leadership of " + topic_ + " ended");
   const auto pass = gate_.enter();
   // The time is for other replicas. Our own disk takes what it takes, as it does in Kafka's append.
   if (!in_sync_.has_followers()) co_return co_await waiters_.wait(end);
   co_return co_await waiters_.wait(end, timeout);
+}
+
+void Partition::fail_appends_in(storage::OffsetSpan lost) {
+  if (!is_leader() || lost.end <= high_watermark()) return;
+  lost.first = std::max(lost.first, high_watermark());
+  const bool is_adjacent = lost.first <= lost_.end && lost_.first <= lost.end;
+  lost_ = is_adjacent ? storage::OffsetSpan{std::min(lost.first, lost_.first), std::max(lost.end, lost_.end)} : lost;
+  waiters_.fail_all({Errc::kTimedOut, "a batch was damaged before it was replicated"});
 }
 
 std::optional<Offset> Partition::unflushed_acknowledged_end() const {

@@ -66,6 +66,14 @@ PeerCopy classify_copy(const RepairFetch& fetch) {
   return batch->record_count() == 0 ? PeerCopy{.kind = CopyKind::kGap, .end = until} : PeerCopy{};
 }
 
+std::optional<Offset> deleted_elsewhere(std::span<const PeerCopy> copies, const RepairFetch& fetch) {
+  std::optional<Offset> end;
+  for (const PeerCopy& copy : copies) {
+    if (copy.log_start > fetch.from) end = std::min(end.value_or(fetch.range.end), copy.log_start);
+  }
+  return end;
+}
+
 std::optional<storage::Replacement> replacement_without_records(std::span<const PeerCopy> copies, bool is_leader,
                                                                 bool is_compacted) {
   const auto gap = std::ranges::find(copies, CopyKind::kGap, &PeerCopy::kind);

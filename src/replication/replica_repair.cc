@@ -12,6 +12,8 @@
 #include <base/mark.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
+#include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/list_offsets_response.h>
 
 namespace dohle::replication {
 
@@ -98,8 +100,14 @@ Task<Result<storage::Replacement>> ReplicaRepair::fetch_replacement(storage::Dam
     copy.is_leader = id == registration->leader;
     copies.push_back(copy);
   }
+  if (const auto start = deleted_elsewhere(copies, fetch); start && fetch.from <= log_->log_start()) {
+    DOHLE_MARK("replication.damage_was_deleted_elsewhere");
+    DOHLE_CO_TRY(log_->delete_records_before(*start));
+    co_return storage::Replacement{.end = *start};
+  }
   const bool still_leads = partition_->is_leader() && partition_->leader_epoch() == epoch;
   auto decided = replacement_without_records(copies, still_leads, fetch.is_compacted);
+  if (decided && decided->is_lost) partition_->fail_appends_in({fetch.from, decided->end});
   if (decided) co_return std::move(*decided);
   if (unknown.empty())
     co_return fail(Errc::kCorrupt, fmt::format("the leader lacks offset {} too", fetch.from.value()));
@@ -133,10 +141,33 @@ Task<PeerCopy> ReplicaRepair::ask(BrokerId broker, RepairFetch fetch, std::vecto
   fetch.error = protocol::error_code_from(row.error_code);
   fetch.high_watermark = Offset(row.high_watermark);
   if (row.records && !row.records->empty()) fetch.records = row.records->bytes();
-  const PeerCopy copy = classify_copy(fetch);
+  PeerCopy copy = classify_copy(fetch);
   const Bytes usable = fetch.records.first(copy.bytes);
   batches.assign(usable.begin(), usable.end());
+  if (fetch.error == protocol::ErrorCode::kOffsetOutOfRange) {
+    copy.log_start = co_await ask_log_start(peer);
+    if (copy.log_start == kNoOffset) co_return PeerCopy{};
+    // It may have the offsets from its log start on.
+    if (copy.log_start > fetch.from) copy.end = std::min(copy.end, copy.log_start);
+  }
   co_return copy;
+}
+
+// Apache Kafka does not return it with OFFSET_OUT_OF_RANGE.
+Task<Offset> ReplicaRepair::ask_log_start(std::shared_ptr<transport::Peer> peer) {
+  protocol::ListOffsetsRequest request;
+  request.replica_id = kRepairReplicaId;
+  auto& topic = request.topics.emplace_back();
+  topic.name = Text(partition_->topic());
+  auto& row = topic.partitions.emplace_back();
+  row.partition_index = partition_->id().partition;
+  row.timestamp = storage::kEarliestTimestamp;
+  const auto reply = co_await peer->call(request, kRepairFetchTimeout);
+  if (!reply || reply->message.topics.size() != 1 || reply->message.topics[0].partitions.size() != 1) {
+    co_return kNoOffset;
+  }
+  const auto& found = reply->message.topics[0].partitions[0];
+  co_return found.error_code == 0 && found.offset >= 0 ? Offset(found.offset) : kNoOffset;
 }
 
 void ReplicaRepair::report(const storage::RepairReport& done) {

@@ -65,10 +65,12 @@ bool is_leaderless(const BrokerShard& shard, const TopicIdPartition& id) {
   return registration != nullptr && !registration->has_leader();
 }
 
-// The controller compares the replicas of a partition without a leader by the epoch of their last record (KIP-966).
+// The controller compares the replicas of a partition without a leader by the epoch of their last record (KIP-966), and
+// by their high watermarks, which take the place of the timestamp.
 storage::TimestampOffset end_with_last_epoch(const storage::Log& log) {
   const Offset end = log.log_end();
-  return {-1, end, end > log.log_start() ? log.epoch_at(end.prev()).value_or(kNoLeaderEpoch) : kNoLeaderEpoch};
+  const auto last_epoch = end > log.log_start() ? log.epoch_at(end.prev()) : std::nullopt;
+  return {log.high_watermark().value(), end, last_epoch.value_or(kNoLeaderEpoch)};
 }
 
 runtime::Task<Outcome> look_up(BrokerShard& shard, Item item) {

@@ -26,6 +26,7 @@
 #include "node/metrics_endpoint.h"
 #include "node/node_health.h"
 #include "node/quorum_part.h"
+#include "node/restore_detector.h"
 #include "quotas/connection_quotas.h"
 #include "telemetry/client_telemetry.h"
 
@@ -70,6 +71,7 @@ class NodeOfRoles final : public Node {
   runtime::Task<Result<>> join_quorum(Uuid incarnation);
   void register_controller(const Uuid& incarnation);
   runtime::Task<Result<>> register_broker(Uuid incarnation);
+  runtime::Task<Result<>> report_lost_records();
   [[nodiscard]] bool knows_nobody_else() const;
   // The metadata log lies where this node will look for it, and nowhere else.
   Result<> check_metadata_place();
@@ -361,6 +363,7 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
   DOHLE_CO_TRY(still_wanted());
   DOHLE_CO_TRY(co_await load_logs());
   DOHLE_CO_TRY(still_wanted());
+  if (config_.is_broker()) DOHLE_CO_TRY(co_await report_lost_records());
   if (config_.is_broker()) DOHLE_CO_TRY(co_await begin_serving());
   if (health_) health_->set_phase(NodeHealth::Phase::kRunning);
   co_return Result<>{};
@@ -471,11 +474,38 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.on_counted = [&session, &clock = shards_.at(0).clock()](runtime::MonotonicTime sent) {
     session.heard(sent, clock.now());
   };
+  std::vector<storage::LogDirectory*> log_dirs;
+  for (const auto& directory : logs_->directories()) {
+    if (std::ranges::contains(config_.log_dirs(), directory->path())) log_dirs.push_back(directory.get());
+  }
+  RestoreDetector detector(log_dirs, shards_.at(0).files(), quorum_->metadata(0), config_.node_id(), incarnation);
+  co_await detector.begin();
   lifecycle_ = std::make_unique<metadata::BrokerLifecycle>(std::move(lifecycle), shards_.at(0), quorum_->channel(),
                                                            quorum_->metadata(0));
   lifecycle_->start();
-  DOHLE_CO_TRY(co_await lifecycle_->wait_caught_up());
+  if (given_up_) lifecycle_->give_up();
+  const auto registered = co_await lifecycle_->wait_caught_up();
+  co_await detector.end();
+  DOHLE_CO_TRY(registered);
   broker_->broker().set_epoch(lifecycle_->broker_epoch());
+  co_return Result<>{};
+}
+
+// While the broker is still fenced, so that no election relies on a replica that may lack committed records.
+runtime::Task<Result<>> NodeOfRoles::report_lost_records() {
+  std::vector<Uuid> lost;
+  for (const auto& directory : logs_->directories()) {
+    if (!directory->incarnations() || !directory->incarnations()->has_lost_records) continue;
+    log::warn("broker",
+              "Log directory {} may lack committed records. Its replicas lead only after they have caught up, or after "
+              "the controller has compared them with the others.",
+              directory->path());
+    lost.push_back(directory->id());
+  }
+  if (lost.empty()) co_return Result<>{};
+  co_await lifecycle_->report_lost_records(lost);
+  DOHLE_CO_TRY(still_wanted());
+  for (const Uuid& id : lost) co_await logs_->directory(id)->set_lost_records(false);
   co_return Result<>{};
 }
 

@@ -83,6 +83,40 @@ runtime::Task<Result<>> BrokerLifecycle::wait_caught_up() {
   co_return registered_;
 }
 
+runtime::Task<void> BrokerLifecycle::report_lost_records(std::vector<Uuid> directories) {
+  for (const Uuid& directory : directories) substitutes_[directory] = shard_.random().uuid();
+  amendment_ = Amendment::kSubstitutes;
+  send_soon();
+  co_await amended_.wait();
+}
+
+runtime::Task<void> BrokerLifecycle::amend_directories() {
+  if (amendment_ == Amendment::kSubstitutes && co_await send_amendment(true)) amendment_ = Amendment::kOwnIds;
+  // A delayed copy of the first amendment can overtake the second.
+  const BrokerRegistration* own = metadata_.image()->cluster().broker(config_.broker_id);
+  const bool has_substitutes =
+      own != nullptr && own->epoch == broker_epoch_ && std::ranges::any_of(substitutes_, [own](const auto& each) {
+        return std::ranges::contains(own->directories, each.second);
+      });
+  if (amendment_ == Amendment::kNone && has_substitutes) amendment_ = Amendment::kOwnIds;
+  if (amendment_ != Amendment::kOwnIds || !co_await send_amendment(false)) co_return;
+  amendment_ = Amendment::kNone;
+  amended_.set();
+}
+
+runtime::Task<bool> BrokerLifecycle::send_amendment(bool with_substitutes) {
+  auto request = registration_of(config_);
+  for (const Uuid& directory : offline_) std::erase(request.log_dirs, directory);
+  for (Uuid& directory : request.log_dirs) {
+    if (with_substitutes && substitutes_.contains(directory)) directory = substitutes_.at(directory);
+  }
+  ControllerRequestContext context;
+  context.api_version = protocol::BrokerRegistrationRequest::kMaxVersion;
+  auto sent = channel_.send(request, std::move(context));
+  const auto response = co_await std::move(sent);
+  co_return response && response->error_code == 0;
+}
+
 void BrokerLifecycle::set_ready() {
   ready_ = true;
   send_soon();
@@ -113,11 +147,13 @@ runtime::Task<void> BrokerLifecycle::run([[maybe_unused]] runtime::Gate::Pass pa
   registered_ = co_await register_broker();
   while (registered_ && !stopped_) {
     send_now_ = false;
+    if (!substitutes_.empty()) co_await amend_directories();
     const runtime::Duration next = co_await heartbeat();
     co_await pause(next);
   }
   if (registered_ && state_ == BrokerState::kStarting) registered_ = fail(Errc::kClosed, "The broker was stopped.");
   caught_up_.set();
+  amended_.set();
   unfenced_.set();
   may_leave_.set();
 }
@@ -223,6 +259,7 @@ void BrokerLifecycle::give_up() {
   if (broker_epoch_ < 0) stopped_ = true;
   if (pausing_ != nullptr) pausing_->stop();
   caught_up_.set();
+  amended_.set();
   unfenced_.set();
 }
 

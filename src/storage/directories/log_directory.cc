@@ -130,6 +130,7 @@ class LogDirectory::State {
   StartReserve start_reserve;
   std::unique_ptr<runtime::FileLock> lock;
   std::optional<MetaProperties> meta;
+  std::optional<Incarnations> incarnations;
   bool clean = false;
   std::shared_ptr<const JournalContents> journal;
   std::int64_t broker_epoch = -1;
@@ -170,6 +171,9 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path
   } else if (meta.error().code != Errc::kNotFound) {
     return fail(meta.error());
   }
+  if (const auto text = runtime::read_file(files, runtime::join_path(path, kIncarnationsFile), 1U << 16U)) {
+    state->incarnations = parse_incarnations(*text).value_or(Incarnations{});
+  }
   const auto marker = runtime::read_file(files, runtime::join_path(path, kCleanMarkerFile), 1U << 16U);
   state->clean = marker.has_value();
   if (marker) state->broker_epoch = parse_clean_marker(*marker);
@@ -195,6 +199,27 @@ Uuid LogDirectory::id() const {
 
 bool LogDirectory::had_clean_shutdown() const { return state_->clean; }
 std::int64_t LogDirectory::previous_broker_epoch() const { return state_->broker_epoch; }
+
+const std::optional<Incarnations>& LogDirectory::incarnations() const { return state_->incarnations; }
+
+runtime::Task<void> LogDirectory::write_incarnations(Incarnations incarnations) {
+  State* state = state_.get();
+  const std::string text = format_incarnations(incarnations);
+  state->incarnations = std::move(incarnations);
+  if (offline()) co_return;
+  const auto written = co_await runtime::run_on(state->commit_log.background(), [state, &text] {
+    return state->write_whatever_happens(runtime::join_path(state->path, kIncarnationsFile), text);
+  });
+  if (written) co_return;
+  log::warn("storage", "{}", written.error().message);
+  if (written.error().code == Errc::kIo) state->commit_log.report_failure(written.error());
+}
+
+runtime::Task<void> LogDirectory::set_lost_records(bool has_lost_records) {
+  Incarnations next = state_->incarnations.value_or(Incarnations{});
+  if (std::exchange(next.has_lost_records, has_lost_records) == has_lost_records) co_return;
+  co_await write_incarnations(std::move(next));
+}
 
 std::shared_ptr<const JournalContents> LogDirectory::journal() const { return state_->journal; }
 

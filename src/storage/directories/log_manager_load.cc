@@ -109,6 +109,23 @@ void LogManager::State::find_missing_logs(std::size_t index, const FoundList& fo
   }
 }
 
+// A checkpointed high watermark without a log, also after a crash. The entry of a deleted log stays for a few seconds.
+void LogManager::State::find_lost_replicas(const Scanned& all, const LoadOptions& options) {
+  const auto name = [](const auto& found) -> const TopicPartition& { return found->partition; };
+  for (std::size_t i = 0; i < slots.size() && options.directory_of; ++i) {
+    for (const auto& [partition, high_watermark] : checkpoints[i].high_watermarks) {
+      if (high_watermark == Offset(0) || std::ranges::binary_search(all.found, partition, {}, name)) continue;
+      if (options.directory_of(partition) != slots[i]->directory->id()) continue;
+      const std::string prefix = partition_directory_name(partition) + ".";
+      const auto is_deleted = [&prefix](const auto& log) { return name_in(log.second).starts_with(prefix); };
+      if (std::ranges::any_of(all.deleted, is_deleted)) continue;
+      log::warn("storage", "{} has lost {}, which had committed records up to offset {}", slots[i]->directory->path(),
+                partition_directory_name(partition), high_watermark.value());
+      slots[i]->has_lost_records.store(true);
+    }
+  }
+}
+
 // Segments of an unchanged directory are not examined here: their logs keep their end offsets, and reads find the rest.
 void LogManager::State::compare_with_summary(Found& found) {
   if (found.written_down == nullptr) return;
@@ -307,8 +324,10 @@ Result<LogManager::State::FoundList> LogManager::State::drop_strays(FoundList fo
   FoundList unidentified;
   for (auto& each : found) {
     // Records that survived a power loss without their topic id were never committed, and may be a deleted topic's.
+    const bool was_flushed = !each->topic_id && each->high_watermark > Offset(0) && options.config_for &&
+                             options.config_for(each->partition.topic).flush_before_ack();
     const bool is_anonymous = !each->topic_id && each->bytes_to_recover > 0 && each->recovery_point == Offset(0) &&
-                              partition_metadata_is_incomplete(shards.at(0).files(), each->path);
+                              !was_flushed && partition_metadata_is_incomplete(shards.at(0).files(), each->path);
     if (!options.is_stray || (!is_anonymous && !options.is_stray(each->partition, each->topic_id))) {
       // A directory without a topic id waits for who knows it: get_or_create() opens it on the right shard.
       FoundList& list = each->topic_id ? kept : unidentified;
@@ -360,6 +379,8 @@ LogSetup LogManager::State::setup_for(Found& found, const LogConfig& log_config,
                  .cleaned_end = found.cleaned_end,
                  .checkpointed_in = found.slot->directory,
                  .producer_id_expiration_ms = config.producer_id_expiration_ms};
+  setup.is_replicated = options.directory_of && options.directory_of(found.partition).has_value();
+  if (found.written_down != nullptr && !setup.summary) setup.files_at_stop = found.written_down->files;
   setup.on_recovered_bytes = [this, progress, &options](std::uint64_t bytes) {
     progress->bytes_recovered.fetch_add(bytes, std::memory_order_relaxed);
     if (shards.at(0).executor().is_current()) report(*progress, options, false);
@@ -536,6 +557,7 @@ runtime::Task<Result<>> LogManager::State::report_until(State* self, const LoadO
 runtime::Task<Result<>> LogManager::State::load(State* self, LoadOptions options) {
   if (!self->scanned) DOHLE_CO_TRY(co_await scan(self));
   DOHLE_CO_TRY(self->settle_moves(*self->scanned));
+  self->find_lost_replicas(*self->scanned, options);
   DOHLE_CO_ASSIGN(auto found, co_await identify(self, std::move(self->scanned->found)));
   self->scanned.reset();
   DOHLE_CO_ASSIGN(found, self->drop_strays(std::move(found), options));
@@ -577,6 +599,10 @@ runtime::Task<Result<>> LogManager::State::load(State* self, LoadOptions options
   loaded.stop();
   self->summaries.clear();
   static_cast<void>(co_await std::move(watching));
+  // Before the checkpoints, which are the evidence, are lowered.
+  for (const auto& slot : self->slots) {
+    if (slot->has_lost_records.load()) co_await slot->directory->set_lost_records(true);
+  }
   for (auto& result : results) DOHLE_CO_TRY(result);
   self->report(progress, options, true);
   self->checkpoints.clear();

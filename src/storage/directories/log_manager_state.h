@@ -100,6 +100,7 @@ class LogManager::State {
   [[nodiscard]] Result<> scan_directory(std::size_t index, Scanned& into);
   void add_checkpoints(std::size_t index, const FoundList& found) const;
   void find_missing_logs(std::size_t index, const FoundList& found);
+  void find_lost_replicas(const Scanned& all, const LoadOptions& options);
   void compare_with_summary(Found& found);
   [[nodiscard]] static runtime::Task<Result<FoundList>> identify(State* self, FoundList found);
   [[nodiscard]] static runtime::Task<Result<FoundList>> identify_here(const State* self, FoundList part);

@@ -173,6 +173,7 @@ runtime::Task<std::vector<Result<>>> ShardLogsImpl::load_waiting(DirectorySlot& 
 
 Result<> ShardLogsImpl::take_in(DirectorySlot& slot, Log::Opened opened) {
   if (!opened) return fail(opened.error());
+  if ((*opened)->has_lost_records()) slot.has_lost_records.store(true);
   slot.logs.fetch_add(1);
   add(slot, std::move(*opened));
   return {};
@@ -257,7 +258,7 @@ Result<std::unique_ptr<Log>> ShardLogsImpl::open_unmanaged(LogDirectory& directo
 
 void ShardLogsImpl::start() {
   last_retention_ms_ = shard_.clock().now().ms();
-  last_expiry_ms_ = last_retention_ms_;
+  last_expiry_ms_ = file_round_ms_ = last_retention_ms_;
   runtime::spawn(housekeeping(this));
   if (config_.cleaner.enabled) runtime::spawn(keep_clean(this));
   if (config_.scan.bytes_per_second > 0) runtime::spawn(keep_scanning(this));
@@ -279,6 +280,7 @@ void ShardLogsImpl::tick() {
     managed.log->write_left_behind();
   }
   remove_due_directories(now_ms);
+  start_file_checks(now_ms);
   if (now_ms - last_retention_ms_ >= config_.retention_check_interval_ms) {
     last_retention_ms_ = now_ms;
     if (!std::exchange(retention_running_, true)) runtime::spawn(run_retention(this, wall_ms));

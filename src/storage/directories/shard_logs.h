@@ -30,6 +30,7 @@ struct DirectorySlot {
   LogDirectory* directory = nullptr;
   std::atomic<std::size_t> logs{0};
   std::atomic<bool> has_unopened{false};     // some had no room to be opened
+  std::atomic<bool> has_lost_records{false};  // found by the load
   std::atomic<bool> closed_unsynced{false};  // some logs were, at a clean stop
   bool recovery_points_damaged = false;      // set before any log is opened
   std::shared_ptr<TruncatedFiles> truncated;  // shared with work on the background thread
@@ -131,6 +132,9 @@ class ShardLogsImpl final : public ShardLogs {
   [[nodiscard]] static runtime::Task<void> fit_file(ShardLogsImpl* self, TopicPartition partition);
   void flush_due(Managed& managed, std::int64_t now_ms);
   [[nodiscard]] static runtime::Task<void> run_retention(ShardLogsImpl* self, std::int64_t wall_ms);
+  // shard_file_checks.cc
+  void start_file_checks(std::int64_t now_ms);
+  [[nodiscard]] static runtime::Task<void> check_files(ShardLogsImpl* self, std::vector<TopicPartition> due);
   // shard_cleaner.cc
   [[nodiscard]] static runtime::Task<void> keep_clean(ShardLogsImpl* self);
   [[nodiscard]] static runtime::Task<std::optional<TopicPartition>> find_dirtiest(ShardLogsImpl* self);
@@ -181,6 +185,9 @@ class ShardLogsImpl final : public ShardLogs {
   std::set<TopicPartition> not_cleaned_;                 // what failed is tried again in the next round
   std::int64_t last_retention_ms_ = 0;
   bool retention_running_ = false;
+  bool file_checks_running_ = false;
+  std::int64_t file_round_ms_ = 0;              // when the last round over all logs began
+  std::optional<TopicPartition> file_round_at_;  // the last log that it checked, while it lasts
   std::int64_t last_expiry_ms_ = 0;
   runtime::StopSource stop_;
   runtime::Gate gate_;

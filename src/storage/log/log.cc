@@ -143,6 +143,7 @@ runtime::Task<std::vector<Log::Opened>> Log::open_waiting(std::vector<LogSetup> 
 
 void Log::note_recovery_synced() { state_->note_recovery_synced(); }
 bool Log::is_behind_checkpoints() const { return state_->is_behind_checkpoints(); }
+bool Log::has_lost_records() const { return state_->has_lost_records; }
 runtime::Task<Result<>> Log::lower_checkpoints() { return state_->lower_checkpoints(); }
 
 const TopicPartition& Log::partition() const { return state_->setup.partition; }

@@ -1,7 +1,6 @@
 // Batches that have rotted, as a start meets them. What was durable is never cut: it stays where it is, the log says
 // where, a fetch of it fails, and the log goes on behind it.
 #include <algorithm>
-#include <set>
 
 #include <base/log.h>
 #include <base/mark.h>
@@ -43,34 +42,6 @@ Result<bool> LogLoader::pass_damage(const Segment& segment, BatchFileReader& rea
              damage.next.value(), damage.at, reader.position() - damage.at);
   if (!more) rotten_tail_ = RottenTail{segment.base(), std::max(durable_before(), damage.next.next())};
   return true;
-}
-
-// Indexes without a log file, at the start of a gap between two segments: the segment was removed by somebody else. As
-// an empty file it has lost its tail, and is repaired like a short one. Compaction leaves such indexes when it crashes.
-Result<> LogLoader::recreate_missing_segments(const Entries& entries, std::map<Offset, SegmentSizes>& sizes) {
-  if (log_.config.cleanup_compact) return {};
-  std::set<Offset> orphans;
-  for (const auto& entry : entries) {
-    const auto base = offset_in_name(entry.name, kTimeIndexSuffix);
-    if (base && entry.size > 0 && !sizes.contains(*base)) orphans.insert(*base);
-  }
-  auto& files = log_.services.files;
-  const auto path_of = [this](Offset base) { return runtime::join_path(log_.path, file_name(base, kLogSuffix)); };
-  for (const Offset base : orphans) {
-    const auto after = sizes.upper_bound(base);
-    if (after == sizes.begin() || after == sizes.end() || base >= durable_before()) continue;
-    const auto& [previous, previous_sizes] = *std::prev(after);
-    DOHLE_ASSIGN(const auto file, files.open(path_of(previous), runtime::OpenMode::kRead));
-    BatchHeaderScanner scanner(file, 0, previous_sizes.log);
-    Offset end = previous;
-    for (auto batch = scanner.next(); batch && *batch; batch = scanner.next()) end = (*batch)->last_offset.next();
-    if (end > base) continue;  // left by a truncation
-    log::error("storage", "{} is missing", path_of(base));
-    DOHLE_TRY(files.open(path_of(base), runtime::OpenMode::kTruncate));
-    log_.unsynced.directory = true;
-    sizes[base].log = 0;
-  }
-  return {};
 }
 
 std::optional<Offset> LogLoader::base_after(const Segment& segment) const {
@@ -181,7 +152,7 @@ Result<Offset> LogLoader::read_log_end() {
     DOHLE_ASSIGN(const SoundEnd sound, sound_end(last));
     end = end_by_witnesses(sound, last.base());
     if (end == sound.next) return end;
-    if (end > sound.next && !sound.damaged && !log_.config.cleanup_compact) {
+    if (end > sound.next && !sound.damaged && (setup_.is_replicated || !log_.config.cleanup_compact)) {
       DOHLE_TRY(last.note_missing_tail(end));
       DOHLE_TRY(last.seal());
     }

@@ -24,6 +24,14 @@ bool is_temporary(const runtime::DirectoryEntry& entry) {
          entry.name.ends_with(kSwapSuffix);
 }
 
+std::map<Offset, SegmentSizes> log_file_sizes(const std::vector<runtime::DirectoryEntry>& entries) {
+  std::map<Offset, SegmentSizes> sizes;
+  for (const auto& entry : entries) {
+    if (const auto base = offset_in_name(entry.name, kLogSuffix)) sizes[*base].log = entry.size;
+  }
+  return sizes;
+}
+
 bool missing_or_damaged(const Error& error) { return error.code == Errc::kNotFound || error.code == Errc::kCorrupt; }
 
 }  // namespace
@@ -53,7 +61,9 @@ Result<> LogLoader::load() {
   log_.metadata_written = on_disk.has_value();
   DOHLE_TRY(load_files(setup_.summary ? setup_.summary->files : *setup_.entries));
   setup_.entries.reset();
+  DOHLE_TRY(find_short_segments());
   DOHLE_TRY(settle_offsets());
+  find_lost_end();
   DOHLE_TRY(settle_producers());
   DOHLE_TRY(settle_recovered());
   log_.collect_damage();
@@ -81,7 +91,7 @@ Result<> LogLoader::load_whole_files(const std::vector<runtime::DirectoryEntry>&
     log_.snapshots.add_existing(*offset);
     if (setup_.had_clean_shutdown && entry.size == kEmptyProducerSnapshotBytes) log_.snapshots.note_empty(*offset);
   }
-  DOHLE_TRY(load_epochs());
+  DOHLE_TRY(load_epochs(entries));
   DOHLE_TRY(load_segments(entries));
   return setup_.had_clean_shutdown ? Result<>{} : recover_from_recovery_point();
 }
@@ -142,7 +152,7 @@ Result<> LogLoader::finish_swaps(const std::vector<runtime::DirectoryEntry>& ent
   return {};
 }
 
-Result<> LogLoader::load_epochs() {
+Result<> LogLoader::load_epochs(const Entries& files) {
   if (setup_.summary) {
     log_.epochs = LeaderEpochCache(setup_.summary->epochs);
     epochs_on_disk_ = setup_.summary->epochs;
@@ -150,9 +160,11 @@ Result<> LogLoader::load_epochs() {
   }
   const auto text = runtime::read_file(log_.services.files, runtime::join_path(log_.path, kLeaderEpochFile));
   if (!text && text.error().code != Errc::kNotFound) return fail(text.error());
-  if (!text) return {};
-  const auto entries = parse_epoch_checkpoint(*text);
-  const bool torn = text->empty() && !setup_.had_clean_shutdown;
+  // Without its epochs a replica could not detect where its log diverges from another.
+  const auto has_batches = [](const auto& file) { return file.size > 0 && file.name.ends_with(kLogSuffix); };
+  if (!text && !(setup_.is_replicated && std::ranges::any_of(files, has_batches))) return {};
+  const auto entries = parse_epoch_checkpoint(text.value_or(""));
+  const bool torn = !text || (text->empty() && (!setup_.had_clean_shutdown || setup_.is_replicated));
   if (entries && !torn) {
     log_.epochs = LeaderEpochCache(*entries);
     epochs_on_disk_ = log_.epochs.entries();
@@ -161,7 +173,7 @@ Result<> LogLoader::load_epochs() {
   // Every batch carries its epoch: reading the log again restores the checkpoint.
   DOHLE_MARK("storage.epochs_rebuilt");
   log::warn("storage", "{}/{}: {}; rebuilding it from the log", log_.path, kLeaderEpochFile,
-            torn ? "the file is empty" : entries.error().message);
+            torn ? "the file is missing or empty" : entries.error().message);
   setup_.had_clean_shutdown = false;
   setup_.recovery_point = Offset(0);
   log_.epochs.set_unwritten(true);
@@ -169,11 +181,16 @@ Result<> LogLoader::load_epochs() {
 }
 
 Result<> LogLoader::load_segments(const std::vector<runtime::DirectoryEntry>& entries) {
-  std::map<Offset, SegmentSizes> sizes;
-  for (const auto& entry : entries) {
-    if (const auto base = offset_in_name(entry.name, kLogSuffix)) sizes[*base].log = entry.size;
-  }
-  DOHLE_TRY(recreate_missing_segments(entries, sizes));
+  auto sizes = log_file_sizes(entries);
+  load_segment_list(sizes);
+  DOHLE_ASSIGN(const bool has_created, recreate_missing_segments(entries, sizes));
+  if (!has_created) return open_segments(entries, std::move(sizes));
+  setup_.summary.reset();
+  DOHLE_ASSIGN(const auto all, log_.services.files.list(log_.path, begins_with_an_offset));
+  return open_segments(all, log_file_sizes(all));
+}
+
+Result<> LogLoader::open_segments(const Entries& entries, std::map<Offset, SegmentSizes> sizes) {
   for (const auto& entry : entries) {
     for (const auto suffix : {kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix}) {
       const auto base = offset_in_name(entry.name, suffix);
@@ -195,9 +212,11 @@ Result<> LogLoader::load_segments(const std::vector<runtime::DirectoryEntry>& en
   for (const auto& [base, of_files] : sizes) {
     DOHLE_ASSIGN(auto opened, Segment::open(log_.segment_setup(base), of_files));
     Segment& segment = log_.segments.add(std::move(opened));
-    auto indexes = segment.load_indexes(of_files, !setup_.had_clean_shutdown);
-    if (indexes) continue;
-    if (!missing_or_damaged(indexes.error())) return indexes;
+    const bool may_be_stub = of_files.log == 0 && of_files.offset_index == OffsetIndex::kEntryBytes;
+    auto indexes = segment.load_indexes(of_files, !setup_.had_clean_shutdown && !may_be_stub);
+    if (segment.is_stub()) segment.note_skipped_damage();
+    if (indexes && !has_lost_transaction_index(base, of_files)) continue;
+    if (!indexes && !missing_or_damaged(indexes.error())) return indexes;
     damaged.push_back(base);
   }
   const Offset recovered_anyway = setup_.had_clean_shutdown || log_.segments.empty()
@@ -351,6 +370,10 @@ Result<> LogLoader::recover_from_recovery_point() {
     const bool hole = segment.base() > next && next >= durable_before();
     if (segment.base() < next || (hole && setup_.cut_at_holes && !log_.config.cleanup_compact)) break;
     if (hole && !log_.unverified_gap) log_.unverified_gap = next;
+    if (segment.is_stub() && good + 1 < unflushed.size()) {
+      pass_stub(segment, next);
+      continue;
+    }
     // Snapshots above an unverified segment may tell of records that are not there. That of a clean stop often stays:
     // in many logs nothing was written since.
     const bool may_stay = &segment == &log_.segments.active() && setup_.synced_together;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "log/log_state.h"
@@ -26,9 +27,23 @@ class LogLoader {
   [[nodiscard]] Result<> load_whole_files(const Entries& entries);
   [[nodiscard]] Result<> clean_temporary_files(const Entries& entries);
   [[nodiscard]] Result<> finish_swaps(const Entries& entries);
-  [[nodiscard]] Result<> load_epochs();
+  [[nodiscard]] Result<> load_epochs(const Entries& entries);
   [[nodiscard]] Result<> load_segments(const Entries& entries);
-  [[nodiscard]] Result<> recreate_missing_segments(const Entries& entries, std::map<Offset, SegmentSizes>& sizes);
+  [[nodiscard]] Result<> open_segments(const Entries& entries, std::map<Offset, SegmentSizes> sizes);
+
+  // log_missing_segments.cc
+  void load_segment_list(const std::map<Offset, SegmentSizes>& sizes);
+  [[nodiscard]] bool has_lost_transaction_index(Offset base, const SegmentSizes& sizes) const;
+  [[nodiscard]] std::set<Offset> find_absent_segments(const Entries& entries,
+                                                      const std::map<Offset, SegmentSizes>& sizes) const;
+  [[nodiscard]] Offset expected_log_start() const;
+  [[nodiscard]] Result<Offset> scan_segment_end(Offset base, std::uint64_t size) const;
+  [[nodiscard]] Result<bool> recreate_missing_segments(const Entries& entries,
+                                                       const std::map<Offset, SegmentSizes>& sizes);
+  [[nodiscard]] Result<> create_stub(Offset base, std::optional<Offset> end) const;
+  void pass_stub(const Segment& stub, Offset& next);
+  [[nodiscard]] Result<> find_short_segments();
+  void find_lost_end();
 
   // Recovery.
   [[nodiscard]] Result<> recover_from_recovery_point();
@@ -79,6 +94,12 @@ class LogLoader {
     Offset end;
   };
   std::optional<RottenTail> rotten_tail_;
+  // The sizes that the files of each segment had, according to a clean stop or .dohle-segments.
+  struct ListedSizes {
+    std::uint64_t log = 0;
+    std::uint64_t transaction_index = 0;
+  };
+  std::map<Offset, ListedSizes> listed_;
 };
 
 }  // namespace dohle::storage

@@ -105,6 +105,16 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints();
   [[nodiscard]] runtime::Task<Result<>> erase_from_journal();
 
+  // log_file_check.cc
+  struct SegmentLayout {
+    std::size_t count = 1;
+    std::uint64_t closed_bytes = 0;
+    Offset durable_end{0};  // of the closed segments
+    friend bool operator==(const SegmentLayout&, const SegmentLayout&) = default;
+  };
+  [[nodiscard]] SegmentLayout segment_layout();
+  [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
+
   // log_cut.cc
   [[nodiscard]] Result<bool> truncate_to(Offset offset);
   [[nodiscard]] runtime::Task<Result<bool>> truncate_to_waiting(Offset offset, std::function<bool()> still_wanted);
@@ -166,6 +176,8 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   std::uint64_t looks = 0;       // at whether records are in the page cache
   std::string told_damage;
   SuspectSegments suspects;
+  SegmentLayout listed_layout;    // at the last check_files()
+  bool has_lost_records = false;  // see Log
   runtime::Mutex rewriting;  // held by the cleaner or a repair: they use the same temporary files
 
   // log.cc: makes the segments suspect in which a start skipped damage.
@@ -177,6 +189,11 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // log.cc
   [[nodiscard]] std::int64_t draw_roll_jitter();
   [[nodiscard]] Result<> read_end_once();
+
+  // log_file_check.cc
+  [[nodiscard]] std::vector<ExpectedFile> expected_files(bool with_descriptors);
+  [[nodiscard]] std::vector<runtime::DirectoryEntry> segment_list();
+  [[nodiscard]] runtime::Task<Result<>> restore_files(std::function<bool()> is_current);
 
   // log_append.cc
   [[nodiscard]] Result<> check_given(Append& append) const;

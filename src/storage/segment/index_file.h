@@ -26,6 +26,7 @@ class IndexFile {
 
   [[nodiscard]] std::size_t entries() const { return entries_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return entries_ * entry_bytes_; }
+  [[nodiscard]] std::uint64_t written_bytes() const { return written() * entry_bytes_; }
   // In memory.
   void append(Bytes entry);
   // Entries from `n` on, as many as fit into `into` and lie together: at least one. Says how many.

@@ -50,6 +50,8 @@ class LazyFile {
   [[nodiscard]] Result<runtime::FileRef> get(bool create = false);
   // With a probe, kWouldBlock instead of opening.
   [[nodiscard]] Result<runtime::FileRef> get(Probe probe);
+  // Null while it is closed.
+  [[nodiscard]] const runtime::FileRef& if_open() const { return file_; }
   // Open already, or for whoever opens it elsewhere and then hands it to adopt().
   [[nodiscard]] WorkFile for_work();
   void adopt(const runtime::FileRef& file);

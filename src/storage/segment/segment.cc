@@ -303,6 +303,34 @@ Result<> Segment::note_missing_tail(Offset end) {
   return {};
 }
 
+bool Segment::is_stub() {
+  if (size_ > 0 || index_.file().entries() != 1) return false;
+  const auto entry = index_.last();
+  return entry && entry->position == 0;
+}
+
+void Segment::list_files(std::vector<ExpectedFile>& into, bool with_descriptors) {
+  const auto add = [&](const LazyFile& file, std::uint64_t size) {
+    into.push_back(
+        {.path = file.path(), .min_size = size, .segment = base_, .open = with_descriptors ? file.if_open() : nullptr});
+  };
+  add(log_, size_);
+  add(index_.file().lazy(), index_.file().written_bytes());
+  add(time_index_.file().lazy(), time_index_.file().written_bytes());
+  if (txn_index_.written_bytes() > 0) add(txn_index_.lazy(), txn_index_.written_bytes());
+}
+
+Result<> Segment::reopen(const ExpectedFile& file) {
+  for (LazyFile* each : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
+    if (each->path() == file.path) each->drop();
+  }
+  if (file.is_restored()) return {};
+  if (file.path == index_.file().path()) return index_.file().reset();
+  if (file.path == time_index_.file().path()) return time_index_.reset();
+  if (file.path == txn_index_.lazy().path()) return txn_index_.write_again();
+  return {};
+}
+
 Result<TimeEntry> Segment::max_timestamp(Probe probe) {
   if (!max_timestamp_) {
     DOHLE_ASSIGN(max_timestamp_, time_index_.last(probe));

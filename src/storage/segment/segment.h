@@ -43,6 +43,17 @@ struct SegmentSizes {
   bool transaction_index = false;
 };
 
+// A file that a running log relies on.
+struct ExpectedFile {
+  std::string path;
+  std::uint64_t min_size = 0;
+  Offset segment = kNoOffset;  // none: it belongs to the whole log
+  runtime::FileRef open;       // null unless it is open
+  bool is_missing = false;
+  bool is_recreated = false;
+  [[nodiscard]] bool is_restored() const { return is_recreated && open != nullptr; }
+};
+
 // What an append is about to bring, as far as rolling is concerned.
 struct RollQuestion {
   std::uint64_t bytes = 0;
@@ -94,6 +105,12 @@ class Segment {
   [[nodiscard]] Result<> check_tail(Offset limit, Probe probe);
   // Adds an index entry from which check_tail() learns, also after a restart, that batches up to `end` are missing.
   [[nodiscard]] Result<> note_missing_tail(Offset end);
+  // It stands for a segment that has lost all its batches: it is empty, and its offset index has one entry, for
+  // position 0. No append makes such an entry.
+  [[nodiscard]] bool is_stub();
+  void list_files(std::vector<ExpectedFile>& into, bool with_descriptors);
+  // One of those was found missing or short. An index whose content is lost is emptied, or written again from memory.
+  [[nodiscard]] Result<> reopen(const ExpectedFile& file);
   // The largest timestamp and its batch's last offset; (-1, base) when there is none.
   [[nodiscard]] Result<TimeEntry> max_timestamp(Probe probe = nullptr);
   // For retention: the file's time of change when no record has a timestamp.

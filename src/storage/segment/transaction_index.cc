@@ -93,6 +93,11 @@ Result<> TransactionIndex::truncate_to(Offset offset) {
   return {};
 }
 
+Result<> TransactionIndex::write_again() {
+  unwritten_ = entries_.size();
+  return flush();
+}
+
 Result<> TransactionIndex::reset() {
   entries_.clear();
   unwritten_ = 0;

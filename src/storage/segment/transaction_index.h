@@ -37,6 +37,9 @@ class TransactionIndex {
   // Drops transactions whose marker is at or above `offset`.
   [[nodiscard]] Result<> truncate_to(Offset offset);
   [[nodiscard]] Result<> reset();
+  // For a file that has lost its content.
+  [[nodiscard]] Result<> write_again();
+  [[nodiscard]] std::uint64_t written_bytes() const { return (entries_.size() - unwritten_) * kEntryBytes; }
   [[nodiscard]] bool exists() const { return exists_; }
   [[nodiscard]] LazyFile& lazy() { return file_; }
   [[nodiscard]] const LazyFile& lazy() const { return file_; }

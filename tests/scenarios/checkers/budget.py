@@ -7,7 +7,7 @@ import collections
 import copy
 
 # These compare what was acknowledged or read with what is there later.
-DURABILITY = {'C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C8', 'C9', 'C12', 'C21'}
+DURABILITY = {'C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C8', 'C9', 'C12', 'C21', 'C22'}
 
 
 def budget_of(history):

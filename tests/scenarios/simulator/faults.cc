@@ -57,7 +57,7 @@ std::unique_ptr<Fault> make_fault(Simulation& simulation, const Line& line) {
   for (auto* const make : {make_process_fault, make_disk_fault, make_rot_fault, make_file_loss_fault, make_network_fault, make_link_fault}) {
     if (auto made = make(simulation, line)) return made;
   }
-  return nullptr;
+  return make_restore_fault(simulation, line);
 }
 
 }  // namespace dohle::scenarios

@@ -56,6 +56,7 @@ class Fault {
 [[nodiscard]] std::unique_ptr<Fault> make_disk_fault(Simulation& simulation, const Line& line);
 [[nodiscard]] std::unique_ptr<Fault> make_rot_fault(Simulation& simulation, const Line& line);
 [[nodiscard]] std::unique_ptr<Fault> make_file_loss_fault(Simulation& simulation, const Line& line);
+[[nodiscard]] std::unique_ptr<Fault> make_restore_fault(Simulation& simulation, const Line& line);
 [[nodiscard]] std::unique_ptr<Fault> make_network_fault(Simulation& simulation, const Line& line);
 [[nodiscard]] std::unique_ptr<Fault> make_link_fault(Simulation& simulation, const Line& line);
 

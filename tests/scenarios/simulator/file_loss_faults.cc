@@ -1,7 +1,10 @@
-// Faults that destroy files of one replica while its node is down: what a file system check or an operator leaves.
+// lose: files of one replica are removed or shortened, as by a file system check or an operator.
 //
-// - lose: the node is killed or stopped (`stop`). Then a segment of a partition whose path contains `path` is cut
-//   short, at or inside a batch, or its log file is removed, or the partition's directory is (`what`).
+// - stop=kill|clean|none: how the node ends first, for `down` seconds. With `none` it keeps running.
+// - path: a part of the path of the partition's directory.
+// - what: `tail` shortens a segment, at or inside a batch; `segment` removes its log file, `segment_files` all its
+//   files, `oldest` those of the first segment; `directory` removes the partition's directory; `other` removes or
+//   shortens any other file in it, and `checkpoint` one of the log directory's own files.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -22,11 +25,9 @@ class FileLoss final : public Fault {
     simulation().draw_node();
     SimNode& node = simulation().node();
     const auto down = std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(draw("down", "1")));
-    if (arguments().choose(simulation().random(), "stop", "kill|clean") == "kill") {
-      node.kill(down);
-    } else {
-      node.restart(down);
-    }
+    const std::string stop = arguments().choose(simulation().random(), "stop", "kill|clean");
+    if (stop == "none") return destroy(node);
+    stop == "kill" ? node.kill(down) : node.restart(down);
     is_pending_ = true;
     destroy_when_down(node);
   }
@@ -48,28 +49,55 @@ class FileLoss final : public Fault {
       return !file.ends_with(".log") || !file.contains(path) || file.find('.', file.find(path)) < file.rfind('/');
     });
     if (files.empty()) return;
-    const std::string file = files[random.below(files.size())];
+    std::string file = files[random.below(files.size())];
     const std::string directory = file.substr(0, file.rfind('/'));
+    const std::string what = arguments().choose(random, "what", "tail|tail|segment|directory");
+    if (what == "other") return destroy_other_file(node, directory);
+    if (what == "checkpoint") return destroy_other_file(node, directory.substr(0, directory.rfind('/')));
+    if (what == "oldest") {
+      file = *std::ranges::find_if(files, [&](const auto& one) { return one.starts_with(directory + "/"); });
+    }
     const auto batches = batches_of(disk.content(file).value_or(""));
     if (batches.empty()) return;
-    const std::string what = arguments().choose(random, "what", "tail|tail|segment|directory");
     const StoredBatch& first_lost = batches[what == "tail" ? random.below(batches.size()) : 0];
     bool is_lost = false;
     if (what == "tail") {
-      const auto opened = disk.open(file, runtime::OpenMode::kReadWrite);
-      is_lost = opened && (*opened)->truncate(first_lost.at + random.below(2) * random.below(kLeastBatch));
-    } else if (what == "segment") {
-      // Removing the oldest segment is how an operator frees space: the log then starts later, as in Kafka.
-      const auto oldest =
-          std::ranges::find_if(files, [&](const auto& one) { return one.starts_with(directory + "/"); });
-      is_lost = file != *oldest && disk.remove_file(file);
+      is_lost = shorten(node, file, first_lost.at + (random.below(2) * random.below(kLeastBatch)));
     } else {
-      is_lost = disk.remove_all(directory).has_value();
+      is_lost = disk.remove_all(what == "directory" ? directory : file).has_value();
     }
     if (!is_lost) return;
-    static_cast<void>(disk.sync_all("."));
+    if (what == "segment_files" || what == "oldest") {
+      for (const char* suffix : {".index", ".timeindex", ".txnindex", ".snapshot"}) {
+        static_cast<void>(disk.remove_file(file.substr(0, file.rfind('.')) + suffix));
+      }
+    }
+    if (!node.alive()) static_cast<void>(disk.sync_all("."));
     simulation().rotted_logs().insert(file);
     simulation().note("rot", damage_event(node, file, first_lost.first_offset, batches.back().last_offset));
+  }
+
+  // A node rejects a directory without its identity, and a partition.metadata that cannot be read: both need an operator.
+  void destroy_other_file(SimNode& node, const std::string& directory) {
+    auto& disk = node.machine().disk();
+    auto& random = simulation().random();
+    auto files = disk.files_below(directory);
+    std::erase_if(files, [&](const std::string& file) {
+      return file.rfind('/') != directory.size() || file.ends_with(".log") || file.ends_with("meta.properties") ||
+             file.ends_with(".lock");
+    });
+    if (files.empty()) return;
+    const std::string& file = files[random.below(files.size())];
+    const std::uint64_t size = disk.file_size(file).value_or(0);
+    const bool is_removed = size == 0 || file.ends_with("partition.metadata") || random.below(2) == 0;
+    if (is_removed ? !disk.remove_file(file) : !shorten(node, file, random.below(size))) return;
+    if (!node.alive()) static_cast<void>(disk.sync_all("."));
+    simulation().note("rot", sim::Json().field("file", file).field("of", node.address()));
+  }
+
+  static bool shorten(SimNode& node, const std::string& file, std::uint64_t size) {
+    const auto opened = node.machine().disk().open(file, runtime::OpenMode::kReadWrite);
+    return opened && (*opened)->truncate(size);
   }
 
   bool is_pending_ = false;

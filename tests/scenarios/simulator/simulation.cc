@@ -168,12 +168,14 @@ void Simulation::note_replicas() {
     auto& disk = node->machine().disk();
     std::map<std::string, std::string> batches;  // by the name of their directory, in whichever of log.dirs it lies
     std::map<std::string, LastValues> keys;
+    std::map<std::string, std::string> records;
     for (const auto& file : disk.files_below(".")) {  // in the order of their names, which is that of offsets
       if (!file.ends_with(".log")) continue;
       const std::string directory = file.substr(0, file.rfind('/'));
       const std::string name = directory.substr(directory.rfind('/') + 1);
       const std::string content = disk.content(file).value_or("");
       if (!name.starts_with("__")) keys[name].add_segment(as_bytes(content));
+      if (!name.starts_with("__")) list_records(content, records[name]);
       std::string& text = batches[name];
       for (const auto& batch : batches_of(content)) {
         text += fmt::format("{}[{},{},{},{}]", text.empty() ? "" : ",", batch.first_offset, batch.last_offset,
@@ -188,6 +190,7 @@ void Simulation::note_replicas() {
                             .field("of", node->address())
                             .raw("tp", partition_json({topic.name, partition}))
                             .raw("keys", keys[found->first].json())
+                            .raw("records", "[" + records[found->first] + "]")
                             .raw("batches", "[" + found->second + "]"));
       }
     }

@@ -1,5 +1,10 @@
 #include "stored_batches.h"
 
+#include <fmt/format.h>
+
+#include <records/reader.h>
+#include <sim/history.h>
+
 namespace dohle::scenarios {
 namespace {
 
@@ -30,6 +35,20 @@ std::vector<StoredBatch> batches_of(std::string_view log) {
     at = next;
   }
   return out;
+}
+
+void list_records(std::string_view log, std::string& out) {
+  records::BatchCursor cursor(as_bytes(log));
+  for (auto batch = cursor.next(); batch && *batch; batch = cursor.next()) {
+    if (!(*batch)->crc_ok() || (*batch)->is_control()) continue;
+    static_cast<void>(records::for_each(**batch, [&out](const records::RecordView& record) -> Result<> {
+      if (!record.value) return {};
+      const std::string_view value = as_text(*record.value);
+      out += fmt::format("{}[{},{}]", out.empty() ? "" : ",", record.offset.value(),
+                         sim::json_text(value.substr(0, value.find(':'))));
+      return {};
+    }));
+  }
 }
 
 }  // namespace dohle::scenarios

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -22,5 +23,7 @@ struct StoredBatch {
 
 // The whole batches of a log that nothing has happened to.
 [[nodiscard]] std::vector<StoredBatch> batches_of(std::string_view log);
+// Adds `[offset,name]` to the comma-separated `out` for each record with a value, in the batches that are valid.
+void list_records(std::string_view log, std::string& out);
 
 }  // namespace dohle::scenarios

@@ -5,8 +5,10 @@ incident that would exceed the budget is not drawn. So every acknowledged record
 """
 import dataclasses
 import random
+import re
 from collections.abc import Callable
 
+from . import damage
 from .cluster import Cluster
 
 # Shorter than any time-out; around the time-outs; longer than the bound of C17.
@@ -20,6 +22,7 @@ class Incident:
     rng: random.Random
     node: int
     seconds: float
+    at: float
 
     def between(self, low: float, high: float) -> float:
         return round(self.rng.uniform(low, high), 2)
@@ -165,18 +168,23 @@ FAULTS: dict[str, tuple[float, Callable[[Incident], str | None]]] = {
     'corrupt_disk': (1.3, corrupt_disk),
     'lost_files': (1, lost_files),
     'replaced_disk': (2, replaced_disk),
+    'damaged_files': (2, damage.damaged_files),
+    'restored_disk': (1, damage.restored_disk),
 }
 REPEATING_FAULTS = ('flapping_link',)
-DISK_FAULTS = ('full_disk', 'failed_disk', 'io_errors', 'corrupt_disk', 'lost_files')
+DISK_FAULTS = ('full_disk', 'failed_disk', 'io_errors', 'corrupt_disk', 'lost_files', 'damaged_files')
 
 
 def draw_incident(kind: str, cluster: Cluster, moments: list[float], rng: random.Random) -> tuple[list[str], float] | None:
     """Fault lines and the time at which they are over. Incidents gather around a few moments, so that they overlap."""
     seconds = round(rng.uniform(*rng.choices(DURATIONS_S, DURATION_WEIGHTS)[0]), 2)
     at = round(rng.choice(moments) + rng.choice((0.3, 1.0, 4.0)) * rng.random(), 2)
-    line = FAULTS[kind][1](Incident(cluster, rng, rng.choice(cluster.nodes), seconds))
+    line = FAULTS[kind][1](Incident(cluster, rng, rng.choice(cluster.nodes), seconds, at))
     if line is None:
         return None
+    if ' at=' in line:  # several faults, each at its own time
+        lines = [f'fault {part}' if ' at=' in part else f'fault {part} at={at}' for part in line.split(';')]
+        return lines, max(sum(map(float, re.findall(r' (?:at|down)=(\S+)', each))) for each in lines)
     lines = [f'fault {line} at={at}']
     elapsed = 0.0
     while kind in REPEATING_FAULTS and (elapsed := elapsed + rng.uniform(0.5, 6)) < seconds:

@@ -45,7 +45,7 @@ class Plan:
     def checks(self, kinds: set[str]) -> list[str]:
         checks = ['C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C9', 'C12', 'C13', 'C14', 'C15', 'C16', 'C19']
         if self.cluster.replicated:
-            checks += ['C11', 'C18']
+            checks += ['C11', 'C18', 'C22']
         if 'probe' in kinds and 'voter_changes' not in kinds:  # C17 knows the initial voters only
             checks.append('C17')
         if 'share' in kinds:

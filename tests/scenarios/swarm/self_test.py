@@ -35,12 +35,32 @@ class Draw(unittest.TestCase):
 
     def test_copies_are_destroyed_on_one_node_at_most(self):
         for drawn in PLANS:
-            kinds = 'rot|replace' if drawn.cluster.durable else 'rot|replace|power'
+            kinds = 'rot|replace|lose|restore' if drawn.cluster.durable else 'rot|replace|lose|restore|power'
             nodes = {int(node) for on in re.findall(rf'fault (?:{kinds}) on=(\S+)', drawn.text()) for node in on.split(',')}
             self.assertLessEqual(len(nodes), 1)
             if not drawn.cluster.replicated:
                 self.assertNotRegex(drawn.text(), r'fault rot|fault replace on=1 directories=\S*data')
                 self.assertTrue(drawn.cluster.durable or 'fault power' not in drawn.text())
+
+
+class SurvivingCopy(unittest.TestCase):
+    @staticmethod
+    def judge(*copies, events=()):
+        replicas = [event(200, 'world', 'replica', tp=T, of=node, records=records) for node, records in enumerate(copies)]
+        return judged('C22', budget(), ack('p1-1', 0), *events, *replicas)
+
+    def test_one_copy_is_enough(self):
+        self.assertFalse(self.judge([], [[0, 'p1-1']], []))
+        self.assertTrue(self.judge([], [], []))
+
+    def test_another_record_at_the_offset_is_no_copy(self):
+        self.assertTrue(self.judge([[0, 'p1-2']], [], []))
+
+    def test_a_record_that_was_read_is_committed(self):
+        self.assertTrue(self.judge([[0, 'p1-1']], events=[event(20, 'r', 'poll', tp=T, r=[[1, 'p1-2', 0]])]))
+
+    def test_delete_records_excuses_the_loss(self):
+        self.assertFalse(self.judge([], events=[event(20, 'a', 'trim', tp=T, o=1, end=1)]))
 
 
 class Budget(unittest.TestCase):

@@ -148,6 +148,10 @@ Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
     decision.response = existing->epoch;
     record.fenced = existing->fenced;
     record.in_controlled_shutdown = existing->in_controlled_shutdown;
+    // See BrokerLifecycle::report_lost_records().
+    if (existing->fenced && !std::ranges::is_permutation(existing->directories, record.log_dirs)) {
+      partitions_.broker_restarted(view, request.broker_id, true, record.log_dirs, decision.records);
+    }
   } else {
     partitions_.broker_restarted(view, request.broker_id, clean, record.log_dirs, decision.records);
     log::info(kModule, "Registering broker {} as incarnation {} with epoch {}, {}; {} partition(s) change.",

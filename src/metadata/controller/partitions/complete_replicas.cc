@@ -1,5 +1,6 @@
 #include <controller/partitions/complete_replicas.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -86,7 +87,11 @@ void CompleteReplicas::forget_lost_replicas(const MetadataImage& before, const M
     }
   }
   std::erase_if(complete_, [](const auto& entry) { return entry.second.empty(); });
-  if (now != nullptr && (old == nullptr || old->epoch != now->epoch)) find_lost_eligible_replicas(after, old, *now);
+  if (now == nullptr) return;
+  const auto is_new = [old](const Uuid& directory) { return !std::ranges::contains(old->directories, directory); };
+  if (old == nullptr || old->epoch != now->epoch || std::ranges::any_of(now->directories, is_new)) {
+    find_lost_eligible_replicas(after, old, *now);
+  }
 }
 
 void CompleteReplicas::find_lost_eligible_replicas(const MetadataImage& after, const BrokerRegistration* previous,

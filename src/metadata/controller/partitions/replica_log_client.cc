@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -84,11 +85,12 @@ runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_log_batch(st
   DOHLE_CO_ASSIGN(const auto flushes, read_flush_configs(broker, configs.message));
   const auto offsets_request = log_end_request(queries);
   DOHLE_CO_ASSIGN(const auto offsets, co_await peer->call(offsets_request, kLogQueryTimeout));
-  std::map<std::pair<std::string_view, std::int32_t>, std::pair<std::int64_t, std::int32_t>> ends;
+  std::map<std::pair<std::string_view, std::int32_t>, std::tuple<std::int64_t, std::int32_t, std::int64_t>> ends;
   for (const auto& topic : offsets.message.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != 0 || partition.offset < 0) continue;
-      ends[{topic.name.get(), partition.partition_index}] = {partition.offset, partition.leader_epoch};
+      ends[{topic.name.get(), partition.partition_index}] = {partition.offset, partition.leader_epoch,
+                                                             partition.timestamp};
     }
   }
   std::vector<std::optional<ReplicaLog>> out;
@@ -97,10 +99,12 @@ runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_log_batch(st
     const auto end = ends.find({query.topic, query.id.partition});
     const auto flush = flushes.find(query.topic);
     if (end == ends.end() || flush == flushes.end()) continue;
-    const auto [offset, epoch] = end->second;
+    const auto [offset, epoch, high_watermark] = end->second;
     log = ReplicaLog{.end_offset = offset, .last_epoch = std::nullopt, .flushes = flush->second};
     // Apache Kafka returns the current epoch. That one has no leader, so no record has it.
     if (epoch >= 0 && epoch < query.leader_epoch) log->last_epoch = epoch;
+    // In place of the timestamp, which is -1 from Apache Kafka.
+    if (high_watermark >= 0 && high_watermark <= offset) log->high_watermark = high_watermark;
   }
   co_return out;
 }

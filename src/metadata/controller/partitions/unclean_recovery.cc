@@ -13,18 +13,56 @@ namespace {
 // A witness had every committed record on disk when it stopped, so a crash took none of them.
 bool is_witness(const ReplicaState& replica) { return replica.was_complete && replica.log && replica.log->flushes; }
 
+// Whether `log` lacks records that `other` knows to be committed. If it also has a later epoch, an unclean election has
+// replaced those records, and `other` has not learned of it yet.
+bool is_behind(const ReplicaLog& log, const ReplicaLog& other) {
+  const bool has_later_epoch = log.last_epoch && other.last_epoch && *log.last_epoch > *other.last_epoch;
+  return log.end_offset < other.high_watermark.value_or(0) && !has_later_epoch;
+}
+
+bool is_behind_any(const RecoveryState& state, const ReplicaState& replica) {
+  return replica.log && std::ranges::any_of(state.replicas, [&](const ReplicaState& other) {
+           return other.log && is_behind(*replica.log, *other.log);
+         });
+}
+
+bool ends_below_a_high_watermark(const RecoveryState& state, const ReplicaLog& log) {
+  return std::ranges::any_of(state.replicas, [&log](const ReplicaState& other) {
+    return other.log && log.end_offset < other.log->high_watermark.value_or(0);
+  });
+}
+
+// The metadata says which replicas were complete; the reported logs can prove it wrong.
+RecoveryState without_disproved_claims(const RecoveryState& state) {
+  RecoveryState out = state;
+  for (ReplicaState& replica : out.replicas) {
+    if (!is_behind_any(state, replica)) continue;
+    replica.was_complete = false;
+    if (replica.broker == out.last_known_leader) out.last_known_leader = kNoLeader;
+  }
+  return out;
+}
+
+bool is_complete_replica_away(const RecoveryState& state) {
+  return std::ranges::any_of(state.replicas, [](const ReplicaState& replica) {
+    return !replica.log && (replica.was_complete || replica.eligible);
+  });
+}
+
 // Whether `log` continues `base`. A later epoch may also belong to a deposed leader whose records were never
-// committed, so it counts only when `base` may have lost records.
+// committed, so it counts only when `base` may have lost records, or when all of `base` is committed in `log`.
 bool extends_log(const ReplicaLog& log, const ReplicaLog& base, bool base_is_durable) {
   if (log.end_offset <= base.end_offset) return false;
   if (base.end_offset == 0) return true;
   if (!log.last_epoch || !base.last_epoch) return false;
-  return base_is_durable ? *log.last_epoch == *base.last_epoch : *log.last_epoch >= *base.last_epoch;
+  if (*log.last_epoch <= *base.last_epoch) return *log.last_epoch == *base.last_epoch;
+  return !base_is_durable || log.high_watermark.value_or(-1) >= base.end_offset;
 }
 
 // Whether the best reported log is known to hold every committed record. An empty log can also be the result of a
 // wiped directory that kept its id, so a single empty witness needs confirmation.
 bool is_proven_complete(const RecoveryState& state, const ReplicaState& best, bool all_reported) {
+  if (ends_below_a_high_watermark(state, *best.log)) return false;
   if (std::ranges::count_if(state.replicas, is_witness) >= 2) return true;
   const auto witness = std::ranges::find_if(state.replicas, is_witness);
   if (witness == state.replicas.end()) return false;
@@ -38,15 +76,16 @@ std::ptrdiff_t count_reported(const RecoveryState& state) {
 
 bool is_expected_soon(const ReplicaState& replica) { return (replica.online || replica.starting) && !replica.log; }
 
-// After a crash, a corrupted last batch looks like a torn write and is truncated, so a witness can lack committed
-// records. If it is the only one back of three or more, it waits longer for a replica that would have them.
-runtime::Duration witness_wait(const RecoveryState& state) {
+// A single witness may have lost its end unnoticed: to corruption, or to a snapshot of its last run. While a complete
+// replica is away, it waits if it is the only one back of three or more, or if a longer log may have newer records.
+bool needs_second_witness(const RecoveryState& state, const ReplicaLog& best) {
   const bool is_alone = count_reported(state) == 1 && state.replicas.size() > 2;
-  const bool complete_is_away = std::ranges::any_of(state.replicas, [](const ReplicaState& replica) {
-    return !replica.log && (replica.was_complete || replica.eligible);
+  const bool is_contradicted = std::ranges::any_of(state.replicas, [&best](const ReplicaState& other) {
+    if (!other.log || other.log->end_offset <= best.end_offset) return false;
+    return !other.log->last_epoch || !best.last_epoch || *other.log->last_epoch > *best.last_epoch;
   });
-  if (is_alone && complete_is_away) return kRecoveryLongWait;
-  return kRecoveryShortWait;
+  return std::ranges::count_if(state.replicas, is_witness) == 1 && is_complete_replica_away(state) &&
+         (is_alone || is_contradicted);
 }
 
 // With unclean.leader.election.enable, availability comes first.
@@ -84,16 +123,20 @@ std::optional<RecoveryChoice> choose_among_restarted(const RecoveryState& state,
 }  // namespace
 
 const ReplicaState* most_complete_replica(const RecoveryState& state) {
+  const auto is_candidate = [&state](const ReplicaState& replica) {
+    return replica.log && !is_behind_any(state, replica);
+  };
   // The logs of replicas that were complete differ only above the high watermark, so the longest lost the least.
   const ReplicaState* base = nullptr;
   for (const ReplicaState& replica : state.replicas) {
-    if (!replica.was_complete || !replica.log) continue;
+    if (!replica.was_complete || !is_candidate(replica)) continue;
     if (base == nullptr || replica.log->end_offset > base->log->end_offset) base = &replica;
   }
-  const bool durable = std::ranges::any_of(state.replicas, is_witness);
+  const bool durable = std::ranges::any_of(
+      state.replicas, [&](const ReplicaState& replica) { return is_witness(replica) && is_candidate(replica); });
   std::vector<const ReplicaState*> candidates;
   for (const ReplicaState& replica : state.replicas) {
-    if (replica.log && (base == nullptr || extends_log(*replica.log, *base->log, durable))) {
+    if (is_candidate(replica) && (base == nullptr || extends_log(*replica.log, *base->log, durable))) {
       candidates.push_back(&replica);
     }
   }
@@ -106,7 +149,8 @@ const ReplicaState* most_complete_replica(const RecoveryState& state) {
   });
 }
 
-std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& state) {
+std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& claimed) {
+  const RecoveryState state = without_disproved_claims(claimed);
   const ReplicaState* best = most_complete_replica(state);
   bool proven = false;
   if (best != nullptr) {
@@ -115,9 +159,11 @@ std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& state)
     proven = is_proven_complete(state, *best, all_reported);
     const auto witnesses = std::ranges::count_if(state.replicas, is_witness);
     const bool confirmed = witnesses >= 2 && std::ranges::none_of(state.replicas, is_expected_soon);
-    if (all_reported || confirmed || (proven && state.waited >= witness_wait(state))) {
-      return RecoveryChoice{best->broker, proven};
-    }
+    if (all_reported || confirmed) return RecoveryChoice{best->broker, proven};
+    const bool is_doubtful = needs_second_witness(state, *best->log);
+    if (is_doubtful && !state.unclean_allowed) return std::nullopt;
+    proven = proven && !is_doubtful;
+    if (proven && state.waited >= kRecoveryShortWait) return RecoveryChoice{best->broker, true};
     // A second replica confirms that the partition never had a record.
     if (witnesses > 0 && reported >= 2 && best->log->end_offset == 0 && state.waited >= kRecoveryLongWait) {
       return RecoveryChoice{best->broker, false};
@@ -135,6 +181,9 @@ std::string describe_replica_logs(const RecoveryState& state) {
     std::string text = replica.online ? "has not responded" : "is offline";
     if (replica.log) text = fmt::format("ends at offset {}", replica.log->end_offset);
     if (replica.log && replica.log->last_epoch) text += fmt::format(" in epoch {}", *replica.log->last_epoch);
+    if (replica.log && replica.log->high_watermark) {
+      text += fmt::format(" with high watermark {}", *replica.log->high_watermark);
+    }
     parts.push_back(fmt::format("broker {} {}", replica.broker, text));
   }
   return fmt::format("{}", fmt::join(parts, ", "));

@@ -25,6 +25,8 @@ struct ReplicaLog {
   std::int64_t end_offset = 0;
   std::optional<std::int32_t> last_epoch;  // of the last record; Apache Kafka does not report it
   bool flushes = false;                    // flush.messages is 1 for this topic on this broker
+  // Apache Kafka and earlier releases do not report it. After a crash it is that of the last checkpoint.
+  std::optional<std::int64_t> high_watermark;
 };
 
 struct ReplicaState {
@@ -52,11 +54,11 @@ struct RecoveryChoice {
   friend bool operator==(const RecoveryChoice&, const RecoveryChoice&) = default;
 };
 
-// The replica with the most complete of the reported logs; null when none was reported.
+// The replica with the most complete of the reported logs, never one that a high watermark shows to be behind; null when none was reported.
 [[nodiscard]] const ReplicaState* most_complete_replica(const RecoveryState& state);
 // The leader to elect now, or nothing while it is better to wait.
-[[nodiscard]] std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& state);
-// For the log: "broker 1 ends at offset 100 in epoch 2, broker 3 is offline".
+[[nodiscard]] std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& claimed);
+// For the log: "broker 1 ends at offset 100 in epoch 2 with high watermark 90, broker 3 is offline".
 [[nodiscard]] std::string describe_replica_logs(const RecoveryState& state);
 
 }  // namespace dohle::metadata

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -59,6 +60,12 @@ class BrokerLifecycle final : public MetadataListener {
   // Completes when this shard has seen all metadata up to the registration; the error says why the controller refuses
   // this broker (another one with its id, an unknown cluster ...) or that it did not answer in time.
   [[nodiscard]] runtime::Task<Result<>> wait_caught_up();
+  // Between wait_caught_up() and set_ready(): these directories may lack committed records. Completes once the
+  // controller no longer counts their replicas as complete, or at give_up().
+  //
+  // The registration is amended twice: with other ids in their place, and with their own again. The metadata log then
+  // says what it says of a replaced disk, in Apache Kafka's records, while a voter keeps its directory id.
+  [[nodiscard]] runtime::Task<void> report_lost_records(std::vector<Uuid> directories);
   // The broker can serve: from the next heartbeat on it asks to be unfenced.
   void set_ready();
   [[nodiscard]] runtime::Task<void> wait_unfenced();
@@ -79,6 +86,8 @@ class BrokerLifecycle final : public MetadataListener {
  private:
   runtime::Task<void> run(runtime::Gate::Pass pass);
   runtime::Task<Result<>> register_broker();
+  runtime::Task<void> amend_directories();
+  runtime::Task<bool> send_amendment(bool with_substitutes);
   // One heartbeat; how long to wait before the next.
   runtime::Task<runtime::Duration> heartbeat();
   [[nodiscard]] runtime::Duration heartbeat_failed(protocol::ErrorCode error, const std::string& why);
@@ -97,6 +106,10 @@ class BrokerLifecycle final : public MetadataListener {
   bool send_now_ = false;                                // asked for while a heartbeat was out
   std::optional<runtime::MonotonicTime> failing_since_;  // heartbeats
   std::vector<Uuid> offline_;
+  enum class Amendment : std::uint8_t { kNone, kSubstitutes, kOwnIds };  // what is to be sent next
+  Amendment amendment_ = Amendment::kNone;
+  std::map<Uuid, Uuid> substitutes_;  // by the id of a directory that has lost records
+  runtime::Event amended_;
   Result<> registered_;
   runtime::Event caught_up_;
   runtime::Event unfenced_;

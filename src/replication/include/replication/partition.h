@@ -116,9 +116,12 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] runtime::Task<std::expected<storage::AppendInfo, storage::AppendFailure>> append_waiting(
       Slice records, bool wait_for_all, storage::AppendOptions options = {});
   // Nothing to wait for: the high watermark has reached `end` already.
-  [[nodiscard]] bool has_reached(Offset end) const { return !failed_ && high_watermark() >= end; }
+  [[nodiscard]] bool has_reached(Offset end) const { return !failed_ && high_watermark() >= end && !is_lost(end); }
   // Completes once the high watermark has reached `end` (exclusive end of what was appended).
   [[nodiscard]] runtime::Task<Result<>> wait_high_watermark(Offset end, runtime::Duration timeout);
+  // A placeholder is about to replace these offsets. If they are not committed, no append that has one of them is
+  // acknowledged: it fails with kTimedOut, as do all that are waiting, so that the producer sends it again.
+  void fail_appends_in(storage::OffsetSpan lost);
   // Records that were acknowledged with acks=1 stay above the high watermark until the leader has flushed them. The end
   // of those that wait for nothing else, if there are any. A request that has to see them waits for it first.
   [[nodiscard]] std::optional<Offset> unflushed_acknowledged_end() const;
@@ -201,6 +204,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
     Watch* first = nullptr;  // the youngest
   };
 
+  [[nodiscard]] bool is_lost(Offset end) const { return lost_.first < end && end <= lost_.end; }
   void enter_epoch(LeaderEpoch epoch);
   void hear_commits();
   // All but the records.
@@ -241,6 +245,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   ReplicaHost* host_;
   Offset leader_high_watermark_{0};  // as a follower heard last
   Offset leader_acknowledged_end_{0};  // of the last append that did not wait for the high watermark
+  storage::OffsetSpan lost_{Offset(0), Offset(0)};  // uncommitted offsets of this epoch that no replica has
   OffsetWaiters waiters_;
   std::unique_ptr<OffsetWaiters> deletions_;  // for the low watermark; seldom any
   TopicIdPartition id_;

@@ -26,6 +26,7 @@ struct PeerCopy {
   Offset end = kNoOffset;  // up to where that holds
   std::size_t bytes = 0;   // of kRecords: the usable prefix of the response
   bool is_leader = false;
+  Offset log_start = kNoOffset;  // of the other replica, if it reported the offset as out of range
 };
 
 // A consumer's fetch from another replica, which serves committed records only (KIP-392).
@@ -39,6 +40,10 @@ struct RepairFetch {
   Bytes records;                     // untrusted
 };
 [[nodiscard]] PeerCopy classify_copy(const RepairFetch& fetch);
+
+// For damage at the start of the log, when none of `copies` has records: up to where retention or DeleteRecords has
+// removed them from another replica. They are not lost then, and this log may start there too.
+[[nodiscard]] std::optional<Offset> deleted_elsewhere(std::span<const PeerCopy> copies, const RepairFetch& fetch);
 
 // When none of `copies`, one for each other replica, has records: a gap, a loss, or nothing while a replica might still
 // have them. Only a leader declares a loss; its followers take that over.

@@ -39,6 +39,7 @@ class ReplicaRepair {
   [[nodiscard]] runtime::Task<Result<storage::Replacement>> fetch_replacement(storage::DamagedRange range);
   // Puts the batches of a copy with records into `batches`.
   [[nodiscard]] runtime::Task<PeerCopy> ask(BrokerId broker, RepairFetch fetch, std::vector<std::uint8_t>& batches);
+  [[nodiscard]] runtime::Task<Offset> ask_log_start(std::shared_ptr<transport::Peer> peer);
   void report(const storage::RepairReport& done);
 
   ShardReplicas& here_;

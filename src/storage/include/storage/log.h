@@ -37,6 +37,8 @@ struct LogSetup {
   std::optional<std::vector<runtime::DirectoryEntry>> entries;  // of `path`, if somebody has just listed them
   std::shared_ptr<const LogSummary> summary;  // what a clean stop left there, and is there still: not read again
   bool synced_together = false;  // whoever opens it syncs the file system, and then calls note_recovery_synced()
+  std::vector<runtime::DirectoryEntry> files_at_stop;  // what a clean stop left there, if that has changed since
+  bool is_replicated = false;  // missing segments can be repaired, so every sign of one counts
   LogConfig config;
   bool had_clean_shutdown = true;                  // false: recover from recovery_point
   std::shared_ptr<const JournalContents> journal;  // of its directory, after an unclean stop
@@ -76,6 +78,8 @@ class Log {
   void note_recovery_synced();
   // After open(): the checkpoints claim more than the log has. Then lower_checkpoints() must precede the first append.
   [[nodiscard]] bool is_behind_checkpoints() const;
+  // After open() of a replicated log: its end is gone, and with it an unknown number of committed records.
+  [[nodiscard]] bool has_lost_records() const;
   // Completes once its entries in the checkpoints of LogSetup::checkpointed_in do not exceed its present offsets.
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints();
 
@@ -218,6 +222,12 @@ class Log {
   // Its directory has rejected appends for lack of space, and has not seen enough free space since.
   [[nodiscard]] bool is_disk_full() const;
 
+  // Compares its files with what it has written, off the shard. A removed file is restored from its descriptor if that
+  // is open; otherwise a removed or short segment becomes suspect. Also updates .dohle-segments. Nothing is changed
+  // unless `is_current` confirms that the log's directory is still its own.
+  [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
+  // Whether its closed segments have changed since check_files().
+  [[nodiscard]] bool has_new_segment_list() const;
   // Removes files whose file.delete.delay.ms has passed.
   void delete_due_files();
   // Indexes that a start on a full disk could not write; now and then.

@@ -17,6 +17,7 @@
 #include <runtime/shard.h>
 #include <storage/checkpoints.h>
 #include <storage/commit_log.h>
+#include <storage/incarnations.h>
 #include <storage/meta_properties.h>
 
 namespace dohle::storage {
@@ -38,6 +39,13 @@ class LogDirectory final : public CheckpointStore {
   [[nodiscard]] bool had_clean_shutdown() const;
   // The broker epoch in the clean marker: -1 when there was none or it was of an old release.
   [[nodiscard]] std::int64_t previous_broker_epoch() const;
+
+  // Its .dohle-incarnations; nothing without one, and empty if that is damaged. These three are for a start, on shard 0.
+  [[nodiscard]] const std::optional<Incarnations>& incarnations() const;
+  // A failure is logged: the next start then takes the directory for an earlier copy, which is safe.
+  [[nodiscard]] runtime::Task<void> write_incarnations(Incarnations incarnations);
+  // Writes Incarnations::has_lost_records if it changes.
+  [[nodiscard]] runtime::Task<void> set_lost_records(bool has_lost_records);
 
   // What the journal knows after an unclean stop; null otherwise, and once it begins anew.
   [[nodiscard]] std::shared_ptr<const JournalContents> journal() const;

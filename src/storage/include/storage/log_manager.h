@@ -75,8 +75,8 @@ struct LoadOptions {
   std::function<bool(const TopicPartition&, const std::optional<TopicId>&)> is_stray;
   // The id of the topic of this name, if there is one: a partition that is stray by one letter has a damaged file.
   std::function<std::optional<TopicId>(const std::string& topic)> topic_id_of;
-  // Of a partition found in several directories: the one whose log is used. The others become `-stray`. Without a
-  // result the load fails.
+  // The directory to which a replicated partition is assigned; nothing if it has one replica. Called on any shard. Of
+  // logs in several directories that one is used, and the others become `-stray`; without a result the load fails.
   std::function<std::optional<Uuid>(const TopicPartition&)> directory_of;
   std::function<void(const LoadProgress&)>
       on_progress;  // on shard 0: at the beginning when there is something to recover, at most every second, at the end
@@ -158,7 +158,8 @@ class LogManager {
   // Reads what the directories hold, off the shard. load() does it where it has not been done; a node that has its
   // metadata to read meanwhile starts sooner.
   [[nodiscard]] runtime::Task<Result<>> scan();
-  // Loads every partition directory, on all shards at once, recovering what was not stopped cleanly.
+  // Loads every partition directory, on all shards at once, recovering what was not stopped cleanly. A directory in which
+  // a replicated log is missing or has lost its end gets Incarnations::has_lost_records.
   [[nodiscard]] runtime::Task<Result<>> load(LoadOptions options);
   // Starts retention, checkpoints, flush.ms and expiry. After load(), on shard 0.
   void start();
