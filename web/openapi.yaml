@@ -790,7 +790,7 @@ components:
     Problem:
       type: object
       properties:
-        kind: { type: string, enum: [cluster_unreachable, broker_down, log_dir_offline, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, offsets_beyond_end, failed_connectors] }
+        kind: { type: string, enum: [cluster_unreachable, broker_down, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, offsets_beyond_end, failed_connectors] }
         critical: { type: boolean }
         count: { type: integer }
         names: { type: array, items: { type: string } }

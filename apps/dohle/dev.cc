@@ -1,4 +1,5 @@
 // dohle dev: a broker for development and tests. No configuration, a temporary directory, gone without a trace on exit.
+#include <algorithm>
 #include <cstdio>
 #include <iostream>
 #include <sstream>
@@ -32,6 +33,8 @@ constexpr const char* kUsage =
     "standard\n"
     "output as soon as it is ready. With --metrics there are metrics for Prometheus at http://localhost:PORT/metrics,\n"
     "printed in the next line.\n\n"
+    "The broker has no authentication and listens on all interfaces: anyone who can reach this host can read, write\n"
+    "and delete its data.\n\n"
     "With --connect there is a Connect worker too, and with --registry a Schema Registry: on ports 8083 and 8081, or "
     "on\n"
     "free ones where those are taken. Lines with `Connect: ` and `Schema Registry: ` give their addresses. Variables\n"
@@ -108,7 +111,18 @@ Result<broker::config::ServerConfig> make_config(const DevOptions& options, cons
       {"shards", options.shards},
   };
   for (const auto& text : options.overrides) DOHLE_TRY(broker::config::apply_override(properties, text));
-  return broker::config::ServerConfig::from(std::move(properties));
+  DOHLE_ASSIGN(auto config, broker::config::ServerConfig::from(std::move(properties)));
+  if (std::ranges::count(config.listeners(), "PLAINTEXT", &broker::config::Endpoint::listener) == 0) {
+    return fail(Errc::kInvalidConfig, "`dohle dev` needs a listener named PLAINTEXT in listeners");
+  }
+  return config;
+}
+
+// A listener without authentication on an address that other hosts may reach.
+bool is_exposed(const broker::config::Endpoint& listener) {
+  const std::string host = listener.host.value_or("");
+  return listener.protocol == broker::config::SecurityProtocol::kPlaintext && host != "localhost" && host != "::1" &&
+         !host.starts_with("127.");
 }
 
 Result<> format(runtime::FileSystem& files, runtime::Random& random, const broker::config::ServerConfig& config) {
@@ -226,11 +240,16 @@ int run_dev(const Arguments& arguments) {
   auto config = make_config(*options, directory.path());
   if (!config) return complain(config.error());
   if (auto formatted = format(*files, *random, *config); !formatted) return complain(formatted.error());
+  const bool warns = std::ranges::any_of(config->listeners(), is_exposed);
   ServerProcess process{.config = std::move(*config), .advertise_peer_address = true};
-  process.on_ready = [](const broker::Node& node) {
+  process.on_ready = [warns](const broker::Node& node) {
     std::printf("localhost:%d\n", node.ports().at("PLAINTEXT"));
     if (node.metrics_port() != 0) std::printf("http://localhost:%d/metrics\n", node.metrics_port());
     std::fflush(stdout);
+    if (!warns) return;
+    std::fputs(
+        "dohle: this broker has no authentication and listens on all interfaces; use it on trusted networks only\n",
+        stderr);
   };
   DevAddresses addresses;
   if (options->with_connect) {

@@ -9,6 +9,7 @@
 
 #include <base/log.h>
 #include <runtime/future.h>
+#include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 #include <storage/log_manager.h>
@@ -102,6 +103,8 @@ runtime::Task<int> serve(runtime::Shards& shards, ServerProcess process, Ending*
   options.jvm_options = jvm_options();
   options.process_usage = runtime::process_usage;
   options.open_segments_per_shard = open_segments(shards.size());
+  runtime::reserve_descriptors();
+  options.is_short_of_descriptors = runtime::is_short_of_descriptors;
   options.unwanted = &ending->asked;
   options.on_load_progress = [ending, show = progress_on_terminal()](const storage::LoadProgress& progress) {
     note_recovery(*ending, progress);

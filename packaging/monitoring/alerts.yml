@@ -86,6 +86,20 @@ groups:
         annotations:
           summary: "{{ $labels.logdirectory }} on {{ $labels.instance }} is full"
           description: Its replicas take no writes until there is space. Lower the retention of a large topic; do not delete segment files.
+      - alert: DohleNodeCannotWrite
+        expr: dohle_node_problem{condition=~"disk_stalled|disk_unknown|disk_full|shard_blocked"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write: {{ $labels.condition }}"
+          description: Other nodes take over where they can. Check its disks, and stop no other node meanwhile.
+      - alert: DohleNodeNotReady
+        expr: dohle_node_ready == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: /health/ready on its metrics listener gives the reason.
       - alert: DohleLogCorruption
         expr: dohle_replicas_damaged > 0 or increase(dohle_replica_lost_offsets_total[15m]) > 0
         for: 1m

@@ -118,8 +118,8 @@ Result<> RaftLog::after_failed_append(Error error) {
   return fail(std::move(error));
 }
 
-Result<> RaftLog::append_as_follower(const Slice& batches, LeaderEpoch epoch) {
-  if (!has_unwritten()) {
+Result<> RaftLog::append_as_follower(const Slice& batches, LeaderEpoch epoch, bool in_memory) {
+  if (!has_unwritten() && !in_memory) {
     const auto appended = log_->append_as_follower(batches, epoch);
     if (appended) return {};
     auto failed = after_failed_append(appended.error());

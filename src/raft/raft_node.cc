@@ -217,7 +217,9 @@ runtime::Task<bool> RaftNodeImpl::save_and_lead() {
 
 // A new leader's first batch: committing it commits everything before it.
 Result<> RaftNodeImpl::begin_epoch() {
-  if (unsaved_state_ || log_->has_unwritten()) return fail(Errc::kNoSpace, "earlier writes still wait for space");
+  if (unsaved_state_ || log_->has_unwritten() || bypasses_disk()) {
+    return fail(Errc::kNoSpace, "earlier writes still wait for the disk");
+  }
   const LeaderEpoch epoch = core_.epoch();
   const VoterHistory& history = core_.history();
   std::vector<NodeId> ids;

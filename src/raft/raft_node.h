@@ -1,8 +1,9 @@
 // The implementation behind RaftNode. Split over several files by what it is about: raft_node.cc (life, election state,
 // appends), raft_node_listeners.cc, raft_node_requests.cc, raft_node_voters.cc, raft_node_calls.cc,
-// raft_node_full_disk.cc.
+// raft_node_full_disk.cc, raft_node_health.cc.
 #pragma once
 
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -48,6 +49,11 @@ class RaftNodeImpl final : public RaftNode {
 
   [[nodiscard]] LeaderAndEpoch leader_and_epoch() const override;
   [[nodiscard]] bool short_of_space() const override { return log_->commit_log().lives_on_reserve(); }
+  void on_disk_stalled() override;
+  void set_health_source(const std::function<std::vector<protocol::HealthProblem>()>& problems) override {
+    health_source_ = problems;
+  }
+  [[nodiscard]] std::vector<protocol::HealthReport> health_reports() const override;
   [[nodiscard]] bool is_leader() const override { return core_.is_leader() && led_ == core_.epoch(); }
   [[nodiscard]] std::optional<runtime::Endpoint> leader_address() const override;
   [[nodiscard]] std::string trouble() const override { return withholds_vote() ? abstention() : trouble_.sentence(); }
@@ -128,6 +134,15 @@ class RaftNodeImpl final : public RaftNode {
   runtime::Task<void> retry_writes();
   runtime::Task<Result<>> write_backlog();
   runtime::Task<void> pause_fetching(Error error);
+
+  // raft_node_health.cc
+  // The disk has stalled, and other voters can keep the quorum going.
+  [[nodiscard]] bool bypasses_disk() const;
+  // The result of `write`, or nothing if the disk stalls first. The write then goes on, and the node is passive.
+  runtime::Task<std::optional<Result<>>> unless_stalled(runtime::Task<Result<>> write);
+  runtime::Task<void> run_write(runtime::Task<Result<>> write, runtime::Promise<std::optional<Result<>>> done);
+  void add_health_report(protocol::FetchRequest& request) const;
+  void note_health_report(const protocol::FetchRequest& request);
 
   // raft_node_listeners.cc
   void start_delivery();
@@ -218,6 +233,13 @@ class RaftNodeImpl final : public RaftNode {
   runtime::TimerId space_timer_ = runtime::kNoTimer;
   bool told_full_ = false;
   bool is_passive_ = false;  // the election state or the end of the log is in memory only
+  std::list<runtime::Promise<std::optional<Result<>>>> running_writes_;  // set already if nobody waits any more
+  std::function<std::vector<protocol::HealthProblem>()> health_source_;
+  struct ReceivedReport {
+    TimeMs received_at = 0;
+    std::vector<protocol::HealthProblem> problems;
+  };
+  std::map<NodeId, ReceivedReport> health_reports_;
   bool has_catch_up_file_ = false;
   bool withheld_vote_ = false;
   std::string logged_unusable_records_;

@@ -57,6 +57,7 @@ runtime::Task<void> RaftNodeImpl::call_peer(NodeId to, std::uint64_t correlation
     }
   }
   auto request = wire::to_request(call, config_.cluster_id);
+  if constexpr (std::is_same_v<Call, FetchCall>) add_health_report(request);
   auto answer = co_await around_.outbound->call(address, std::move(request));
   if (failed_) co_return;
   note_answer(to, address, answer);
@@ -251,14 +252,14 @@ runtime::Task<Result<>> RaftNodeImpl::append_as_follower(Bytes records, Offset h
   if (!records.empty()) {
     const Offset before = log_->end().offset;
     DOHLE_CO_TRY(check_continues_log(records, before));
-    DOHLE_CO_TRY(log_->append_as_follower(Slice::copy_of(records), core_.epoch()));
+    DOHLE_CO_TRY(log_->append_as_follower(Slice::copy_of(records), core_.epoch(), bypasses_disk()));
     if (log_->has_unwritten()) become_passive();
     const Offset end = log_->end().offset;
     if (end > before) {
       // Without a pause in between: a voter set is in force as soon as it is in the log.
       DOHLE_CO_TRY(note_control_batches(records, end));
       compare_static_voters();
-      if (config_.can_vote) DOHLE_CO_TRY(co_await log_->commit(end));
+      if (config_.can_vote) DOHLE_CO_TRY((co_await unless_stalled(log_->commit(end))).value_or(Result<>()));
     }
   }
   core_.on_follower_appended(high_watermark);

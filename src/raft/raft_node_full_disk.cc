@@ -2,6 +2,7 @@
 // write in memory, and until all of it is durable it is a passive observer: it fetches without its id, so that no
 // leader counts it, does not ask for votes, and grants none that it could not save. For the safety of the quorum that
 // is the same as being down, while its broker stays up to date.
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
@@ -30,9 +31,12 @@ void RaftNodeImpl::resign_for_lack_of_space(const Error& error) {
 
 runtime::Task<Result<>> RaftNodeImpl::save_state(ElectionState state) {
   const std::int16_t data_version = kraft_version() >= 1 ? 1 : 0;
-  auto saved = co_await state_file_.write(state, data_version);
+  // A write that a stall has left running may still use the file.
+  const bool is_file_busy = std::ranges::any_of(running_writes_, [](const auto& write) { return write.is_set(); });
+  std::optional<Result<>> saved;
+  if (!is_file_busy) saved = co_await unless_stalled(state_file_.write(state, data_version));
   unsaved_state_.reset();
-  if (saved || !can_leave_to_others(saved.error())) co_return saved;
+  if (saved && (*saved || !can_leave_to_others(saved->error()))) co_return *saved;
   unsaved_state_ = std::move(state);
   become_passive();
   co_return Result<>();
@@ -41,8 +45,8 @@ runtime::Task<Result<>> RaftNodeImpl::save_state(ElectionState state) {
 void RaftNodeImpl::become_passive() {
   if (std::exchange(is_passive_, true)) return;
   DOHLE_MARK("raft.passive_on_full_disk");
-  log::error("raft", "no space in {}: following the metadata log in memory, without counting for the quorum",
-             log_->directory());
+  log::error("raft", "{} in {}: following the metadata log in memory, without counting for the quorum",
+             bypasses_disk() ? "stalled disk" : "no space", log_->directory());
   runtime::spawn(retry_writes());
 }
 
@@ -55,11 +59,15 @@ bool RaftNodeImpl::restrict_while_passive(Call& call) const {
 runtime::Task<void> RaftNodeImpl::retry_writes() {
   const auto pass = gate_.enter();
   while (co_await runtime::sleep_for(kWriteRetryInterval, &stop_) && !failed_) {
+    if (bypasses_disk()) continue;
     const auto written = co_await write_backlog();
     if (!written && written.error().code != Errc::kNoSpace) co_return fail_stop(written.error());
-    if (!written || unsaved_state_ || log_->has_unwritten()) continue;
+    // The next Fetch tells the leader that the whole log is durable. If an append is being synced, it waits for that.
+    const bool is_awaited = std::ranges::any_of(running_writes_, [](const auto& write) { return !write.is_set(); });
+    const bool is_durable = !config_.can_vote || is_awaited || log_->flushed() >= log_->written_end();
+    if (!written || unsaved_state_ || log_->has_unwritten() || !is_durable || bypasses_disk()) continue;
     is_passive_ = false;
-    log::info("raft", "there is space again: the metadata log is written up to offset {}", log_end().value());
+    log::info("raft", "the disk takes writes again: the metadata log is written up to offset {}", log_end().value());
     co_return;
   }
 }

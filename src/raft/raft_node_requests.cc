@@ -70,6 +70,7 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::Fetc
   if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
   const std::int32_t max_bytes = request.max_bytes;
   const std::int32_t max_wait_ms = request.max_wait_ms;
+  note_health_report(request);
   if (max_wait_ms < 0) {
     const ReplyHead head{.error = ErrorCode::kInvalidRequest,
                          .epoch = core_.epoch(),
@@ -188,6 +189,9 @@ runtime::Task<protocol::DescribeQuorumResponse> RaftNodeImpl::handle(const proto
   if (!is_leader()) {
     refuse(Text(kMetadataTopic), 0, ErrorCode::kNotLeaderOrFollower);
     co_return response;
+  }
+  if (protocol::has_health_reports(request.unknown_tags)) {
+    protocol::add_health_reports(response.unknown_tags, health_reports());
   }
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kMetadataTopic;

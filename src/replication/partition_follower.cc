@@ -58,6 +58,10 @@ Task<Result<>> Partition::take_fetched(FetchPosition asked, Slice records, Leade
   const auto pass = gate_.enter();
   const auto stands = still_stands(asked);
   if (!stands()) co_return fail(Errc::kNotLeader, "the records were fetched for another epoch");
+  if (log_->is_disk_stalled()) {
+    host_->on_no_space(*this);
+    co_return fail(Errc::kStorage, "the disk has stalled");
+  }
   // The leader's log may begin inside a batch, and batches come whole.
   const auto first = records::BatchView::parse(records.bytes());
   const bool begins_before = first && first->base_offset() < asked.from && first->last_offset() >= asked.from;
@@ -77,6 +81,8 @@ Task<Result<>> Partition::take_fetched(FetchPosition asked, Slice records, Leade
     const std::size_t size = batches_within(records.bytes(), segment_bytes);
     const auto appended = co_await log_->append_as_follower_waiting(records.sub(0, size), asked.leader_epoch, stands);
     if (!appended) after_failed_append(appended.error());
+    // The leader's log start offset is what frees space on a full disk.
+    if (!appended && appended.error().code == Errc::kNoSpace && stands()) take_marks(marks);
     DOHLE_CO_TRY(appended);
     records = records.sub(size, records.size() - size);
     asked.from = log_->log_end();

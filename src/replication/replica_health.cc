@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <string_view>
 #include <utility>
 
 #include <base/log.h>
@@ -36,6 +37,11 @@ ReplicaStatus status_in_metadata(const metadata::PartitionRegistration& registra
           .isr_size = registration.isr.size()};
 }
 
+// Without `partition`, its log could not be created.
+bool is_unwritable(const Partition* partition) {
+  return partition == nullptr || partition->log().is_disk_full() || partition->log().is_disk_stalled();
+}
+
 }  // namespace
 
 ReplicaHealth::Time ReplicaHealth::now() const { return here_.shard().clock().now(); }
@@ -43,7 +49,7 @@ ReplicaHealth::Time ReplicaHealth::now() const { return here_.shard().clock().no
 void ReplicaHealth::on_applied(Partition& partition, const metadata::PartitionRegistration& registration) {
   if (partition.has_failed()) return;
   const bool is_withdrawn = registration.directory(here_.broker().id().value()) == metadata::kDirectoryLost;
-  if (!is_withdrawn && !partition.log().is_disk_full() && !partition.log().has_damage()) return;
+  if (!is_withdrawn && !is_unwritable(&partition) && !partition.log().has_damage()) return;
   if (Watched* watched = watch(partition.id())) watched->was_withdrawn |= is_withdrawn;
 }
 
@@ -58,6 +64,15 @@ void ReplicaHealth::on_no_space(const TopicIdPartition& id) {
 }
 
 void ReplicaHealth::on_damage(const TopicIdPartition& id) { watch(id); }
+
+// A follower may be stuck in an append or a sync, which would never report a failure.
+void ReplicaHealth::on_disk_stalled() {
+  if (stop_.stopped()) return;
+  for (const auto& [id, partition] : here_.replicas()) {
+    if (partition->has_failed() || !partition->log().is_disk_stalled()) continue;
+    if (Watched* watched = watch(id)) watched->append_failed = true;
+  }
+}
 
 void ReplicaHealth::watch_full_directories() {
   if (stop_.stopped()) return;
@@ -126,9 +141,10 @@ ReplicaStatus ReplicaHealth::status_of(const TopicIdPartition& id, Partition* pa
   // Records behind damage that is not replicated exist only here, and a damaged leader can still take records: it hands
   // over only to followers that have everything.
   const bool others_have_it = is_damaged && watched.damage_end <= log.high_watermark() && (is_drained || !is_overdue);
-  out.is_unfit_to_lead = is_full || others_have_it;
+  out.is_unfit_to_lead = is_full || log.is_disk_stalled() || others_have_it;
   out.may_hand_over = is_drained || is_overdue;
-  out.is_healthy = !is_full && !is_damaged;
+  out.is_healthy = !is_full && !log.is_disk_stalled() && !is_damaged;
+  out.cannot_append |= log.is_disk_stalled() && out.is_in_isr && log.acknowledged_end() < log.log_end();
   return out;
 }
 
@@ -143,7 +159,7 @@ bool ReplicaHealth::review(const TopicIdPartition& id, Watched& watched) {
     if (watched.was_withdrawn) return_replica(*partition, watched);
     return false;
   }
-  if (partition != nullptr && !partition->log().is_disk_full()) watched.append_failed = watched.has_run_out = false;
+  if (!is_unwritable(partition)) watched.append_failed = watched.has_run_out = false;
   const bool is_suspect = partition != nullptr && partition->log().has_damage() && registration->replicas.size() > 1;
   if (!is_suspect) watched.damage_end = kNoOffset;
 
@@ -154,10 +170,9 @@ bool ReplicaHealth::review(const TopicIdPartition& id, Watched& watched) {
   if (hands_over && !watched.drain_by) watched.drain_by = now() + kMaxDrainTime;
   if (!status.is_leader || status.is_healthy) watched.drain_by.reset();
   const bool is_waiting = hands_over && now() < watched.drain_by.value_or(Time{});
-  const bool is_full = partition == nullptr || partition->log().is_disk_full();
-  if (partition != nullptr) partition->set_handing_over(is_waiting || (hands_over && is_full));
+  if (partition != nullptr) partition->set_handing_over(is_waiting || (hands_over && is_unwritable(partition)));
   if (now() >= watched.request_at) {
-    if (step == WithdrawalStep::kWithdraw) withdraw(id, watched, status.is_leader, is_full);
+    if (step == WithdrawalStep::kWithdraw) withdraw(id, watched, status.is_leader, partition);
     if (step == WithdrawalStep::kReturn && partition != nullptr) return_replica(*partition, watched);
     watched.append_failed = false;
   }
@@ -168,16 +183,18 @@ bool ReplicaHealth::review(const TopicIdPartition& id, Watched& watched) {
   return is_suspect || !status.is_healthy || status.is_withdrawn || step != WithdrawalStep::kNone;
 }
 
-void ReplicaHealth::withdraw(const TopicIdPartition& id, Watched& watched, bool is_leader, bool is_full) {
+void ReplicaHealth::withdraw(const TopicIdPartition& id, Watched& watched, bool is_leader, const Partition* partition) {
+  const bool is_stalled = partition != nullptr && partition->log().is_disk_stalled();
+  const std::string_view disk_problem = is_stalled ? "the disk has stalled" : "the disk is full";
   DOHLE_MARK("replication.replica_withdrew");
   if (!std::exchange(watched.is_requested, true)) {
     log::warn("replication", "{}-{}: {} because {}", here_.image()->topics().find(id.topic)->name, id.partition,
               is_leader ? "giving up leadership" : "leaving the ISR",
-              is_full ? "the disk is full" : "its log is damaged");
+              is_unwritable(partition) ? disk_problem : "its log is damaged");
   }
   watched.was_withdrawn = true;
   watched.request_at = now() + kWithdrawalRequestInterval;
-  if (is_full) watched.fetch_at = now() + kFetchPauseAfterWithdrawal;
+  if (is_unwritable(partition)) watched.fetch_at = now() + kFetchPauseAfterWithdrawal;
   assigner_.assigned(id, metadata::kDirectoryLost);
 }
 

@@ -129,6 +129,8 @@ Task<void> Replicator::review_in_turn() {
 }
 
 runtime::Duration Replicator::fetch_pause(const Partition& partition) const {
+  // A fetch at the log end would bring the replica back into the ISR.
+  if (partition.log().is_disk_stalled()) return kLongestThrottle;
   if (const auto pause = health_.fetch_pause(partition.id()); pause > runtime::Duration(0)) {
     return std::min<runtime::Duration>(pause, kLongestThrottle);
   }

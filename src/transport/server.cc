@@ -14,6 +14,11 @@ namespace {
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 // Connections that are refused after a while; more are closed at once.
 constexpr std::size_t kMostKeptWaiting = 1000;
+// Time for the shards to close their connections.
+constexpr runtime::Duration kEvictionInterval = std::chrono::milliseconds(10);
+// So few are not the cause of a shortage, and peers and operators need them.
+constexpr std::int32_t kMinConnectionsKept = 64;
+constexpr runtime::Duration kEvictionWarningInterval = std::chrono::minutes(1);
 }  // namespace
 
 Server::Server(runtime::Shards& shards, const std::function<RequestSink&(std::size_t shard)>& sink_of,
@@ -42,6 +47,12 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
     while (!limits_.has_room() && !stopping_) {
       room_.reset();
       co_await room_.wait();
+    }
+    const bool may_evict = peer && options_.is_short_of_descriptors && limits_.total() > kMinConnectionsKept;
+    if (may_evict && options_.is_short_of_descriptors()) {
+      evict_connections();
+      co_await runtime::sleep_for(kEvictionInterval, &stop_);
+      if (options_.is_short_of_descriptors()) continue;  // which closes the new connection
     }
     if (stopping_) co_return;
     if (!peer && peer.error().code == Errc::kClosed) co_return;
@@ -77,6 +88,23 @@ Task<void> Server::keep_waiting([[maybe_unused]] std::unique_ptr<runtime::Accept
   ++kept_waiting_;
   co_await runtime::sleep_for(time, &stop_);
   --kept_waiting_;
+}
+
+void Server::evict_connections() {
+  const auto now = shards_->at(0).clock().now();
+  if (stopping_ || limits_.total() <= kMinConnectionsKept) return;
+  if (evicted_at_ && now - *evicted_at_ < kEvictionInterval) return;
+  evicted_at_ = now;
+  if (now >= warn_at_) {
+    warn_at_ = now + kEvictionWarningInterval;
+    log::warn("transport",
+              "Few file descriptors are left, with {} connections open; closing the least recently used ones. Raise "
+              "the limit, or find the client that leaks connections.",
+              limits_.total());
+  }
+  for (std::size_t id = 0; id < parts_.size(); ++id) {
+    shards_->at(id).executor().post([part = parts_[id].get()] { part->evict_connections(); });
+  }
 }
 
 void Server::connection_ended(const std::string& address) {

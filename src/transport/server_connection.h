@@ -54,6 +54,13 @@ class ServerConnection final : public ConnectionContext,
   void check_time(runtime::MonotonicTime now);
   // Buffers may have room for another request.
   void room_again();
+  struct Usage {
+    bool is_closed = false;
+    bool has_sent_request = false;
+    bool is_busy = false;  // a request is in flight
+    runtime::MonotonicTime last_active;
+  };
+  [[nodiscard]] Usage usage() const { return {is_closed_, last_started_ > 0, running_ > 0, last_active_}; }
   [[nodiscard]] ShardServer& server() { return *server_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
 

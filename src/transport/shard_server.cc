@@ -1,6 +1,8 @@
 #include "shard_server.h"
 
 #include <algorithm>
+#include <tuple>
+#include <vector>
 
 #include <base/check.h>
 #include <base/log.h>
@@ -78,6 +80,25 @@ runtime::Task<bool> ShardServer::stop() {
   co_return true;
 }
 
+// Followers and controllers exchange requests all the time, so they go last. Connections that have never sent a request
+// go first only if they are the majority; otherwise they are just new.
+void ShardServer::evict_connections() {
+  constexpr std::size_t kEvictedShare = 32;
+  std::vector<ServerConnectionRef> open;
+  for (const auto& [number, connection] : connections_) {
+    if (!connection->usage().is_closed) open.emplace_back(connection);
+  }
+  const auto unused = std::ranges::count_if(open, [](const auto& each) { return !each->usage().has_sent_request; });
+  const bool unused_go_first = static_cast<std::size_t>(unused) > open.size() / 2;
+  const std::size_t count = (open.size() + kEvictedShare - 1) / kEvictedShare;
+  std::ranges::nth_element(open, open.begin() + static_cast<std::ptrdiff_t>(count), {}, [&](const auto& each) {
+    const ServerConnection::Usage usage = each->usage();
+    return std::tuple(usage.has_sent_request || !unused_go_first, usage.is_busy, usage.last_active, each->number());
+  });
+  for (std::size_t i = 0; i < count; ++i) open[i]->close();
+  evictions_ += count;
+}
+
 void ShardServer::send_soon(ServerConnection& connection) {
   to_send_.emplace_back(&connection);
   if (to_send_.size() == 1) spawn(send_in_turn());
@@ -120,6 +141,7 @@ bool ShardServer::is_contended(Pool pool) const { return admission(pool).waiting
 
 ServerCounts ShardServer::counts() const {
   ServerCounts out{.connections = connections_.size(),
+                   .evictions = evictions_,
                    .waits_for_memory = waits_for_memory_,
                    .waits_for_buffers = waits_for_buffers_,
                    .authentications = authentications_};

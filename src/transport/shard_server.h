@@ -36,6 +36,9 @@ class ShardServer {
   // Closes all connections and waits until their requests have ended.
   [[nodiscard]] runtime::Task<bool> stop();
 
+  // See Server::evict_connections().
+  void evict_connections();
+
   // Memory for a frame: true when admitted at once; else `connection` is told by admitted() later.
   [[nodiscard]] bool admit(Pool pool, std::uint64_t bytes, ServerConnection& connection);
   void give_up_waiting(Pool pool, ServerConnection& connection);
@@ -87,6 +90,7 @@ class ShardServer {
   std::array<Admission, 3> admission_;
   std::array<std::map<Admission::Ticket, ServerConnection*>, 3> waiting_;
   std::map<std::uint64_t, ServerConnection*> connections_;
+  std::uint64_t evictions_ = 0;
   std::uint64_t waits_for_memory_ = 0;
   std::uint64_t waits_for_buffers_ = 0;
   tls::HandshakePacer pacer_;

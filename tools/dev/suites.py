@@ -20,7 +20,7 @@ TARGET_MINUTES = {'test': 25, 'interop': 40}
 CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databases', 'elasticsearch', 'mysql', 'odbc', 'property', 's3', 'search',
                                                     'snapshots', 'tables', 'values')]
 # They start no node, or choose its shards themselves.
-WITHOUT_SHARDS = [*CTEST_LABELS, 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/kafka_broker', 'compat/console_kafka',
+WITHOUT_SHARDS = [*CTEST_LABELS, 'node/options', 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/kafka_broker', 'compat/console_kafka',
                   'node/compatibility', 'node/package']
 # A tier runs with one shard and with four. These lists say which of the two runs is left to `make test-long TIER=shards`.
 # The subject is a program beside the node.

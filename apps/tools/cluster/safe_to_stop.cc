@@ -4,13 +4,17 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include <fmt/core.h>
 #include <metadata/image.h>
 #include <metadata/stop_safety.h>
+#include <protocol/health_report.h>
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/api_versions_response.h>
+#include <protocol/messages/describe_log_dirs_request.h>
+#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
 
@@ -99,8 +103,17 @@ Task<metadata::LogEnds> read_log_ends(client::Cluster* cluster, std::int32_t id,
   co_return reply ? metadata::log_ends_of(reply->body) : metadata::LogEnds{};
 }
 
+Task<std::optional<std::string>> find_full_directory(client::Cluster* cluster, std::int32_t id,
+                                                     protocol::DescribeLogDirsRequest request) {
+  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
+  const auto reply = co_await cluster->send(id, std::move(request), options);
+  co_return reply ? metadata::full_directory_of(reply->body) : std::nullopt;
+}
+
 Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuestion question) {
-  const auto quorum = co_await admin.describe_quorum();
+  protocol::UnknownTags with_health;
+  protocol::add_health_reports(with_health);
+  const auto quorum = co_await admin.describe_quorum(std::move(with_health));
   if (!quorum) {
     const std::string_view cause =
         quorum.error().is_retriable() ? " (the quorum may have no leader, or the brokers may be unreachable)" : "";
@@ -118,7 +131,9 @@ Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuesti
   if (!others) co_return complain("Failed to list the brokers: " + others.error().message);
   std::erase(*others, question.node_id);
   auto live = co_await metadata::find_live_nodes(
-      &quorum->body, std::move(*others), [&admin](std::int32_t id) { return broker_responds(&admin.cluster(), id); });
+      &quorum->body, *others, [&admin](std::int32_t id) { return broker_responds(&admin.cluster(), id); });
+  auto health = co_await metadata::read_cluster_health(&quorum->body, live, std::move(*others),
+                                                       std::bind_front(find_full_directory, &admin.cluster()));
 
   std::vector<metadata::StopCheck::Partition> partitions;
   for (const auto& topic : cluster->body.topics) {
@@ -135,7 +150,7 @@ Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuesti
   co_await metadata::mark_lagging_replicas(partitions, question.node_id, live, admin.cluster().shard().clock(),
                                            std::bind_front(read_log_ends, &admin.cluster()));
 
-  metadata::StopCheck check(question.node_id, question.ignore_unavoidable, std::move(live));
+  metadata::StopCheck check(question.node_id, question.ignore_unavoidable, std::move(live), std::move(health));
   check.add_quorum(quorum->body);
   for (const auto& partition : partitions) check.add_partition(partition);
   co_return check.verdict();

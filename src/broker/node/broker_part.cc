@@ -197,6 +197,12 @@ void BrokerPart::directory_failed(const std::string& path, const Error& error) {
   }
 }
 
+void BrokerPart::directory_stalled() {
+  for (std::size_t i = 0; i < locals_.size(); ++i) {
+    parts_.shards.at(i).executor().post([this, i] { locals_[i].partitions->replicas().health().on_disk_stalled(); });
+  }
+}
+
 runtime::Task<void> BrokerPart::stop() {
   stopping_.stop();
   co_await on_all_shards(&BrokerPart::stop_on);

@@ -50,6 +50,8 @@ class BrokerPart {
   [[nodiscard]] transport::RequestSink& sink(std::size_t shard) { return locals_[shard].partitions->dispatcher(); }
   // The failed directory's partitions answer with KAFKA_STORAGE_ERROR from now on. On shard 0.
   void directory_failed(const std::string& path, const Error& error);
+  // The replicas in stalled directories withdraw where others can take over. On shard 0.
+  void directory_stalled();
 
  private:
   // What lives on one shard, in the order it is made.

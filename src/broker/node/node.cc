@@ -27,6 +27,7 @@
 #include "node/node_health.h"
 #include "node/quorum_part.h"
 #include "node/restore_detector.h"
+#include "node/watchdog.h"
 #include "quotas/connection_quotas.h"
 #include "telemetry/client_telemetry.h"
 
@@ -53,6 +54,9 @@ class NodeOfRoles final : public Node {
 
   runtime::Task<Result<>> start();
   runtime::Task<void> stop() override;
+  runtime::Task<metadata::StopVerdict> check_safe_to_stop() override {
+    return health_->wait_until_safe_to_stop(false, runtime::Duration(0));
+  }
   const std::map<std::string, std::uint16_t>& ports() const override { return ports_; }
   std::uint16_t metrics_port() const override { return metrics_port_; }
   const std::string& cluster_id() const override { return cluster_id_; }
@@ -66,7 +70,8 @@ class NodeOfRoles final : public Node {
   Result<> open_listeners();
   Result<> listen(const transport::ListenerOptions& listener);
   Result<> listen_for_clients();
-  Result<> open_metrics(const Uuid& incarnation);
+  void watch_health(const Uuid& incarnation);
+  Result<> open_metrics();
   runtime::Task<Result<>> load_logs();
   runtime::Task<Result<>> join_quorum(Uuid incarnation);
   void register_controller(const Uuid& incarnation);
@@ -102,6 +107,7 @@ class NodeOfRoles final : public Node {
   std::vector<transport::ListenerOptions> for_clients_;  // known to be free, and not open yet
   std::unique_ptr<ElectionCounts> elections_;
   std::unique_ptr<ClientTelemetry> telemetry_;
+  std::unique_ptr<Watchdog> watchdog_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<MetricsEndpoint> metrics_;
   std::unique_ptr<ChangeLog> change_log_;
@@ -117,6 +123,7 @@ Result<> NodeOfRoles::open_directories() {
   }
   manager.journal_bytes = options_.journal_bytes;
   manager.open_segments_per_shard = options_.open_segments_per_shard;
+  manager.is_short_of_descriptors = options_.is_short_of_descriptors;
   manager.shard_of = [shards = shards_.size()](const TopicIdPartition& id) { return Broker::shard_of(id, shards); };
   DOHLE_ASSIGN(logs_, storage::LogManager::open(shards_, std::move(manager)));
   const auto& directories = logs_->directories();
@@ -217,6 +224,7 @@ Result<> NodeOfRoles::open_listeners() {
           options_.memory_bytes >> 20U, shards_.size(), server_options.request_bytes >> 10U);
     }
   }
+  server_options.is_short_of_descriptors = options_.is_short_of_descriptors;
   server_options.file_reader = security_->file_thread();
   const QuotaWindow window = broker_->broker().settings().quota_window;
   connection_quotas_ = std::make_unique<ConnectionQuotas>(quorum_->metadata(0), window.burst());
@@ -241,6 +249,7 @@ Result<> NodeOfRoles::open_listeners() {
     // No backlog: a client that connects during this test of the port must be rejected, not accepted and then reset.
     const auto free = shards_.at(0).network().listen(listener.bind, 0);
     if (!free) return cannot_listen(listener, free.error());
+    ports_[listener.name] = listener.bind.port;
     for_clients_.push_back(std::move(listener));
   }
   return {};
@@ -258,7 +267,16 @@ Result<> NodeOfRoles::listen_for_clients() {
   return {};
 }
 
-Result<> NodeOfRoles::open_metrics(const Uuid& incarnation) {
+void NodeOfRoles::watch_health(const Uuid& incarnation) {
+  const std::chrono::milliseconds stall_timeout(config_.values().get_int("log.dir.stall.timeout.ms"));
+  watchdog_ = std::make_unique<Watchdog>(Watchdog::Parts{shards_, *logs_, *quorum_, *broker_, *server_, stall_timeout,
+                                                         options_.is_short_of_descriptors});
+  health_ =
+      std::make_unique<NodeHealth>(NodeHealth::Parts{shards_, config_, *quorum_, *broker_, *watchdog_, incarnation});
+  quorum_->raft().set_health_source([this] { return health_->local_problems(); });
+}
+
+Result<> NodeOfRoles::open_metrics() {
   const auto listener = config_.metrics_listener();
   if (!listener) return {};
   const bool is_https = config_.metrics_use_https();
@@ -267,7 +285,6 @@ Result<> NodeOfRoles::open_metrics(const Uuid& incarnation) {
   telemetry_ = std::make_unique<ClientTelemetry>(config_.values().get_int("telemetry.max.bytes"));
   quorum_->metadata(0).add_listener(telemetry_.get());
   broker_->broker().set_telemetry(telemetry_.get());
-  health_ = std::make_unique<NodeHealth>(NodeHealth::Parts{shards_, config_, *quorum_, *broker_, incarnation});
   const auto is_active_controller = [this] {
     return quorum_->controller() != nullptr && quorum_->controller()->is_active();
   };
@@ -279,6 +296,7 @@ Result<> NodeOfRoles::open_metrics(const Uuid& incarnation) {
                                                              .elections = *elections_,
                                                              .logs = *logs_,
                                                              .server = *server_,
+                                                             .health = [this] { return health_->problems(); },
                                                              .memory_bytes = options_.memory_bytes,
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
                                                              .process_usage = options_.process_usage},
@@ -363,9 +381,11 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
   DOHLE_CO_TRY(still_wanted());
   DOHLE_CO_TRY(co_await load_logs());
   DOHLE_CO_TRY(still_wanted());
+  watchdog_->start(lifecycle_.get());
   if (config_.is_broker()) DOHLE_CO_TRY(co_await report_lost_records());
   if (config_.is_broker()) DOHLE_CO_TRY(co_await begin_serving());
-  if (health_) health_->set_phase(NodeHealth::Phase::kRunning);
+  co_await watchdog_->first_probes();
+  health_->set_phase(NodeHealth::Phase::kRunning);
   co_return Result<>{};
 }
 
@@ -419,7 +439,8 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
   for (std::size_t i = 0; i < shards_.size(); ++i) images.push_back(&quorum_->metadata(i));
   DOHLE_CO_TRY(security_->start(images, logs_->metadata_directory().path()));
   DOHLE_CO_TRY(open_listeners());
-  DOHLE_CO_TRY(open_metrics(incarnation));
+  watch_health(incarnation);
+  DOHLE_CO_TRY(open_metrics());
   // From here on the metadata log is written to: what a power loss tears there is not to be taken for rot.
   DOHLE_CO_TRY(logs_->metadata_directory().begin_use());
   co_await quorum_->start();
@@ -514,7 +535,8 @@ std::vector<metadata::EndpointImage> NodeOfRoles::to_registered(const std::vecto
   std::vector<metadata::EndpointImage> out;
   const auto host = shards_.at(0).network().canonical_host_name();
   for (const auto& endpoint : config::with_hosts(advertised, host)) {
-    const auto port = endpoint.port != 0 ? endpoint.port : ports_.at(endpoint.listener);
+    const auto bound = ports_.find(endpoint.listener);
+    const auto port = endpoint.port != 0 || bound == ports_.end() ? endpoint.port : bound->second;
     out.push_back({.listener = endpoint.listener,
                    .host = endpoint.host.value_or(host),
                    .port = static_cast<std::uint16_t>(port),
@@ -540,6 +562,7 @@ runtime::Task<void> NodeOfRoles::stop() {
   elections_.reset();
   if (telemetry_) quorum_->metadata(0).remove_listener(telemetry_.get());
   if (logs_) logs_->stop_making_logs();
+  if (watchdog_) co_await watchdog_->stop();
   if (broker_) co_await broker_->stop();
   if (server_) co_await server_->stop();
   const auto broker_epoch = lifecycle_ ? lifecycle_->broker_epoch() : -1;

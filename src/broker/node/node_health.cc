@@ -5,20 +5,23 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 #include <metadata/features.h>
+#include <protocol/messages/describe_log_dirs_request.h>
+#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/describe_quorum_request.h>
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
 #include <replication/broker_peers.h>
 
-#include "authentication/node_security.h"
 #include "node/broker_part.h"
 #include "node/quorum_part.h"
+#include "node/watchdog.h"
 
 namespace dohle::broker {
 namespace {
@@ -45,15 +48,27 @@ runtime::Task<metadata::LogEnds> read_peer_log_ends(replication::BrokerPeers* pe
   co_return reply ? metadata::log_ends_of(reply->message) : metadata::LogEnds{};
 }
 
+runtime::Task<std::optional<std::string>> find_peer_full_directory(replication::BrokerPeers* peers, std::int32_t id,
+                                                                   protocol::DescribeLogDirsRequest request) {
+  const auto peer = peers->to(id);
+  if (peer == nullptr) co_return std::nullopt;
+  const auto reply = co_await peer->call(request, metadata::kLivenessProbeTimeout);
+  co_return reply ? metadata::full_directory_of(reply->message) : std::nullopt;
+}
+
 }  // namespace
 
-std::size_t count_replicas_out_of_sync(const metadata::TopicImage& topic, std::int32_t broker) {
-  std::size_t count = 0;
+void count_replicas(const metadata::TopicImage& topic, std::map<std::int32_t, metadata::ReplicaCounts>& by_broker) {
   for (const auto& [index, partition] : topic.partitions) {
-    if (!partition->has_leader() || !partition->is_replica(broker) || partition->is_in_sync(broker)) continue;
-    if (std::ranges::find(partition->adding_replicas, broker) == partition->adding_replicas.end()) ++count;
+    if (!partition->has_leader()) continue;
+    for (const std::int32_t broker : partition->replicas) {
+      if (std::ranges::count(partition->adding_replicas, broker) > 0) continue;
+      metadata::ReplicaCounts& counts = by_broker[broker];
+      ++counts.total;
+      if (!partition->is_in_sync(broker)) ++counts.out_of_sync;
+      if (partition->leader == broker) ++counts.leaders;
+    }
   }
-  return count;
 }
 
 void NodeHealth::add_routes(http::Routes& routes) {
@@ -76,7 +91,7 @@ runtime::Task<http::Response> NodeHealth::alive() {
 }
 
 runtime::Task<http::Response> NodeHealth::ready() {
-  const std::string reason = co_await why_not_ready();
+  const std::string reason = metadata::why_not_ready(co_await problems());
   const std::int32_t id = parts_.config.node_id();
   if (reason.empty()) co_return http::Response::text(200, fmt::format("Node {} is ready.", id));
   co_return http::Response::text(503, fmt::format("Node {} is not ready: {}.", id, reason));
@@ -91,35 +106,51 @@ bool NodeHealth::has_replayed_own_controller_registration(const metadata::Metada
   return own != controllers.end() && own->second->incarnation_id == parts_.incarnation;
 }
 
-runtime::Task<std::string> NodeHealth::why_not_ready() {
-  if (phase_ == Phase::kStopping) co_return "it is shutting down";
-  const bool is_broker = parts_.config.is_broker();
-  // A running broker keeps serving its partitions without a controller.
-  if (!parts_.quorum.raft().leader_and_epoch().leader && (phase_ == Phase::kStarting || !is_broker)) {
-    co_return "it is waiting for the metadata quorum to elect a leader";
-  }
-  if (phase_ == Phase::kStarting) co_return "it is registering with the controller or loading its logs";
-  if (const NodeSecurity* security = parts_.broker.broker().node_security()) {
-    // Without the cause, because this endpoint needs no login.
-    if (!security->why_closed().empty())
-      co_return "a listener is closed, because its security settings cannot be applied";
-  }
+runtime::Task<metadata::RoleEvidence> NodeHealth::role_evidence() {
+  metadata::RoleEvidence role{.is_broker = parts_.config.is_broker(),
+                              .knows_quorum_leader = parts_.quorum.raft().leader_and_epoch().leader.has_value()};
+  if (phase_ != Phase::kRunning) co_return role;
   const metadata::ImageRef image = parts_.quorum.metadata(0).image();
-  if (!is_broker) {
-    co_return has_replayed_own_controller_registration(*image) ? "" : "it is catching up with the metadata log";
+  if (!role.is_broker) {
+    role.has_replayed_registration = has_replayed_own_controller_registration(*image);
+    co_return role;
   }
-  const std::int32_t id = parts_.config.node_id();
-  if (!image->cluster().is_active(id)) co_return "it is fenced";
-  if (has_caught_up_) co_return "";
+  std::map<std::int32_t, metadata::ReplicaCounts> by_broker;
   std::size_t topics = 0;
-  std::size_t out_of_sync = 0;
   for (const auto& [name, topic] : image->topics().by_name()) {
     if (++topics % kHealthTopicsPerTurn == 0) co_await runtime::yield();
-    out_of_sync += count_replicas_out_of_sync(*topic, id);
+    count_replicas(*topic, by_broker);
   }
-  if (out_of_sync > 0) co_return fmt::format("{} of its replicas are not in the ISR yet", out_of_sync);
-  has_caught_up_ = true;
-  co_return "";
+  std::erase_if(by_broker, [&image](const auto& entry) { return !image->cluster().is_active(entry.first); });
+  const auto lagging =
+      std::ranges::count_if(by_broker, [](const auto& entry) { return entry.second.is_mostly_out_of_sync(); });
+  role.most_brokers_lag = 2 * static_cast<std::size_t>(lagging) > by_broker.size();
+  role.is_fenced = !image->cluster().is_active(parts_.config.node_id());
+  role.replicas = by_broker[parts_.config.node_id()];
+  has_been_in_sync_ |= !role.is_fenced && role.replicas.out_of_sync == 0;
+  role.has_been_in_sync = has_been_in_sync_;
+  co_return role;
+}
+
+std::vector<protocol::HealthProblem> NodeHealth::local_problems() const {
+  metadata::NodeEvidence evidence = parts_.watchdog.evidence();
+  evidence.phase = phase_;
+  return metadata::assess_health(evidence);
+}
+
+runtime::Task<std::vector<protocol::HealthProblem>> NodeHealth::problems() {
+  const Phase phase = phase_;  // the role's evidence is for this one
+  const metadata::RoleEvidence role = co_await role_evidence();
+  metadata::NodeEvidence evidence = parts_.watchdog.evidence();
+  evidence.phase = phase;
+  evidence.role = role;
+  co_return metadata::assess_health(evidence);
+}
+
+runtime::Task<metadata::StopVerdict> NodeHealth::wait_until_safe_to_stop(bool ignore_unavoidable,
+                                                                         runtime::Duration wait) {
+  return metadata::wait_until_safe_to_stop([this, ignore_unavoidable] { return check_stop(ignore_unavoidable); },
+                                           parts_.shards.at(0).clock(), wait, &stopping_);
 }
 
 runtime::Task<http::Response> NodeHealth::safe_to_stop(const http::Request* request) {
@@ -135,26 +166,26 @@ runtime::Task<http::Response> NodeHealth::safe_to_stop(const http::Request* requ
   }
   if (running_stop_checks_ == kMaxStopChecks) co_return http::Response::text(503, "Too many checks are running.");
   ++running_stop_checks_;
-  const metadata::StopVerdict verdict = co_await metadata::wait_until_safe_to_stop(
-      [this, ignore_unavoidable = ignore != "false"] { return check_stop(ignore_unavoidable); },
-      parts_.shards.at(0).clock(), std::chrono::seconds(wait_seconds), &stopping_);
+  const auto verdict = co_await wait_until_safe_to_stop(ignore != "false", std::chrono::seconds(wait_seconds));
   --running_stop_checks_;
   co_return http::Response::text(verdict.is_safe ? 200 : 503, verdict.text);
 }
 
-runtime::Task<std::set<std::int32_t>> NodeHealth::live_nodes(const protocol::DescribeQuorumResponse* quorum) {
-  // A dedicated controller has no replicas, and may have no access to the inter-broker listener.
-  if (!parts_.config.is_broker()) co_return co_await metadata::find_live_nodes(quorum, {}, nullptr);
+runtime::Task<NodeHealth::OtherNodes> NodeHealth::other_nodes(const protocol::DescribeQuorumResponse* quorum) {
   const metadata::ImageRef image = parts_.quorum.metadata(0).image();
-  std::vector<std::int32_t> others;
+  std::vector<std::int32_t> brokers;
   for (const auto& [id, registration] : image->cluster().brokers) {
-    if (id != parts_.config.node_id() && !registration->fenced) others.push_back(id);
+    // A dedicated controller has no replicas, and may have no access to the inter-broker listener.
+    if (parts_.config.is_broker() && id != parts_.config.node_id() && !registration->fenced) brokers.push_back(id);
   }
   replication::BrokerPeers peers(parts_.broker.broker().at(0), "health");
-  auto live = co_await metadata::find_live_nodes(quorum, std::move(others),
-                                                 [&peers](std::int32_t id) { return peer_responds(peers.to(id)); });
+  OtherNodes others;
+  others.live = co_await metadata::find_live_nodes(quorum, brokers,
+                                                   [&peers](std::int32_t id) { return peer_responds(peers.to(id)); });
+  others.health = co_await metadata::read_cluster_health(quorum, others.live, std::move(brokers),
+                                                         std::bind_front(find_peer_full_directory, &peers));
   co_await peers.close();
-  co_return live;
+  co_return others;
 }
 
 // Brokers ask the quorum's leader too: its high watermark shows whether the local image is current.
@@ -163,6 +194,7 @@ runtime::Task<metadata::StopVerdict> NodeHealth::check_stop(bool ignore_unavoida
   protocol::DescribeQuorumRequest request;
   request.topics.emplace_back().topic_name = Text(raft::kMetadataTopic);
   request.topics.back().partitions.emplace_back().partition_index = 0;
+  protocol::add_health_reports(request.unknown_tags);
   metadata::ControllerRequestContext context;
   context.api_version = protocol::DescribeQuorumRequest::kMaxVersion;
   context.from_this_node = true;
@@ -176,8 +208,8 @@ runtime::Task<metadata::StopVerdict> NodeHealth::check_stop(bool ignore_unavoida
   }
   const Offset committed(quorum->topics[0].partitions[0].high_watermark);
   if (committed > Offset(0)) co_await parts_.quorum.publisher().wait_published(committed.prev(), kImageCatchUpTimeout);
-  const std::set<std::int32_t> live = co_await live_nodes(&*quorum);
-  metadata::StopCheck check(id, ignore_unavoidable, live);
+  const OtherNodes others = co_await other_nodes(&*quorum);
+  metadata::StopCheck check(id, ignore_unavoidable, others.live, others.health);
   check.add_quorum(*quorum);
   const metadata::ImageRef image = parts_.quorum.metadata(0).image();
   if (committed <= Offset(0) || image->last_offset() < committed.prev()) {
@@ -195,7 +227,7 @@ runtime::Task<metadata::StopVerdict> NodeHealth::check_stop(bool ignore_unavoida
     }
   }
   replication::BrokerPeers peers(parts_.broker.broker().at(0), "health");
-  co_await metadata::mark_lagging_replicas(partitions, id, live, parts_.shards.at(0).clock(),
+  co_await metadata::mark_lagging_replicas(partitions, id, others.live, parts_.shards.at(0).clock(),
                                            std::bind_front(read_peer_log_ends, &peers));
   co_await peers.close();
   for (const auto& partition : partitions) check.add_partition(partition);

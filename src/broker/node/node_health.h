@@ -1,15 +1,19 @@
-// The checks behind /health/* on the metrics listener; docs/METRICS.md describes them. On shard 0.
+// This node's health by the model of <metadata/node_health.h>, and the checks behind /health/* on the metrics listener;
+// docs/METRICS.md describes them. On shard 0.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <base/ids.h>
 #include <broker/config/server_config.h>
 #include <http/server.h>
 #include <metadata/image.h>
+#include <metadata/node_health.h>
 #include <metadata/stop_safety.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
@@ -18,17 +22,18 @@ namespace dohle::broker {
 
 class BrokerPart;
 class QuorumPart;
+class Watchdog;
 
-// How many replicas of `broker` in this topic have yet to return to the ISR. Not counted are replicas that a
-// reassignment is adding, and those of a partition without a leader, which have nothing to fetch from.
-[[nodiscard]] std::size_t count_replicas_out_of_sync(const metadata::TopicImage& topic, std::int32_t broker);
+// Adds the replicas of this topic to the counts of their brokers. Not counted are replicas that a reassignment is
+// adding, and those of a partition without a leader, which have nothing to fetch from.
+void count_replicas(const metadata::TopicImage& topic, std::map<std::int32_t, metadata::ReplicaCounts>& by_broker);
 
 class NodeHealth {
  public:
   static constexpr const char* kAlivePath = "/health/alive";
   static constexpr const char* kReadyPath = "/health/ready";
 
-  enum class Phase : std::uint8_t { kStarting, kRunning, kStopping };
+  using Phase = metadata::NodePhase;
 
   // All of them outlive the handlers.
   struct Parts {
@@ -36,6 +41,7 @@ class NodeHealth {
     const config::ServerConfig& config;
     QuorumPart& quorum;
     BrokerPart& broker;
+    const Watchdog& watchdog;
     Uuid incarnation;
   };
   explicit NodeHealth(const Parts& parts) : parts_(parts) {}
@@ -44,20 +50,29 @@ class NodeHealth {
   // kStopping interrupts the checks that are waiting.
   void set_phase(Phase phase);
 
+  // What the node reports to the quorum's leader: the problems that the metadata does not show. Does no I/O.
+  [[nodiscard]] std::vector<protocol::HealthProblem> local_problems() const;
+  [[nodiscard]] runtime::Task<std::vector<protocol::HealthProblem>> problems();
+  // Repeats the check for at most `wait`, until this node is safe to stop.
+  [[nodiscard]] runtime::Task<metadata::StopVerdict> wait_until_safe_to_stop(bool ignore_unavoidable,
+                                                                             runtime::Duration wait);
+
  private:
   [[nodiscard]] runtime::Task<http::Response> alive();
   [[nodiscard]] runtime::Task<http::Response> ready();
   [[nodiscard]] runtime::Task<http::Response> safe_to_stop(const http::Request* request);
-  // Empty when the node is ready.
-  [[nodiscard]] runtime::Task<std::string> why_not_ready();
+  [[nodiscard]] runtime::Task<metadata::RoleEvidence> role_evidence();
   [[nodiscard]] bool has_replayed_own_controller_registration(const metadata::MetadataImage& image) const;
-  [[nodiscard]] runtime::Task<std::set<std::int32_t>> live_nodes(const protocol::DescribeQuorumResponse* quorum);
+  struct OtherNodes {
+    std::set<std::int32_t> live;
+    metadata::ClusterHealth health;
+  };
+  [[nodiscard]] runtime::Task<OtherNodes> other_nodes(const protocol::DescribeQuorumResponse* quorum);
   [[nodiscard]] runtime::Task<metadata::StopVerdict> check_stop(bool ignore_unavoidable);
 
   Parts parts_;
   Phase phase_ = Phase::kStarting;
-  // Stays set. Under overload every broker may drop out of some ISR, and a service would then have no endpoint left.
-  bool has_caught_up_ = false;
+  bool has_been_in_sync_ = false;
   std::size_t running_stop_checks_ = 0;
   runtime::StopSource stopping_;
 };

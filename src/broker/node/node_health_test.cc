@@ -1,6 +1,7 @@
 // The endpoints themselves are tested on real clusters, in tests/cluster/health.
 #include "node/node_health.h"
 
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -12,7 +13,9 @@ namespace {
 std::size_t out_of_sync_on_broker_1(metadata::PartitionRegistration partition) {
   metadata::TopicImage topic;
   topic.partitions.set(0, std::make_shared<const metadata::PartitionRegistration>(std::move(partition)));
-  return count_replicas_out_of_sync(topic, 1);
+  std::map<std::int32_t, metadata::ReplicaCounts> by_broker;
+  count_replicas(topic, by_broker);
+  return by_broker[1].out_of_sync;
 }
 
 TEST(NodeHealth, WaitsOnlyForReplicasThatCanReturnToTheIsr) {

@@ -1,10 +1,12 @@
 #include "scrape/scrape.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <metadata/node_health.h>
 #include <runtime/sync.h>
 
 #include "authentication/node_security.h"
@@ -49,11 +51,20 @@ void add_directory(storage::LogDirectory& directory, Samples& out) {
   out.add(Metric::kDirectorySyncs, labels, number(counts.syncs));
   out.add(Metric::kDirectorySlow, labels, number(door.is_slow()));
   out.add(Metric::kDirectorySlowWrites, labels, number(counts.slow_writes));
-  if (directory.offline()) return;
+  out.add(Metric::kDirectoryStalled, labels, number(door.is_stalled()));
+  if (directory.offline() || door.is_stalled()) return;
   const auto space = directory.space();
   if (!space) return;
   out.add(Metric::kDirectoryTotalBytes, labels, number(space->total_bytes));
   out.add(Metric::kDirectoryFreeBytes, labels, number(space->usable_bytes));
+}
+
+void add_health(const std::vector<protocol::HealthProblem>& problems, Samples& out) {
+  out.add(Metric::kNodeReady, number(metadata::why_not_ready(problems).empty()));
+  for (const metadata::ConditionTraits& traits : metadata::health_conditions()) {
+    const bool is_present = std::ranges::count(problems, traits.name, &protocol::HealthProblem::condition) > 0;
+    out.add(Metric::kNodeProblem, label_text({{"condition", traits.name}}), number(is_present));
+  }
 }
 
 // What the controller would say, as this node knows it.
@@ -105,6 +116,7 @@ Task<Samples> samples_on(const ScrapeSources* sources, std::size_t shard) {
   Samples out = co_await shard_samples(sources->broker.at(shard), sources->services);
   const auto counts = sources->server.counts_on(shard);
   out.add(Metric::kConnections, number(counts.connections));
+  out.add(Metric::kEvictedConnections, number(counts.evictions));
   for (const auto& [listener, of_listener] : counts.authentications) {
     const std::string labels = label_text({{"listener", listener}});
     out.add(Metric::kAuthentications, labels, number(of_listener.successful));
@@ -156,6 +168,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   for (const auto& path : sources.logs.failed_directories()) add_offline_directory(path, true, out);
   for (const auto& counts : sources.logs.protection_counts()) add_protection(counts, out);
   co_await add_cluster(sources.broker.at(0).image(), sources.is_active_controller(), out);
+  add_health(co_await sources.health(), out);
   add_elections(sources.elections.counts(), out);
   add_quorum(sources.raft, sources.broker.id().value(), out);
   sources.broker.meters().add_samples(sources.shards.at(0).clock().now(), out);

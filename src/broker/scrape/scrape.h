@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include <protocol/health_report.h>
 #include <raft/driver.h>
 #include <runtime/process_usage.h>
 #include <runtime/shard.h>
@@ -31,6 +32,7 @@ struct ScrapeSources {
   const ElectionCounts& elections;
   storage::LogManager& logs;
   transport::Server& server;
+  std::function<runtime::Task<std::vector<protocol::HealthProblem>>()> health;
   std::uint64_t memory_bytes = 0;
   std::uint64_t buffer_bytes = 0;
   std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it

@@ -71,8 +71,9 @@ Task<Answer<Reply<protocol::DescribeClusterResponse>>> Admin::describe_cluster(b
   co_return Reply<protocol::DescribeClusterResponse>{.frame = {}, .body = from_metadata(cluster_->metadata())};
 }
 
-Task<Answer<Reply<protocol::DescribeQuorumResponse>>> Admin::describe_quorum() {
+Task<Answer<Reply<protocol::DescribeQuorumResponse>>> Admin::describe_quorum(protocol::UnknownTags tags) {
   protocol::DescribeQuorumRequest request;
+  request.unknown_tags = std::move(tags);
   auto& topic = request.topics.emplace_back();
   topic.topic_name = Text(kMetadataTopic);
   topic.partitions.emplace_back().partition_index = 0;

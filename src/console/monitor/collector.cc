@@ -230,6 +230,7 @@ Task<Unit> collect_quorum(Cluster& cluster, Snapshot& snapshot) {
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
   topic.partitions.emplace_back();
+  protocol::add_health_reports(request.unknown_tags);
   auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = kCollectTimeoutMs});
   if (reply && reply->body.error_code != 0) reply = client::failure(reply->body.error_code);
   if (reply && (reply->body.topics.empty() || reply->body.topics.front().partitions.empty())) {
@@ -240,6 +241,9 @@ Task<Unit> collect_quorum(Cluster& cluster, Snapshot& snapshot) {
   }
   if (reply) {
     snapshot.quorum = quorum_of(reply->body.topics.front().partitions.front());
+    auto health = protocol::read_health_reports(reply->body.unknown_tags);
+    if (health) snapshot.quorum->health = std::move(*health);
+    if (!health) snapshot.add_gap("quorum", -1, health.error().message);
   } else if (reply.error().code != ErrorCode::kUnsupportedVersion) {
     const bool is_denied = reply.error().code == ErrorCode::kClusterAuthorizationFailed;
     if (!is_denied) snapshot.quorum.emplace();

@@ -12,9 +12,11 @@ constexpr std::size_t kMaxNames = 5;
 constexpr double kMinFreeDiskShare = 0.1;
 constexpr std::int64_t kVoterSilenceMs = 10'000;
 // Causes come before their effects, and unavailable data before delays.
-constexpr std::array<std::string_view, 7> kFirstKinds{
-    "cluster_unreachable", "no_active_controller",       "broker_down", "log_dir_offline", "offline_partitions",
-    "voter_down",          "under_replicated_partitions"};
+constexpr std::array<std::string_view, 8> kFirstKinds{
+    "cluster_unreachable", "no_active_controller", "broker_down", "log_dir_offline",
+    "node_unhealthy",      "offline_partitions",   "voter_down",  "under_replicated_partitions"};
+// These pass by themselves, or show as another kind of problem.
+constexpr std::array<std::string_view, 4> kUnlistedConditions{"starting", "stopping", "disk_slow", "disk_offline"};
 
 class ProblemList {
  public:
@@ -59,12 +61,23 @@ void check_brokers(const Snapshot& snapshot, ProblemList& problems) {
   }
 }
 
+void check_health_reports(const QuorumState& quorum, ProblemList& problems) {
+  for (const protocol::HealthReport& report : quorum.health) {
+    for (const protocol::HealthProblem& problem : report.problems) {
+      if (std::ranges::count(kUnlistedConditions, problem.condition) > 0) continue;
+      problems.add(problem.is_serious ? "node_unhealthy" : "node_degraded", problem.is_serious,
+                   std::to_string(report.node_id) + ": " + problem.detail);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Problem> find_problems(const Snapshot& snapshot, const History& history, std::int64_t lag_warning_ms) {
   ProblemList problems;
   if (std::ranges::count(snapshot.gaps, "cluster", &Gap::part) > 0) problems.add("cluster_unreachable", true, "");
   check_brokers(snapshot, problems);
+  if (snapshot.quorum) check_health_reports(*snapshot.quorum, problems);
   for (const auto& [name, topic] : snapshot.topics) {
     for (const PartitionState& partition : topic.partitions) {
       if (partition.is_offline()) {

@@ -11,6 +11,7 @@
 #include <base/ids.h>
 #include <base/uuid.h>
 #include <client/kafka_error.h>
+#include <protocol/health_report.h>
 
 namespace dohle::console {
 
@@ -86,6 +87,7 @@ struct QuorumState {
   std::int32_t epoch = 0;
   std::int64_t high_watermark = 0;
   std::vector<QuorumMember> members;
+  std::vector<protocol::HealthReport> health;  // of the nodes that report it
 };
 
 struct GroupMemberState {

@@ -85,7 +85,9 @@ runtime::Task<protocol::CreateTopicsResponse> Controller::execute(const protocol
                                                                   ControllerRequestContext context) {
   if (has_no_time(request)) co_return failure(request, out_of_time());
   auto done = co_await write<protocol::CreateTopicsResponse>([this, &request, &context](Term& term) {
-    return decide_within(allowance(term, context, kStrictCreateTopics), term.view(), [&](const ControlView& view) {
+    return decide_within(allowance(term, context, kStrictCreateTopics), term.view(), [&](ControlView view) {
+      const auto reports = raft_.health_reports();
+      view.health = reports;
       return managers_->topics.create_topics(view, request, context.forwarded);
     });
   });
@@ -110,8 +112,11 @@ runtime::Task<protocol::CreatePartitionsResponse> Controller::execute(const prot
                                                                       ControllerRequestContext context) {
   if (has_no_time(request)) co_return failure(request, out_of_time());
   auto done = co_await write<protocol::CreatePartitionsResponse>([this, &request, &context](Term& term) {
-    return decide_within(allowance(term, context, kStrictCreatePartitions), term.view(),
-                         [&](const ControlView& view) { return managers_->topics.create_partitions(view, request); });
+    return decide_within(allowance(term, context, kStrictCreatePartitions), term.view(), [&](ControlView view) {
+      const auto reports = raft_.health_reports();
+      view.health = reports;
+      return managers_->topics.create_partitions(view, request);
+    });
   });
   co_return done ? std::move(*done) : failure(request, done.error());
 }

@@ -124,6 +124,10 @@ void BrokerLifecycle::set_ready() {
 
 runtime::Task<void> BrokerLifecycle::wait_unfenced() { co_await unfenced_.wait(); }
 
+void BrokerLifecycle::set_unfit(bool is_unfit) {
+  if (std::exchange(is_unfit_, is_unfit) != is_unfit) send_soon();
+}
+
 void BrokerLifecycle::report_offline_directory(const Uuid& directory) {
   if (std::ranges::find(offline_, directory) != offline_.end()) return;
   offline_.push_back(directory);
@@ -193,7 +197,7 @@ runtime::Task<runtime::Duration> BrokerLifecycle::heartbeat() {
   request.broker_id = config_.broker_id;
   request.broker_epoch = broker_epoch_;
   request.current_metadata_offset = metadata_.image()->last_offset().value();
-  request.want_fence = !ready_;
+  request.want_fence = !ready_ || is_unfit_;
   request.want_shut_down = state_ == BrokerState::kPendingControlledShutdown;
   request.offline_log_dirs = offline_;
   // Before the broker has caught up it does not know which ones are cordoned now.

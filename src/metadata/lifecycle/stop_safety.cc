@@ -5,7 +5,11 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <metadata/node_health.h>
 #include <protocol/error_code.h>
+#include <protocol/health_report.h>
+#include <protocol/messages/describe_log_dirs_request.h>
+#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -43,6 +47,13 @@ std::set<std::int32_t> recent_fetchers(const protocol::DescribeQuorumResponse& r
 runtime::Task<void> erase_unless_responding(std::set<std::int32_t>* nodes, std::int32_t id, runtime::Task<bool> probe,
                                             runtime::Gate::Pass /*pass*/) {
   if (!co_await std::move(probe)) nodes->erase(id);
+}
+
+runtime::Task<void> note_free_space(ClusterHealth* health, std::int32_t id,
+                                    runtime::Task<std::optional<std::string>> finding, runtime::Gate::Pass /*pass*/) {
+  const std::optional<std::string> full = co_await std::move(finding);
+  if (!full) health->unreliable[id] = "the state of its log directories is unknown: DescribeLogDirs failed";
+  if (full && !full->empty()) health->unreliable[id] = fmt::format("log directory {} is full", *full);
 }
 
 // The replicas of one broker that have yet to reach their targets, and their log end offsets at the last request.
@@ -104,6 +115,43 @@ runtime::Task<std::set<std::int32_t>> find_live_nodes(const protocol::DescribeQu
   co_return live;
 }
 
+std::optional<std::string> full_directory_of(const protocol::DescribeLogDirsResponse& response) {
+  if (response.error_code != 0 || response.results.empty()) return std::nullopt;
+  for (const auto& directory : response.results) {
+    if (is_out_of_space(directory.total_bytes, directory.usable_bytes)) return directory.log_dir.str();
+  }
+  return "";
+}
+
+runtime::Task<ClusterHealth> read_cluster_health(const protocol::DescribeQuorumResponse* quorum,
+                                                 std::set<std::int32_t> live_nodes, std::vector<std::int32_t> brokers,
+                                                 FindFullDirectory find_full_directory) {
+  ClusterHealth health{.unreliable = {}, .unreported = std::move(live_nodes)};
+  const auto reports = protocol::read_health_reports(quorum->unknown_tags);
+  if (!reports) {
+    for (const std::int32_t id : health.unreported) {
+      health.unreliable[id] = "its health is unknown: " + reports.error().message;
+    }
+    co_return health;
+  }
+  for (const protocol::HealthReport& report : *reports) {
+    const bool is_live = health.unreported.erase(report.node_id) > 0;
+    std::string reason = why_unreliable(report.problems);
+    // A node that is down is reported as such, whatever it said last.
+    if (report.age_ms > kMaxFetchAge.count()) reason = is_live ? "its health is unknown: its last report is old" : "";
+    if (!reason.empty()) health.unreliable[report.node_id] = std::move(reason);
+  }
+  runtime::Gate requests;
+  for (const std::int32_t id : brokers) {
+    if (!health.unreported.contains(id)) continue;
+    protocol::DescribeLogDirsRequest request;
+    request.topics.emplace();  // no partitions
+    runtime::spawn(note_free_space(&health, id, find_full_directory(id, std::move(request)), requests.enter()));
+  }
+  co_await requests.wait_empty();
+  co_return health;
+}
+
 LogEnds log_ends_of(const protocol::ListOffsetsResponse& response) {
   LogEnds ends;
   for (const auto& topic : response.topics) {
@@ -152,18 +200,26 @@ void StopCheck::add_partition(const Partition& partition) {
   const auto configured = static_cast<std::size_t>(std::max(partition.min_insync_replicas, 1));
   const std::size_t needed = std::min(configured, partition.replica_count);
   std::vector<std::int32_t> down;
+  std::vector<std::int32_t> unhealthy;
   for (const std::int32_t id : partition.isr) {
-    if (id != node_id_ && !live_nodes_.contains(id)) down.push_back(id);
+    if (id == node_id_ || partition.lagging.contains(id)) continue;
+    if (health_.unreliable.contains(id)) {
+      unhealthy.push_back(id);
+    } else if (!live_nodes_.contains(id)) {
+      down.push_back(id);
+    }
   }
-  const std::size_t unusable = down.size() + partition.lagging.size();
+  const std::size_t unusable = down.size() + unhealthy.size() + partition.lagging.size();
   if (partition.isr.size() - 1 - unusable >= needed) return;
   const bool is_unavoidable = partition.isr.size() == partition.replica_count && unusable == 0;
   if (is_unavoidable && ignore_unavoidable_) return;
+  unreliable_causes_.insert(unhealthy.begin(), unhealthy.end());
   if (++partitions_at_risk_ > kMaxListedPartitions) return;
   std::string effect = partition.isr.size() == 1 ? "lose its only in-sync replica"
                                                  : fmt::format("fall below min.insync.replicas={}: its ISR is {}",
                                                                needed, fmt::join(partition.isr, ","));
   if (!down.empty()) effect += fmt::format("; not responding: {}", fmt::join(down, ","));
+  if (!unhealthy.empty()) effect += fmt::format("; unhealthy: {}", fmt::join(unhealthy, ","));
   if (!partition.lagging.empty()) effect += fmt::format("; lagging: {}", fmt::join(partition.lagging, ","));
   reasons_.push_back(fmt::format("partition {}-{} would {}{}", partition.topic, partition.index, effect,
                                  is_unavoidable ? kUnavoidable : ""));
@@ -187,21 +243,37 @@ void StopCheck::add_quorum(const protocol::DescribeQuorumResponse& response) {
   for (const auto& voter : voters) {
     const std::int64_t caught_up_ms = voter.last_caught_up_timestamp;
     const bool is_caught_up = caught_up_ms >= 0 && now_ms - caught_up_ms <= kMaxVoterLag.count();
-    const bool counts = is_caught_up && live_nodes_.contains(voter.replica_id);
+    const bool counts =
+        is_caught_up && live_nodes_.contains(voter.replica_id) && !health_.unreliable.contains(voter.replica_id);
     if (voter.replica_id != node_id_ && !counts) lagging.push_back(voter.replica_id);
   }
   const std::size_t remaining = voters.size() - 1 - lagging.size();
   if (remaining > voters.size() / 2 || (lagging.empty() && ignore_unavoidable_)) return;
+  for (const std::int32_t id : lagging) {
+    if (health_.unreliable.contains(id)) unreliable_causes_.insert(id);
+  }
   add_reason(fmt::format(
       "the metadata quorum would lose its majority, with {} of {} voters left{}", remaining, voters.size(),
       lagging.empty() ? std::string(kUnavoidable) : fmt::format("; down or lagging: {}", fmt::join(lagging, ","))));
 }
 
 StopVerdict StopCheck::verdict() const {
-  if (reasons_.empty()) return {true, fmt::format("Node {} is safe to stop.", node_id_)};
+  if (reasons_.empty()) {
+    std::string text = fmt::format("Node {} is safe to stop.", node_id_);
+    std::set<std::int32_t> unreported = health_.unreported;
+    unreported.erase(node_id_);
+    if (!unreported.empty()) {
+      text += fmt::format("\n- a disk that hangs would not be noticed on nodes without health reports: {}",
+                          fmt::join(unreported, ","));
+    }
+    return {true, std::move(text)};
+  }
   std::string text = fmt::format("Node {} is not safe to stop:\n- {}", node_id_, fmt::join(reasons_, "\n- "));
   if (partitions_at_risk_ > kMaxListedPartitions) {
     text += fmt::format("\n- {} partitions are affected in total", partitions_at_risk_);
+  }
+  for (const std::int32_t id : unreliable_causes_) {
+    text += fmt::format("\n- node {} does not count: {}", id, health_.unreliable.at(id));
   }
   return {false, std::move(text)};
 }

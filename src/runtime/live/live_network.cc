@@ -12,6 +12,7 @@
 
 #include "errno_error.h"
 #include "live_connection.h"
+#include "resource_retry.h"
 #include "socket_address.h"
 
 namespace dohle::runtime {
@@ -46,7 +47,8 @@ class LiveListener final : public Listener {
       co_await socket->until_readable();
       if (!socket->is_open()) co_return fail(Errc::kClosed, "listener closed");
       SocketAddress from;
-      const int accepted = ::accept4(socket->descriptor(), from.get(), &from.length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      const int accepted = retry_socket_call(
+          [&] { return ::accept4(socket->descriptor(), from.get(), &from.length, SOCK_NONBLOCK | SOCK_CLOEXEC); });
       if (accepted >= 0) co_return std::make_unique<LivePeer>(accepted, from.endpoint());
       if (errno == EAGAIN) {
         socket->watch().readable.ready = false;
@@ -119,7 +121,8 @@ Result<std::unique_ptr<Listener>> listen_on(EventLoop& loop, const SocketAddress
 // Connects to one address. Ends after `left` with kTimedOut.
 Task<Result<std::unique_ptr<Connection>>> connect_to(EventLoop* loop, SocketAddress address, Duration left) {
   const std::string name = address.endpoint().to_string();
-  const int descriptor = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const int descriptor =
+      retry_socket_call([&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
   if (descriptor < 0) co_return system_failure("connect to " + name, errno);
   // Registered only once it is connecting: a fresh socket counts as hung up.
   const int status = ::connect(descriptor, address.get(), address.length);

@@ -17,6 +17,7 @@
 
 #include "errno_error.h"
 #include "pages_ahead.h"
+#include "resource_retry.h"
 #include "tail_window.h"
 
 namespace dohle::runtime {
@@ -53,7 +54,7 @@ Result<std::size_t> LiveFile::read_at(std::uint64_t offset, MutableBytes into) c
   std::size_t done = 0;
   while (done < into.size()) {
     const auto got = ::pread(descriptor_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
-    if (got < 0 && errno == EINTR) continue;
+    if (got < 0 && (errno == EINTR || wait_for_resources(errno))) continue;
     if (got < 0) return system_failure(path_, errno);
     if (got == 0) break;
     done += static_cast<std::size_t>(got);
@@ -67,7 +68,7 @@ Result<std::size_t> LiveFile::read_at_nowait(std::uint64_t offset, MutableBytes 
     const iovec piece{into.data() + done, into.size() - done};
     const auto got = ::preadv2(descriptor_, &piece, 1, static_cast<off_t>(offset + done), RWF_NOWAIT);
     if (got < 0 && errno == EINTR) continue;
-    if (got < 0 && errno == EAGAIN) return fail(Errc::kWouldBlock, path_ + ": not in memory");
+    if (got < 0 && (errno == EAGAIN || errno == ENOMEM)) return fail(Errc::kWouldBlock, path_ + ": not in memory");
     // Not every file system knows the flag. One in memory need not: it never waits. FUSE and some NFS do, and so does
     // the shard then.
     if (got < 0 && (errno == EOPNOTSUPP || errno == ENOSYS)) return read_at(offset, into);
@@ -86,7 +87,7 @@ Result<> LiveFile::warm(std::uint64_t offset, std::uint64_t length) const {
   while (static_cast<std::uint64_t>(at) < end) {
     const auto sent = ::sendfile(nowhere, descriptor_, &at, end - static_cast<std::uint64_t>(at));
     if (sent == 0) return {};
-    if (sent > 0 || errno == EINTR) continue;
+    if (sent > 0 || errno == EINTR || wait_for_resources(errno)) continue;
     if (errno == EINVAL || errno == EBADF) return read_through(static_cast<std::uint64_t>(at), end);
     return system_failure(path_, errno);
   }
@@ -119,7 +120,7 @@ Result<> LiveFile::write_at(std::uint64_t offset, std::span<const Bytes> pieces)
     const auto got = count == 1
                          ? ::pwrite(descriptor_, vector[0].iov_base, vector[0].iov_len, static_cast<off_t>(offset))
                          : ::pwritev(descriptor_, vector.data(), static_cast<int>(count), static_cast<off_t>(offset));
-    if (got < 0 && errno == EINTR) continue;
+    if (got < 0 && (errno == EINTR || wait_for_resources(errno))) continue;
     if (got < 0) return system_failure(path_, errno);
     offset += static_cast<std::uint64_t>(got);
     skip += static_cast<std::size_t>(got);
@@ -149,14 +150,15 @@ Result<std::uint64_t> LiveFile::append_at(std::uint64_t offset, Bytes piece, std
 Result<> LiveFile::truncate(std::uint64_t size) {
   window_.close();
   pages_.forget();
-  if (::ftruncate(descriptor_, static_cast<off_t>(size)) != 0) return system_failure(path_, errno);
-  return {};
+  if (retry_file_call([&] { return ::ftruncate(descriptor_, static_cast<off_t>(size)); }) == 0) return {};
+  return system_failure(path_, errno);
 }
 
 Result<> LiveFile::allocate(std::uint64_t offset, std::uint64_t length) {
   if (length == 0) return {};
   const auto at = static_cast<off_t>(offset);
-  if (::fallocate(descriptor_, FALLOC_FL_KEEP_SIZE, at, static_cast<off_t>(length)) == 0) return {};
+  const auto call = [&] { return ::fallocate(descriptor_, FALLOC_FL_KEEP_SIZE, at, static_cast<off_t>(length)); };
+  if (retry_file_call(call) == 0) return {};
   return system_failure(path_, errno);
 }
 
@@ -188,12 +190,27 @@ int flags_of(OpenMode mode) {
   return O_RDONLY;
 }
 
+int open_path(const std::string& path, int flags) {
+  constexpr mode_t kMode = 0644;
+  return retry_file_call([&] { return ::open(path.c_str(), flags | O_CLOEXEC, kMode); });
+}
+
+// For the functions of std::filesystem, which can be repeated after they have done a part of their work.
+template <typename Call>
+Result<> retry_filesystem_call(const std::string& path, Call call) {
+  std::error_code error;
+  do {
+    call(error);
+  } while (error && wait_for_resources(error.value()));
+  if (error) return system_failure(path, error.value());
+  return {};
+}
+
 // Reading is no news to anybody: without this the first one after each change writes an inode. Only a file's owner may
 // ask for it.
 int open_quietly(const std::string& path, int flags) {
-  constexpr mode_t kMode = 0644;
-  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC | O_NOATIME, kMode);
-  return descriptor < 0 && errno == EPERM ? ::open(path.c_str(), flags | O_CLOEXEC, kMode) : descriptor;
+  const int descriptor = open_path(path, flags | O_NOATIME);
+  return descriptor < 0 && errno == EPERM ? open_path(path, flags) : descriptor;
 }
 
 // Unless it has vanished meanwhile.
@@ -228,10 +245,7 @@ class LiveFileSystem final : public FileSystem {
   }
 
   [[nodiscard]] Result<> create_directories(const std::string& path) override {
-    std::error_code error;
-    std::filesystem::create_directories(path, error);
-    if (error) return system_failure(path, error.value());
-    return {};
+    return retry_filesystem_call(path, [&](auto& error) { std::filesystem::create_directories(path, error); });
   }
 
   // Not by readdir(): it takes 32 KiB for each directory, and a start looks into very many.
@@ -276,24 +290,21 @@ class LiveFileSystem final : public FileSystem {
   }
 
   [[nodiscard]] Result<> rename(const std::string& from, const std::string& to) override {
-    if (::rename(from.c_str(), to.c_str()) != 0) return system_failure(from + " to " + to, errno);
-    return {};
+    if (retry_file_call([&] { return ::rename(from.c_str(), to.c_str()); }) == 0) return {};
+    return system_failure(from + " to " + to, errno);
   }
 
   [[nodiscard]] Result<> remove_file(const std::string& path) override {
-    if (::unlink(path.c_str()) != 0) return system_failure(path, errno);
+    if (retry_file_call([&] { return ::unlink(path.c_str()); }) != 0) return system_failure(path, errno);
     return {};
   }
 
   [[nodiscard]] Result<> remove_all(const std::string& path) override {
-    std::error_code error;
-    std::filesystem::remove_all(path, error);
-    if (error) return system_failure(path, error.value());
-    return {};
+    return retry_filesystem_call(path, [&](auto& error) { std::filesystem::remove_all(path, error); });
   }
 
   [[nodiscard]] Result<> sync_directory(const std::string& path) override {
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
     if (descriptor < 0) return system_failure(path, errno);
     const int status = ::fsync(descriptor);
     const int error = errno;
@@ -303,7 +314,7 @@ class LiveFileSystem final : public FileSystem {
   }
 
   [[nodiscard]] Result<> sync_all(const std::string& path) override {
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
     if (descriptor < 0) return system_failure(path, errno);
     const int status = ::syncfs(descriptor);
     const int error = errno;
@@ -315,7 +326,7 @@ class LiveFileSystem final : public FileSystem {
   // A lock of the open file: it stands against Kafka's process-wide fcntl locks, against other open files of this
   // process too, and does not vanish when some other descriptor of the file is closed.
   [[nodiscard]] Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    const int descriptor = open_path(path, O_RDWR | O_CREAT);
     if (descriptor < 0) return system_failure(path, errno);
     auto held = std::make_unique<LiveFileLock>(descriptor);
     struct flock request{};

@@ -93,11 +93,15 @@ class MemoryShard final : public Shard {
 
 class MemoryIoThread final : public IoThread, public MemoryRunnable {
  public:
-  explicit MemoryIoThread(MemoryShards& machine) : machine_(&machine) { machine.io_threads_.push_back(this); }
+  MemoryIoThread(MemoryShards& machine, std::string name) : machine_(&machine), name_(std::move(name)) {
+    machine.io_threads_.push_back(this);
+  }
   ~MemoryIoThread() override;
   void post(Work work) override;
   void run_one(Random& random) override;
   void freeze();
+  [[nodiscard]] const std::string& name() const { return name_; }
+  void hang_until(MonotonicTime end);
   // A slow file call of the work that runs.
   void owe(Duration time) { owed_ += time; }
   void post_at_end(MemoryExecutor& executor, Work work) { results_.emplace_back(&executor, std::move(work)); }
@@ -113,6 +117,8 @@ class MemoryIoThread final : public IoThread, public MemoryRunnable {
   void await_front();
 
   MemoryShards* machine_;
+  std::string name_;
+  MonotonicTime hangs_until_;
   std::deque<Piece> pieces_;
   TimerId timer_ = kNoTimer;
   bool frozen_ = false;

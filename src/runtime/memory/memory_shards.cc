@@ -137,10 +137,16 @@ void MemoryIoThread::post(Work work) {
 
 void MemoryIoThread::await_front() {
   if (pieces_.empty() || frozen_) return machine_->world_->set_ready(*this, false);
-  const Duration after = pieces_.front().ends - machine_->clock().now();
+  const Duration after = std::max(pieces_.front().ends, hangs_until_) - machine_->clock().now();
   machine_->world_->set_ready(*this, after <= Duration{0});
   if (after <= Duration{0}) return;
   timer_ = machine_->world_->at(after, [this] { await_front(); });
+}
+
+void MemoryIoThread::hang_until(MonotonicTime end) {
+  hangs_until_ = end;
+  machine_->world_->cancel(std::exchange(timer_, kNoTimer));
+  await_front();
 }
 
 void MemoryIoThread::run_one(Random&) {
@@ -247,8 +253,16 @@ void MemoryShards::pause(Duration duration) {
   for (auto& shard : shards_) shard->executor().pause(duration);
 }
 
+void MemoryShards::hang_io(const std::string& name_part, Duration duration) {
+  for (auto* thread : io_threads_) {
+    if (thread->name().contains(name_part)) thread->hang_until(clock().now() + duration);
+  }
+}
+
 Shard& MemoryShards::at(std::size_t id) { return *shards_.at(id); }
 
-std::unique_ptr<IoThread> MemoryShards::make_io_thread(std::string) { return std::make_unique<MemoryIoThread>(*this); }
+std::unique_ptr<IoThread> MemoryShards::make_io_thread(std::string name) {
+  return std::make_unique<MemoryIoThread>(*this, std::move(name));
+}
 
 }  // namespace dohle::runtime

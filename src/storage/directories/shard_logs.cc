@@ -1,6 +1,7 @@
 #include "directories/shard_logs.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include <base/log.h>
 #include <base/mark.h>
@@ -27,7 +28,7 @@ ShardLogsImpl::ShardLogsImpl(runtime::Shards& shards, std::size_t id, const LogM
       directories_(directories),
       names_(names),
       tail_cache_(config.tail_cache_bytes_per_shard, runtime::BufferGauge(shards, config.buffer_bytes)),
-      open_files_(config.open_segments_per_shard),
+      open_files_(config.open_segments_per_shard, config.is_short_of_descriptors),
       settled_clock_(shard_.clock()) {}
 
 LogServices ShardLogsImpl::services(LogDirectory& directory) {
@@ -71,15 +72,20 @@ std::size_t ShardLogsImpl::index_of(const DirectorySlot* slot) const {
   return static_cast<std::size_t>(at - directories_.begin());
 }
 
-// Where the partition lies already; else where it is asked to be; else the directory with the fewest logs.
+// Where the partition lies already; else where it is asked to be; else the directory with the fewest logs, among
+// those that can take writes if there are any.
 Result<DirectorySlot*> ShardLogsImpl::choose(const TopicPartition& partition, const std::optional<Uuid>& id) {
   const std::string name = partition_directory_name(partition);
+  const auto rank = [](const DirectorySlot& slot) {
+    const CommitLog& disk = slot.directory->commit_log();
+    return std::tuple(disk.is_stalled(), disk.refuses() || disk.lives_on_reserve(), slot.logs.load());
+  };
   DirectorySlot* best = nullptr;
   for (const auto& slot : directories_) {
     if (slot->directory->offline()) continue;
     if (shard_.files().exists(runtime::join_path(slot->directory->path(), name))) return slot.get();
     if (id && slot->directory->id() != *id) continue;
-    if (best == nullptr || slot->logs.load() < best->logs.load()) best = slot.get();
+    if (best == nullptr || rank(*slot) < rank(*best)) best = slot.get();
   }
   if (best == nullptr) return fail(Errc::kStorage, fmt::format("no online log directory for {}", name));
   return best;
@@ -273,7 +279,13 @@ runtime::Task<void> ShardLogsImpl::housekeeping(ShardLogsImpl* self) {
 void ShardLogsImpl::tick() {
   const std::int64_t now_ms = shard_.clock().now().ms();
   const std::int64_t wall_ms = settled_clock_.wall_ms();
+  // On a full disk, a lower retention or a DeleteRecords is the remedy, and must not take minutes.
+  constexpr std::int64_t kFullDiskRetentionIntervalMs = 5'000;
+  std::int64_t retention_interval_ms = config_.retention_check_interval_ms;
   for (auto& [partition, managed] : logs_) {
+    if (managed.log->is_disk_full()) {
+      retention_interval_ms = std::min(retention_interval_ms, kFullDiskRetentionIntervalMs);
+    }
     flush_due(managed, now_ms);
     rest(managed);
     managed.log->delete_due_files();
@@ -281,7 +293,7 @@ void ShardLogsImpl::tick() {
   }
   remove_due_directories(now_ms);
   start_file_checks(now_ms);
-  if (now_ms - last_retention_ms_ >= config_.retention_check_interval_ms) {
+  if (now_ms - last_retention_ms_ >= retention_interval_ms) {
     last_retention_ms_ = now_ms;
     if (!std::exchange(retention_running_, true)) runtime::spawn(run_retention(this, wall_ms));
   }

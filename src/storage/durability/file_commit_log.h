@@ -60,6 +60,11 @@ class FileCommitLog final : public CommitLog {
   [[nodiscard]] bool watches_writes(runtime::MonotonicTime now) const override;
   [[nodiscard]] bool is_slow() const override { return slow_.load(std::memory_order_relaxed); }
   [[nodiscard]] runtime::IoThread& writes() override { return *writes_; }
+  [[nodiscard]] std::vector<runtime::IoThread*> serving_threads() override {
+    return {syncs_.get(), writes_.get(), reads_.get()};
+  }
+  [[nodiscard]] bool is_stalled() const override { return stalled_.load(std::memory_order_relaxed); }
+  void set_stalled(bool is_stalled) override { stalled_.store(is_stalled); }
   void report_failure(const Error& error) override;
 
   // The reserve of an earlier run counts from here on.
@@ -103,6 +108,7 @@ class FileCommitLog final : public CommitLog {
   std::atomic<std::uint64_t> commits_{0};
   std::atomic<std::uint64_t> slow_writes_{0};
   std::atomic<bool> slow_{false};
+  std::atomic<bool> stalled_{false};
   std::atomic<runtime::Duration> last_slow_{runtime::Duration{0}};  // when the last slow write ended
   std::atomic<runtime::Duration> watched_until_{runtime::Duration{0}};
   std::atomic<std::size_t> posted_{0};  // messages on their way to syncs_

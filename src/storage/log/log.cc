@@ -305,6 +305,8 @@ void Log::write_left_behind() {
   if (written) state_->commit_in_background();
 }
 
+bool Log::is_disk_stalled() const { return state_->services.commit_log.is_stalled(); }
+
 bool Log::is_disk_full() const {
   return state_->services.commit_log.refuses() || state_->services.commit_log.lives_on_reserve();
 }
@@ -313,7 +315,8 @@ bool Log::grew_ahead() const { return state_->segments.active().grew_ahead(); }
 runtime::Task<Result<>> Log::fit_file() { return state_->fit_file(); }
 
 void Log::delete_due_files() {
-  state_->deletes.run_due(state_->services.clock.now().ms(), state_->services.files, state_->services.commit_log);
+  const std::int64_t due_ms = is_disk_full() ? kMaxLong : state_->services.clock.now().ms();
+  state_->deletes.run_due(due_ms, state_->services.files, state_->services.commit_log);
 }
 
 runtime::Task<Result<>> Log::close() { return state_->close(); }

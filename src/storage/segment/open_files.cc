@@ -17,6 +17,9 @@ constexpr std::uint32_t kOneStaysOf = 16;
 void OpenFiles::add(LazyFile& file) {
   const bool full = files_.size() >= std::max<std::size_t>(capacity_, 1);
   if (full) make_room();
+  if (!full && is_short_of_descriptors_ && is_short_of_descriptors_()) {
+    for (int closed = 0; closed < 2 && !files_.empty(); ++closed) make_room();
+  }
   const bool leaves_next = full && ++opened_ % kOneStaysOf != 0;
   file.place_ = files_.insert(leaves_next ? files_.end() : files_.begin(), &file);
 }

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <string>
 #include <utility>
@@ -21,7 +22,9 @@ class LazyFile;
 
 class OpenFiles {
  public:
-  explicit OpenFiles(std::size_t capacity) : capacity_(capacity) {}
+  // While `is_short_of_descriptors` returns true, the number of open files shrinks. It may be empty.
+  explicit OpenFiles(std::size_t capacity, std::function<bool()> is_short_of_descriptors = {})
+      : capacity_(capacity), is_short_of_descriptors_(std::move(is_short_of_descriptors)) {}
   OpenFiles(const OpenFiles&) = delete;
   OpenFiles& operator=(const OpenFiles&) = delete;
   [[nodiscard]] std::size_t size() const { return files_.size(); }
@@ -33,6 +36,7 @@ class OpenFiles {
   void forget(LazyFile& file);
   void make_room();
   std::size_t capacity_;
+  std::function<bool()> is_short_of_descriptors_;
   std::uint32_t opened_ = 0;    // while all places were taken
   std::list<LazyFile*> files_;  // the last one is looked at next
 };

@@ -4,6 +4,8 @@ import json
 import os
 import pathlib
 import re
+import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -169,8 +171,12 @@ class Combined(Release):
         expect('belongs to a cluster with mode=combined .* has mode=separate', pod.log.read_text())
 
     def full_restart(self):
-        """after all pods are killed at once, the cluster returns with every acknowledged record"""
+        """after all pods are killed at once and two controllers lose their volumes, the cluster returns with every acknowledged record"""
         pods = self.kubelet.running('broker')
+        for pod in pods:
+            pod.process.send_signal(signal.SIGSTOP)
+        for pod in pods[:2]:
+            shutil.rmtree(self.kubelet.work / f'data-{pod.name}' / 'log')
         for pod in pods:
             pod.lose()
         self.wait('the pods are back', lambda: all(pod.is_gone for pod in pods) and sum(pod.is_ready for pod in self.kubelet.running('broker')) == 4)

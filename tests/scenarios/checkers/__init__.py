@@ -1,6 +1,6 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
 from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, level, liveness, one_value, order,
-               plateau, quiet, registers, replicas, settled, shares, stalls, surviving_copy)
+               plateau, quiet, registers, replicas, safe_stop, settled, shares, stalls, surviving_copy)
 
 CHECKERS = {
     'C1': acknowledged,
@@ -25,4 +25,5 @@ CHECKERS = {
     'C20': level,
     'C21': shares,
     'C22': surviving_copy,
+    'C23': safe_stop,
 }

@@ -10,11 +10,11 @@ import math
 from .budget import budget_of
 
 US = 1_000_000
-NODE_FAULTS = {'pause', 'isolate', 'full', 'failed', 'eio'}
+NODE_FAULTS = {'pause', 'isolate', 'full', 'failed', 'eio', 'hang'}
 # The node may lack data from then on, and nothing here tells when it has caught up.
 DESTRUCTIVE_FAULTS = {'rot', 'lose', 'replace', 'restore'}
-HARMLESS_FAULTS = {'churn'}
-PROCESS_FAULTS = {'kill', 'power', 'restart'}  # the nodes' own events tell how long they last
+HARMLESS_FAULTS = {'churn', 'leak'}
+PROCESS_FAULTS = {'kill', 'power', 'restart', 'safe_stop'}  # the nodes' own events tell how long they last
 LONGEST_HOLD_US = 6 * US
 EVERYONE = 0
 

@@ -54,10 +54,11 @@ void Fault::heal_after(double seconds) {
 }
 
 std::unique_ptr<Fault> make_fault(Simulation& simulation, const Line& line) {
-  for (auto* const make : {make_process_fault, make_disk_fault, make_rot_fault, make_file_loss_fault, make_network_fault, make_link_fault}) {
+  for (auto* const make : {make_process_fault, make_disk_fault, make_rot_fault, make_file_loss_fault, make_network_fault, make_link_fault,
+                           make_restore_fault, make_health_fault}) {
     if (auto made = make(simulation, line)) return made;
   }
-  return make_restore_fault(simulation, line);
+  return nullptr;
 }
 
 }  // namespace dohle::scenarios

@@ -167,6 +167,7 @@ Task<void> SimNode::start(std::shared_ptr<Life> life) {
   options.memory_bytes = 64U << 20U;
   options.journal_bytes = 256U << 10U;  // often full
   options.open_segments_per_shard = 64;
+  options.is_short_of_descriptors = [this] { return descriptors() >= kDescriptorLimit - kDescriptorLimit / 8; };
   options.fatal = [this, life](const std::string& why) { begin_end(life, why); };
   auto node = co_await broker::Node::start(process, std::move(*config), std::move(options));
   if (!node) {
@@ -191,6 +192,7 @@ void SimNode::begin_end(const std::shared_ptr<Life>& life, const std::string& wh
 
 Task<void> SimNode::end(std::shared_ptr<Life> life, std::string why) {
   life->ending = true;
+  co_await life->checks.wait_empty();
   if (life->node) co_await life->node->stop();
   if (life->start_failed) down_ = kRespawn;
   exit(life, why);
@@ -271,6 +273,26 @@ void SimNode::restart(Duration down) {
   down_ = down;
   const auto scope = machine_.process().enter(0);
   runtime::spawn(end(life_, "stopped"));
+}
+
+void SimNode::restart_if_safe(Duration down, std::shared_ptr<const bool> is_wanted) {
+  if (!up()) return;
+  const auto scope = machine_.process().enter(0);
+  runtime::spawn(check_and_restart(life_, down, std::move(is_wanted)));
+}
+
+Task<void> SimNode::check_and_restart(std::shared_ptr<Life> life, Duration down,
+                                      std::shared_ptr<const bool> is_wanted) {
+  const auto pass = life->checks.enter();
+  history_->add(name_, "stop_check");
+  const metadata::StopVerdict verdict = co_await life->node->check_safe_to_stop();
+  if (life->ending || !*is_wanted) co_return;
+  history_->add(name_, verdict.is_safe ? "safe_to_stop" : "unsafe_to_stop", sim::Json().field("why", verdict.text));
+  if (verdict.is_safe) restart(down);
+}
+
+std::size_t SimNode::descriptors() {
+  return machine_.disk().open_files() + world_->fabric().descriptors_of(address());
 }
 
 void SimNode::stop() {

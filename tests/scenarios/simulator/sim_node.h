@@ -31,6 +31,7 @@ struct ClusterPlan {
 class SimNode {
  public:
   static constexpr std::uint16_t kPort = 9092;
+  static constexpr std::size_t kDescriptorLimit = 600;
 
   // Ids count from 1; their addresses follow from them.
   SimNode(runtime::MemoryWorld& world, sim::History& history, std::int32_t id, std::size_t shards,
@@ -56,6 +57,10 @@ class SimNode {
   void power_off(runtime::CrashLoss loss, runtime::Duration down);
   // The clean stop, which may take a while, and then a start after `down`.
   void restart(runtime::Duration down);
+  // Asks the node whether it is safe to stop. If it is, and `is_wanted` still holds, does the same as restart().
+  void restart_if_safe(runtime::Duration down, std::shared_ptr<const bool> is_wanted);
+  // Its open files and connections.
+  [[nodiscard]] std::size_t descriptors();
   // The id of the node that led the quorum when this one last wrote it down (metadata.log.dir=meta); 0: nobody.
   [[nodiscard]] std::size_t followed();
   // kill -9, and a new disk for the metadata log, which has to be apart from the others (metadata.log.dir=meta).
@@ -74,9 +79,12 @@ class SimNode {
     std::unique_ptr<broker::Node> node;
     bool ending = false;
     bool start_failed = false;
+    runtime::Gate checks;
   };
   runtime::Task<void> start(std::shared_ptr<Life> life);
   runtime::Task<void> end(std::shared_ptr<Life> life, std::string why);
+  runtime::Task<void> check_and_restart(std::shared_ptr<Life> life, runtime::Duration down,
+                                        std::shared_ptr<const bool> is_wanted);
   void begin_end(const std::shared_ptr<Life>& life, const std::string& why);
   void exit(const std::shared_ptr<Life>& life, const std::string& why);
   void boot_after(runtime::Duration down);

@@ -13,6 +13,7 @@ FIXED_SETTINGS = {
     'broker.heartbeat.interval.ms': 500,
     'replica.socket.timeout.ms': 3000,
     'request.timeout.ms': 3000,
+    'log.dir.stall.timeout.ms': 3000,
     'group.consumer.min.session.timeout.ms': 6000,
     'group.consumer.session.timeout.ms': 6000,
     'group.consumer.min.heartbeat.interval.ms': 1000,

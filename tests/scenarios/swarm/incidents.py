@@ -120,6 +120,18 @@ def slow_disk(it: Incident) -> str | None:
     return f'slow on={it.node} for={it.seconds}'
 
 
+def hung_disk(it: Incident) -> str | None:
+    return f"hang on={it.node} path={it.directory()} what={it.rng.choice(('sync', 'sync', 'all'))} for={it.seconds}"
+
+
+def connection_leak(it: Incident) -> str | None:
+    return f'leak on={it.node} for={it.seconds}'
+
+
+def safe_stop(it: Incident) -> str | None:
+    return f'safe_stop on={it.node} down={round(it.seconds + 4, 2)} for={it.seconds}' if it.cluster.replicated else None
+
+
 def corrupt_disk(it: Incident) -> str | None:
     if not it.cluster.replicated or it.cluster.victim not in it.cluster.brokers:
         return None
@@ -165,6 +177,9 @@ FAULTS: dict[str, tuple[float, Callable[[Incident], str | None]]] = {
     'failed_disk': (1, failed_disk),
     'io_errors': (0.5, io_errors),
     'slow_disk': (0.5, slow_disk),
+    'hung_disk': (1.3, hung_disk),
+    'connection_leak': (0.5, connection_leak),
+    'safe_stop': (2, safe_stop),
     'corrupt_disk': (1.3, corrupt_disk),
     'lost_files': (1, lost_files),
     'replaced_disk': (2, replaced_disk),
@@ -172,7 +187,7 @@ FAULTS: dict[str, tuple[float, Callable[[Incident], str | None]]] = {
     'restored_disk': (1, damage.restored_disk),
 }
 REPEATING_FAULTS = ('flapping_link',)
-DISK_FAULTS = ('full_disk', 'failed_disk', 'io_errors', 'corrupt_disk', 'lost_files', 'damaged_files')
+DISK_FAULTS = ('full_disk', 'hung_disk', 'failed_disk', 'io_errors', 'corrupt_disk', 'lost_files', 'damaged_files')
 
 
 def draw_incident(kind: str, cluster: Cluster, moments: list[float], rng: random.Random) -> tuple[list[str], float] | None:

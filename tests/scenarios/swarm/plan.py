@@ -48,6 +48,8 @@ class Plan:
             checks += ['C11', 'C18', 'C22']
         if 'probe' in kinds and 'voter_changes' not in kinds:  # C17 knows the initial voters only
             checks.append('C17')
+        if {'probe', 'safe_stop'} <= kinds and 'voter_changes' not in kinds:
+            checks.append('C23')
         if 'share' in kinds:
             checks.append('C21')
         return checks

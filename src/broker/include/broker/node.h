@@ -10,6 +10,7 @@
 
 #include <base/result.h>
 #include <broker/config/server_config.h>
+#include <metadata/stop_safety.h>
 #include <runtime/process_usage.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
@@ -29,6 +30,8 @@ struct NodeOptions {
   std::function<runtime::ProcessUsage()> process_usage;  // for the metrics; on shard 0
   // On shard 0. True: it was shown, and needs no line in the log.
   std::function<bool(const storage::LoadProgress&)> on_load_progress;
+  // From any thread. While true, the node closes connections and files. May be empty.
+  std::function<bool()> is_short_of_descriptors;
   std::string jvm_options;  // KAFKA_OPTS: may name a JAAS file
 };
 
@@ -42,6 +45,8 @@ class Node {
   virtual ~Node() = default;
   // The clean stop, in its one order: requests, timers, flush, snapshots, checkpoints, clean marker, locks.
   [[nodiscard]] virtual runtime::Task<void> stop() = 0;
+  // What /health/safe-to-stop responds, without its options. On shard 0; must have completed before stop().
+  [[nodiscard]] virtual runtime::Task<metadata::StopVerdict> check_safe_to_stop() = 0;
   // By listener name: the port it really has.
   [[nodiscard]] virtual const std::map<std::string, std::uint16_t>& ports() const = 0;
   // Of metrics.listener; 0 without one.

@@ -153,7 +153,8 @@ class Admin {
   [[nodiscard]] runtime::Task<Answer<Reply<protocol::DescribeClusterResponse>>> describe_cluster(
       bool include_fenced = false);
   // Of the metadata quorum. The answer has exactly one topic with one partition, whose error is none.
-  [[nodiscard]] runtime::Task<Answer<Reply<protocol::DescribeQuorumResponse>>> describe_quorum();
+  [[nodiscard]] runtime::Task<Answer<Reply<protocol::DescribeQuorumResponse>>> describe_quorum(
+      protocol::UnknownTags tags = {});
 
   // Those that go on, of all partitions or of these.
   [[nodiscard]] runtime::Task<Answer<std::map<TopicPartition, Reassignment>>> list_reassignments(

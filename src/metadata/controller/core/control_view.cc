@@ -1,6 +1,9 @@
 #include <controller/core/control_view.h>
 
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <metadata/node_health.h>
 
 namespace dohle::metadata {
 
@@ -18,7 +21,12 @@ std::vector<UsableBroker> ControlView::usable_brokers() const {
     if (heartbeats.is_shutting_down(id) || !broker->has_uncordoned_directory()) continue;
     out.push_back({id, broker->rack, broker->fenced});
   }
-  return out;
+  std::vector<UsableBroker> preferred = out;
+  for (const protocol::HealthReport& report : health) {
+    const auto broker = std::ranges::find(preferred, report.node_id, &UsableBroker::id);
+    if (broker != preferred.end() && blocks_placement(report.problems)) broker->fenced = true;
+  }
+  return std::ranges::all_of(preferred, &UsableBroker::fenced) ? out : preferred;
 }
 
 ApiError ControlView::check_broker_epoch(std::int32_t broker, std::int64_t epoch) const {

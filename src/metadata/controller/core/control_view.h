@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include <controller/core/broker_heartbeats.h>
@@ -10,6 +11,7 @@
 #include <metadata/features.h>
 #include <metadata/image.h>
 #include <metadata/replica_placer.h>
+#include <protocol/health_report.h>
 
 namespace dohle::metadata {
 
@@ -20,12 +22,14 @@ struct ControlView {
   const BrokerHeartbeats& heartbeats;
   MutationAllowance* mutations = nullptr;     // null: no limit
   const RecoveryTracker* recovery = nullptr;  // null: no logs were compared
+  std::span<const protocol::HealthReport> health = {};  // for placement
 
   [[nodiscard]] MetadataVersion version() const { return MetadataVersion(image.features().metadata_version()); }
   [[nodiscard]] bool elr_enabled() const { return image.features().level(kElrFeature) > 0; }
   [[nodiscard]] bool is_active(std::int32_t broker) const { return image.cluster().is_active(broker); }
   // Where a new replica of a broker goes: its only directory, or not decided yet.
   [[nodiscard]] Uuid default_directory(std::int32_t broker) const;
+  // Unhealthy brokers count as fenced, so that they get replicas last, unless no other broker is active.
   [[nodiscard]] std::vector<UsableBroker> usable_brokers() const;
   // Counts partitions that are created or deleted; see MutationAllowance.
   [[nodiscard]] ApiError take_partitions(std::size_t count) const {

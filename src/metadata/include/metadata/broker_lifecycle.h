@@ -69,6 +69,8 @@ class BrokerLifecycle final : public MetadataListener {
   // The broker can serve: from the next heartbeat on it asks to be unfenced.
   void set_ready();
   [[nodiscard]] runtime::Task<void> wait_unfenced();
+  // While set, the broker asks to be fenced, so that the controller moves all its leaderships.
+  void set_unfit(bool is_unfit);
   // From the heartbeat on that is sent now, the controller moves leaderships away from it.
   void report_offline_directory(const Uuid& directory);
 
@@ -102,6 +104,7 @@ class BrokerLifecycle final : public MetadataListener {
   BrokerState state_ = BrokerState::kNotRunning;
   std::int64_t broker_epoch_ = -1;
   bool ready_ = false;
+  bool is_unfit_ = false;
   bool stopped_ = false;
   bool send_now_ = false;                                // asked for while a heartbeat was out
   std::optional<runtime::MonotonicTime> failing_since_;  // heartbeats

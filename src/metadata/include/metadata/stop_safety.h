@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -20,6 +21,8 @@
 #include <runtime/task.h>
 
 namespace dohle::protocol {
+struct DescribeLogDirsRequest;
+struct DescribeLogDirsResponse;
 struct DescribeQuorumResponse;
 struct ListOffsetsRequest;
 struct ListOffsetsResponse;
@@ -50,6 +53,27 @@ struct StopVerdict {
     const protocol::DescribeQuorumResponse* quorum, std::vector<std::int32_t> brokers,
     std::function<runtime::Task<bool>(std::int32_t)> responds);
 
+// What is known about the health of the nodes that must carry on.
+struct ClusterHealth {
+  std::map<std::int32_t, std::string> unreliable;  // with the reason
+  // Live nodes that send no health report, or whose quorum leader keeps none: Apache Kafka and earlier releases.
+  std::set<std::int32_t> unreported;
+};
+
+// Sends the request to a broker, and returns full_directory_of() its response, or nothing if the request failed.
+using FindFullDirectory =
+    std::function<runtime::Task<std::optional<std::string>>(std::int32_t broker, protocol::DescribeLogDirsRequest)>;
+
+// The path of a directory that is out of space; empty if there is none, and nothing if the response is an error.
+[[nodiscard]] std::optional<std::string> full_directory_of(const protocol::DescribeLogDirsResponse& response);
+
+// Reads the health reports in `quorum`, whose request must have asked for them. Those of `brokers` that are live and
+// have no report are asked for their free space. `quorum` outlives the task.
+[[nodiscard]] runtime::Task<ClusterHealth> read_cluster_health(const protocol::DescribeQuorumResponse* quorum,
+                                                               std::set<std::int32_t> live_nodes,
+                                                               std::vector<std::int32_t> brokers,
+                                                               FindFullDirectory find_full_directory);
+
 // Decision logic for one snapshot of the cluster; no I/O.
 class StopCheck {
  public:
@@ -64,9 +88,12 @@ class StopCheck {
 
   // `ignore_unavoidable` accepts the downtime of what is fully in sync and still cannot lose a member: a partition with
   // no more replicas than min.insync.replicas, and a quorum of one or two voters. Replicas and voters outside
-  // `live_nodes` do not count.
-  StopCheck(std::int32_t node_id, bool ignore_unavoidable, std::set<std::int32_t> live_nodes)
-      : node_id_(node_id), ignore_unavoidable_(ignore_unavoidable), live_nodes_(std::move(live_nodes)) {}
+  // `live_nodes` do not count, and neither do those that `health` calls unreliable.
+  StopCheck(std::int32_t node_id, bool ignore_unavoidable, std::set<std::int32_t> live_nodes, ClusterHealth health = {})
+      : node_id_(node_id),
+        ignore_unavoidable_(ignore_unavoidable),
+        live_nodes_(std::move(live_nodes)),
+        health_(std::move(health)) {}
 
   void add_partition(const Partition& partition);
   // Takes the response of the quorum's leader. One with an error makes the stop unsafe.
@@ -80,6 +107,8 @@ class StopCheck {
   std::int32_t node_id_;
   bool ignore_unavoidable_;
   std::set<std::int32_t> live_nodes_;
+  ClusterHealth health_;
+  std::set<std::int32_t> unreliable_causes_;  // nodes whose health makes the stop unsafe
   std::vector<std::string> reasons_;
   std::size_t partitions_at_risk_ = 0;  // only the first few are in reasons_
 };

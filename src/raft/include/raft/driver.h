@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <protocol/health_report.h>
 #include <raft/listener.h>
 #include <raft/replica_key.h>
 #include <raft/snapshot_reader.h>
@@ -135,6 +137,13 @@ class RaftNode {
   [[nodiscard]] virtual runtime::Task<std::string> find_other_quorum() { co_return std::string(); }
   // The disk of the metadata log is full, and what is left is for what somebody waits for.
   [[nodiscard]] virtual bool short_of_space() const = 0;
+  // The disk of the metadata log has stalled (CommitLog::is_stalled()). Unless it is the only voter, this node resigns
+  // and follows the log in memory until the disk is back.
+  virtual void on_disk_stalled() {}
+  // Each Fetch carries what `problems` returns at that time to the leader. Without it, this node reports nothing.
+  virtual void set_health_source(const std::function<std::vector<protocol::HealthProblem>()>& /*problems*/) {}
+  // On the leader: its own report, and the last one of each node that has fetched recently.
+  [[nodiscard]] virtual std::vector<protocol::HealthReport> health_reports() const { return {}; }
   [[nodiscard]] virtual std::optional<Offset> high_watermark() const = 0;
   [[nodiscard]] virtual Offset log_start() const = 0;
   [[nodiscard]] virtual Offset log_end() const = 0;

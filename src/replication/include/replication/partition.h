@@ -85,6 +85,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] const TopicIdPartition& id() const { return id_; }
   [[nodiscard]] const std::string& topic() const { return topic_; }
   [[nodiscard]] storage::Log& log() { return *log_; }
+  [[nodiscard]] const storage::Log& log() const { return *log_; }
 
   // Leads from now on, or goes on leading with a new in-sync set; nothing happens when something newer is known. A new
   // epoch is noted in the log's epoch cache: nobody may be writing to the log under another one (Log::hold_writes()).

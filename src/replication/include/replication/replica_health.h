@@ -1,6 +1,6 @@
-// ReplicaHealth: watches the replicas of a shard whose disk is full or whose log is damaged. It withdraws them where
-// others can take over (replication/withdrawal.h), has damage repaired, and returns them when they are healthy. A
-// partition with one replica is left alone. Nothing runs while all replicas are healthy.
+// ReplicaHealth: watches the replicas of a shard whose disk is full or stalled, or whose log is damaged. It withdraws
+// them where others can take over (replication/withdrawal.h), has damage repaired, and returns them when they are
+// healthy. A partition with one replica is left alone. Nothing runs while all replicas are healthy.
 #pragma once
 
 #include <cstddef>
@@ -33,6 +33,8 @@ class ReplicaHealth {
   // An append, or the creation of the log, failed for lack of space.
   void on_no_space(const TopicIdPartition& id);
   void on_damage(const TopicIdPartition& id);
+  // A log directory has stalled.
+  void on_disk_stalled();
   // How long a follower that has just withdrawn is not to fetch. An Apache Kafka leader would take it back into the ISR
   // before the first record that it cannot append, and then wait for it.
   [[nodiscard]] runtime::Duration fetch_pause(const TopicIdPartition& id) const;
@@ -63,7 +65,7 @@ class ReplicaHealth {
   [[nodiscard]] ReplicaStatus status_of(const TopicIdPartition& id, Partition* partition,
                                         const metadata::PartitionRegistration& registration,
                                         const Watched& watched) const;
-  void withdraw(const TopicIdPartition& id, Watched& watched, bool is_leader, bool is_full);
+  void withdraw(const TopicIdPartition& id, Watched& watched, bool is_leader, const Partition* partition);
   void return_replica(const Partition& partition, Watched& watched);
   runtime::Task<void> repair(PartitionRef partition);
   runtime::Task<Result<>> scan_and_repair(const PartitionRef& partition, Watched& watched);

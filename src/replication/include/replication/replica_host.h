@@ -23,7 +23,7 @@ class ReplicaHost : public ClusterView {
   virtual void count_fetched(const Partition& partition, std::uint64_t bytes) = 0;
   // To the controller, as soon as it has settled what was proposed before; Partition::settle_isr() hears of its answer.
   virtual void propose_isr(const Partition& partition, IsrProposal proposal) = 0;
-  // An append found the disk full; the log has met a damaged batch. Called from inside the append or the read.
+  // An append found the disk full or stalled; the log has met a damaged batch. Called from inside the append or read.
   virtual void on_no_space(const Partition& partition) = 0;
   virtual void on_damage(const Partition& partition) = 0;
 };

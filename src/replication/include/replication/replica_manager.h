@@ -40,6 +40,7 @@ class ReplicaManager final : public metadata::MetadataListener {
   ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHealth>& healths, Callbacks callbacks);
 
   [[nodiscard]] Replicator& replicator() { return replicator_; }
+  [[nodiscard]] ReplicaHealth& health() { return replica_health_; }
   [[nodiscard]] DirectoryMover& directory_mover() { return directory_mover_; }
 
   // Before start(). Listeners are called in the order in which they were added.

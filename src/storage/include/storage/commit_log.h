@@ -90,6 +90,11 @@ class CommitLog {
   [[nodiscard]] virtual bool watches_writes(runtime::MonotonicTime now) const = 0;
   // From any shard: appends belong on writes() now.
   [[nodiscard]] virtual bool is_slow() const = 0;
+  // The threads that clients wait for. Work that is posted to one and does not run shows that the disk hangs.
+  [[nodiscard]] virtual std::vector<runtime::IoThread*> serving_threads() = 0;
+  // From any shard: the disk has not completed an operation for log.dir.stall.timeout.ms. Set by the node's watchdog.
+  [[nodiscard]] virtual bool is_stalled() const = 0;
+  virtual void set_stalled(bool is_stalled) = 0;
   // The thread for file work that nobody waits for, a short piece at a time.
   [[nodiscard]] virtual runtime::IoThread& background() = 0;
   // The thread for file work of appends that may block.

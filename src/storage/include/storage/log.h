@@ -221,6 +221,8 @@ class Log {
   [[nodiscard]] bool take_repaired();
   // Its directory has rejected appends for lack of space, and has not seen enough free space since.
   [[nodiscard]] bool is_disk_full() const;
+  // See CommitLog::is_stalled().
+  [[nodiscard]] bool is_disk_stalled() const;
 
   // Compares its files with what it has written, off the shard. A removed file is restored from its descriptor if that
   // is open; otherwise a removed or short segment becomes suspect. Also updates .dohle-segments. Nothing is changed
@@ -228,7 +230,7 @@ class Log {
   [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
   // Whether its closed segments have changed since check_files().
   [[nodiscard]] bool has_new_segment_list() const;
-  // Removes files whose file.delete.delay.ms has passed.
+  // Removes files whose file.delete.delay.ms has passed; on a full disk, without that delay.
   void delete_due_files();
   // Indexes that a start on a full disk could not write; now and then.
   void write_left_behind();

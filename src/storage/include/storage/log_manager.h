@@ -39,6 +39,7 @@ struct LogManagerConfig {
   // Of all buffers of the node. When they are nearly that, readers are sent to files. 0: no limit.
   std::uint64_t buffer_bytes = 0;
   std::size_t open_segments_per_shard = 4096;
+  std::function<bool()> is_short_of_descriptors;  // from any thread; while true, fewer files stay open. May be empty
   std::int64_t retention_check_interval_ms = 300'000;          // log.retention.check.interval.ms
   std::int64_t flush_check_interval_ms = 1'000;                // flush.ms is looked at this often
   std::int64_t recovery_checkpoint_interval_ms = 60'000;       // log.flush.offset.checkpoint.interval.ms

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ struct ServerOptions {
   // Of all buffers of all shards, answers included; full: no new request is begun. 0: no limit.
   std::uint64_t buffer_bytes = 0;
   ConnectionLimitOptions limits;
+  // On shard 0, after each accept. While it is true, idle connections are closed to make room. May be empty.
+  std::function<bool()> is_short_of_descriptors;
   // On shard 0, for each new connection from an address: zero lets it in. Else it is closed without a word once that
   // time has passed; none: all are let in.
   std::function<runtime::Duration(const std::string& address)> refusal;
@@ -70,6 +73,7 @@ struct AuthenticationCounts {
 // Of one shard.
 struct ServerCounts {
   std::uint64_t connections = 0;
+  std::uint64_t evictions = 0;          // connections closed by evict_connections()
   std::uint64_t frame_bytes = 0;        // admitted now
   std::uint64_t waits_for_memory = 0;   // frames that waited for it so far
   std::uint64_t waits_for_buffers = 0;  // requests that waited until others' answers had been taken
@@ -94,6 +98,9 @@ class Server {
   // Closes all connections and waits until their requests have ended.
   [[nodiscard]] runtime::Task<void> stop();
   void update_limits(ConnectionLimitOptions limits);
+  // Closes a small share of the connections, the least recently used first, to free their descriptors.
+  void evict_connections();
+  [[nodiscard]] std::optional<runtime::MonotonicTime> last_eviction() const { return evicted_at_; }
   [[nodiscard]] std::int32_t connections() const { return limits_.total(); }
   // On that shard.
   [[nodiscard]] ServerCounts counts_on(std::size_t shard) const;
@@ -120,6 +127,8 @@ class Server {
   runtime::Gate accepting_;
   runtime::StopSource stop_;
   std::size_t kept_waiting_ = 0;
+  std::optional<runtime::MonotonicTime> evicted_at_;
+  runtime::MonotonicTime warn_at_;  // the earliest time of the next warning about evictions
   std::vector<std::unique_ptr<Accepting>> listeners_;
   std::vector<std::unique_ptr<ShardServer>> parts_;
 };

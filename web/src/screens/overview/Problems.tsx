@@ -30,6 +30,16 @@ const ADVICE: Record<Problem['kind'], Advice> = {
     nextStep: 'Repair or replace the disk, then restart the broker.',
     section: 'brokers',
   },
+  node_unhealthy: {
+    title: 'Problems that keep nodes from taking writes: {count}',
+    nextStep: 'Free space or repair the disk. Do not stop other nodes meanwhile.',
+    section: 'brokers',
+  },
+  node_degraded: {
+    title: 'Warnings from nodes: {count}',
+    nextStep: 'The log of the node says what to do.',
+    section: 'brokers',
+  },
   disk_almost_full: {
     title: 'Disks over 90% full: {count}',
     nextStep: 'Shorten the retention of large topics, move partitions, or add space.',
@@ -88,7 +98,8 @@ const ADVICE: Record<Problem['kind'], Advice> = {
 function ProblemNotice({ problem: { kind, critical, count, names } }: { problem: Problem }) {
   const { title, nextStep, section, filter } = ADVICE[kind];
   // A controller need not be a broker, and then has no page.
-  const causes = kind === 'voter_down' ? names.join(', ') : <NameLinks to={section} names={names} />;
+  const isAboutNodes = kind === 'voter_down' || kind === 'node_unhealthy' || kind === 'node_degraded';
+  const causes = isAboutNodes ? names.join(', ') : <NameLinks to={section} names={names} />;
   return (
     <Notice tone={critical ? 'critical' : 'warning'}>
       <div className="row">

@@ -71,6 +71,8 @@ class MemoryFabric {
   void clear_holds() { holds_.clear(); }
   [[nodiscard]] std::uint64_t held() const { return held_; }
   [[nodiscard]] std::size_t open_connections();
+  // The open connections that have an end on this machine.
+  [[nodiscard]] std::size_t descriptors_of(const std::string& machine) { return of_machine(machine).size(); }
 
  private:
   friend class MemoryNetwork;

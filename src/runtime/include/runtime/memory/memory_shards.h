@@ -54,6 +54,8 @@ class MemoryShards final : public Shards {
   void freeze();
   // SIGSTOP, and SIGCONT after `duration`: no shard runs until then, and timers that come due fire afterwards.
   void pause(Duration duration);
+  // A disk that hangs: for `duration`, the I/O threads whose names contain `name_part` start no work.
+  void hang_io(const std::string& name_part, Duration duration);
 
   // While it lives, the calling code is shard `id`: what it allocates and awaits belongs there.
   class Scope {

@@ -1,0 +1,102 @@
+// The one model of a node's health: from evidence to problems, and what each problem means for readiness, for stopping
+// another node, and for placement. Decision logic; no I/O. docs/METRICS.md lists the conditions.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <protocol/health_report.h>
+
+namespace dohle::metadata {
+
+// A healthy disk completes a write about once a second. After this long without one, others must not rely on it.
+inline constexpr std::chrono::milliseconds kMaxReliableWriteAge{2000};
+// After this long, its state is unknown.
+inline constexpr std::chrono::milliseconds kMaxKnownWriteAge{10'000};
+
+enum class HealthCondition : std::uint8_t {
+  kStopping,
+  kNoQuorum,
+  kStarting,
+  kDiskStalled,
+  kDiskFull,
+  kDiskUnknown,
+  kDiskSlow,
+  kDiskOffline,
+  kShardBlocked,
+  kListenerClosed,
+  kFenced,
+  kOutOfSync,
+  kDescriptorsLow,
+};
+
+struct ConditionTraits {
+  HealthCondition condition;
+  std::string_view name;  // in reports and metrics
+  bool blocks_readiness;
+  bool is_serious;        // the node does not count when another one is to be stopped
+  bool blocks_placement;  // it gets new replicas last
+};
+// In the order of HealthCondition.
+[[nodiscard]] std::span<const ConditionTraits> health_conditions();
+
+struct DiskEvidence {
+  std::string path;
+  bool is_offline = false;
+  bool is_stalled = false;
+  bool rejects_writes = false;  // for lack of space
+  std::int64_t total_bytes = -1;
+  std::int64_t usable_bytes = -1;
+  // Since the disk last completed a durable write and served its queues; empty if it never has.
+  std::optional<std::chrono::milliseconds> write_age;
+};
+
+// Whether so little is free that the next writes will fail. Negative numbers are unknown, and give false.
+[[nodiscard]] bool is_out_of_space(std::int64_t total_bytes, std::int64_t usable_bytes);
+
+// A broker's replicas of partitions that have a leader, without those that a reassignment is adding.
+struct ReplicaCounts {
+  std::size_t total = 0;
+  std::size_t out_of_sync = 0;
+  std::size_t leaders = 0;
+  [[nodiscard]] bool is_mostly_out_of_sync() const { return 2 * out_of_sync > total; }
+};
+
+// What the metadata says about the node.
+struct RoleEvidence {
+  bool is_broker = false;
+  bool knows_quorum_leader = true;
+  bool has_replayed_registration = true;  // of a dedicated controller
+  bool is_fenced = false;
+  ReplicaCounts replicas;
+  bool has_been_in_sync = true;   // with all its replicas, at some time since it started
+  bool most_brokers_lag = false;  // more than half of the active brokers are mostly out of sync
+};
+
+enum class NodePhase : std::uint8_t { kStarting, kRunning, kStopping };
+
+struct NodeEvidence {
+  NodePhase phase = NodePhase::kRunning;
+  std::vector<DiskEvidence> disks;
+  std::optional<std::size_t> blocked_shard;
+  bool is_short_of_descriptors = false;
+  bool has_closed_listener = false;
+  std::optional<RoleEvidence> role;  // omitted from reports, whose readers have the metadata themselves
+};
+
+// Causes come before their effects. Empty if the node is healthy.
+[[nodiscard]] std::vector<protocol::HealthProblem> assess_health(const NodeEvidence& evidence);
+
+// The details of the problems that keep the node from being ready, or that are serious, joined. Empty if there are
+// none.
+[[nodiscard]] std::string why_not_ready(std::span<const protocol::HealthProblem> problems);
+[[nodiscard]] std::string why_unreliable(std::span<const protocol::HealthProblem> problems);
+[[nodiscard]] bool blocks_placement(std::span<const protocol::HealthProblem> problems);
+
+}  // namespace dohle::metadata

@@ -1,0 +1,160 @@
+#include <metadata/node_health.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dohle::metadata {
+namespace {
+
+using protocol::HealthProblem;
+
+// The replicas in an offline directory leave their ISRs, so the rest of the node can still be relied on. A disk that is
+// slow for a moment must not skew placement, which lasts.
+constexpr auto kHealthConditions = std::to_array<ConditionTraits>({
+    // condition, name, blocks readiness, is serious, blocks placement
+    {HealthCondition::kStopping, "stopping", true, true, false},
+    {HealthCondition::kNoQuorum, "no_quorum", true, true, false},
+    {HealthCondition::kStarting, "starting", true, true, false},
+    {HealthCondition::kDiskStalled, "disk_stalled", true, true, true},
+    {HealthCondition::kDiskFull, "disk_full", true, true, true},
+    {HealthCondition::kDiskUnknown, "disk_unknown", true, true, true},
+    {HealthCondition::kDiskSlow, "disk_slow", false, true, false},
+    {HealthCondition::kDiskOffline, "disk_offline", false, false, false},
+    {HealthCondition::kShardBlocked, "shard_blocked", true, true, true},
+    {HealthCondition::kListenerClosed, "listener_closed", true, true, true},
+    {HealthCondition::kFenced, "fenced", true, true, false},
+    {HealthCondition::kOutOfSync, "out_of_sync", true, true, false},
+    {HealthCondition::kDescriptorsLow, "descriptors_low", false, false, false},
+});
+
+HealthProblem health_problem(HealthCondition condition, std::string detail) {
+  const ConditionTraits& traits = kHealthConditions.at(static_cast<std::size_t>(condition));
+  return {std::string(traits.name), std::move(detail), traits.is_serious};
+}
+
+// A condition of a newer release has the effects that its report claims.
+bool has_effect(const HealthProblem& problem, bool ConditionTraits::* effect) {
+  const auto traits = std::ranges::find(kHealthConditions, problem.condition, &ConditionTraits::name);
+  return traits == kHealthConditions.end() ? problem.is_serious : (*traits).*effect;
+}
+
+std::string join_details(std::span<const HealthProblem> problems, bool ConditionTraits::* effect) {
+  std::string text;
+  for (const HealthProblem& problem : problems) {
+    if (!has_effect(problem, effect)) continue;
+    text += (text.empty() ? "" : "; ") + (problem.detail.empty() ? "no reason was given" : problem.detail);
+  }
+  return text;
+}
+
+std::optional<HealthProblem> assess_disk(const DiskEvidence& disk, NodePhase phase) {
+  using enum HealthCondition;
+  const std::string name = "log directory " + disk.path;
+  if (disk.is_offline) return health_problem(kDiskOffline, name + " is offline");
+  if (disk.is_stalled) return health_problem(kDiskStalled, name + " has stalled");
+  if (disk.rejects_writes || is_out_of_space(disk.total_bytes, disk.usable_bytes)) {
+    return health_problem(kDiskFull, name + " is full");
+  }
+  if (!disk.write_age) {
+    if (phase == NodePhase::kStarting) return std::nullopt;  // which is reported
+    return health_problem(kDiskUnknown, fmt::format("the state of {} is unknown: no write has completed yet", name));
+  }
+  if (*disk.write_age < kMaxReliableWriteAge) return std::nullopt;
+  const bool is_known = *disk.write_age < kMaxKnownWriteAge;
+  const auto limit = std::chrono::floor<std::chrono::seconds>(is_known ? kMaxReliableWriteAge : kMaxKnownWriteAge);
+  return health_problem(
+      is_known ? kDiskSlow : kDiskUnknown,
+      fmt::format("the state of {} is unknown: no write has completed in the last {} s", name, limit.count()));
+}
+
+// Under overload every broker drops out of many ISRs. Those that lead stay ready then, so that clients still find one.
+bool has_left_isrs(const NodeEvidence& node, const RoleEvidence& role) {
+  if (role.replicas.out_of_sync == 0) return false;
+  if (std::ranges::any_of(node.disks, &DiskEvidence::is_offline)) return true;
+  return role.replicas.is_mostly_out_of_sync() && !(role.most_brokers_lag && role.replicas.leaders > 0);
+}
+
+std::optional<HealthProblem> assess_phase(const NodeEvidence& node) {
+  using enum HealthCondition;
+  if (node.phase == NodePhase::kStopping) return health_problem(kStopping, "it is shutting down");
+  const bool is_starting = node.phase == NodePhase::kStarting;
+  // A running broker keeps serving its partitions without a controller.
+  if (node.role && !node.role->knows_quorum_leader && (is_starting || !node.role->is_broker)) {
+    return health_problem(kNoQuorum, "it is waiting for the metadata quorum to elect a leader");
+  }
+  if (is_starting) return health_problem(kStarting, "it is registering with the controller or loading its logs");
+  if (node.role && !node.role->has_replayed_registration) {
+    return health_problem(kStarting, "it is catching up with the metadata log");
+  }
+  return std::nullopt;
+}
+
+std::optional<HealthProblem> assess_broker(const NodeEvidence& node) {
+  using enum HealthCondition;
+  if (node.phase != NodePhase::kRunning || !node.role || !node.role->is_broker) return std::nullopt;
+  const RoleEvidence& role = *node.role;
+  if (role.is_fenced) return health_problem(kFenced, "it is fenced");
+  const std::size_t count = role.replicas.out_of_sync;
+  if (count > 0 && !role.has_been_in_sync) {
+    return health_problem(kOutOfSync, fmt::format("{} of its replicas are not in the ISR yet", count));
+  }
+  if (!has_left_isrs(node, role)) return std::nullopt;
+  return health_problem(kOutOfSync, fmt::format("{} of its {} replicas have left the ISR", count, role.replicas.total));
+}
+
+}  // namespace
+
+std::span<const ConditionTraits> health_conditions() { return kHealthConditions; }
+
+bool is_out_of_space(std::int64_t total_bytes, std::int64_t usable_bytes) {
+  constexpr std::int64_t kMinFreeBytes = 16 << 20;
+  constexpr std::int64_t kMinFreeDivisor = 64;  // for small disks
+  return usable_bytes >= 0 && usable_bytes < std::min(total_bytes / kMinFreeDivisor, kMinFreeBytes);
+}
+
+std::vector<HealthProblem> assess_health(const NodeEvidence& evidence) {
+  std::vector<HealthProblem> problems;
+  if (auto problem = assess_phase(evidence)) problems.push_back(std::move(*problem));
+  for (const DiskEvidence& disk : evidence.disks) {
+    if (auto problem = assess_disk(disk, evidence.phase)) problems.push_back(std::move(*problem));
+  }
+  if (evidence.blocked_shard) {
+    problems.push_back(
+        health_problem(HealthCondition::kShardBlocked, fmt::format("shard {} is blocked", *evidence.blocked_shard)));
+  }
+  if (evidence.has_closed_listener) {  // without the cause, because the health endpoints need no login
+    problems.push_back(health_problem(HealthCondition::kListenerClosed,
+                                      "a listener is closed, because its security settings cannot be applied"));
+  }
+  if (auto problem = assess_broker(evidence)) problems.push_back(std::move(*problem));
+  if (evidence.is_short_of_descriptors) {
+    problems.push_back(health_problem(HealthCondition::kDescriptorsLow,
+                                      "it has closed connections because few file descriptors are left"));
+  }
+  // Serious problems first, because a report is cut off after kMaxHealthProblems.
+  std::vector<HealthProblem> ordered;
+  for (const bool is_serious : {true, false}) {
+    for (const HealthProblem& problem : problems) {
+      if (problem.is_serious == is_serious) ordered.push_back(problem);
+    }
+  }
+  return ordered;
+}
+
+std::string why_not_ready(std::span<const HealthProblem> problems) {
+  return join_details(problems, &ConditionTraits::blocks_readiness);
+}
+
+std::string why_unreliable(std::span<const HealthProblem> problems) {
+  return join_details(problems, &ConditionTraits::is_serious);
+}
+
+bool blocks_placement(std::span<const HealthProblem> problems) {
+  return std::ranges::any_of(
+      problems, [](const HealthProblem& problem) { return has_effect(problem, &ConditionTraits::blocks_placement); });
+}
+
+}  // namespace dohle::metadata
