@@ -93,6 +93,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write: {{ $labels.condition }}"
           description: Other nodes take over where they can. Check its disks, and stop no other node meanwhile.
+      - alert: DohleListenerClosed
+        expr: dohle_node_problem{condition="listener_closed"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has closed a listener, because its security settings cannot be applied"
+          description: The node's log names the setting. Correct or remove it with kafka-configs.sh, through another listener or node.
       - alert: DohleNodeNotReady
         expr: dohle_node_ready == 0
         for: 10m

@@ -258,7 +258,7 @@ void ReplicaWorld::start(std::int32_t id) {
   one.process = std::make_shared<Process>(Process{.shards = &shards, .config = config_of(id)});
   Process& process = *one.process;
   process.controller = std::make_unique<Channel>(*this, id);
-  const auto opened = shards.run(0, [&process, id] { return open(&process, id); });
+  const auto opened = shards.run(0, [this, &process, id] { return open(&process, id, image_); });
   if (!opened) fprintf(stderr, "start: %s\n", opened.error().message.c_str());
   DOHLE_CHECK(opened.has_value());
 
@@ -288,7 +288,7 @@ void ReplicaWorld::start(std::int32_t id) {
   world_.run_until_idle();
 }
 
-Task<Result<>> ReplicaWorld::open(Process* process, std::int32_t id) {
+Task<Result<>> ReplicaWorld::open(Process* process, std::int32_t id, metadata::ImageRef image) {
   runtime::MemoryShards& shards = *process->shards;
   auto manager = config::log_manager_config(process->config.from_file());
   manager.shard_of = [count = shards.size()](const TopicIdPartition& at) { return Broker::shard_of(at, count); };
@@ -297,6 +297,11 @@ Task<Result<>> ReplicaWorld::open(Process* process, std::int32_t id) {
   DOHLE_CO_TRY(process->logs->check_and_complete_meta(kCluster, id));
   storage::LoadOptions load;
   load.config_for = [process](const std::string&) { return config::log_config(*process->config.topic({})); };
+  load.directory_of = [&image, id](const TopicPartition& partition) -> std::optional<Uuid> {
+    const metadata::TopicImage* topic = image->topics().find(partition.topic);
+    if (topic == nullptr || topic->find(0)->replicas.size() < 2) return std::nullopt;
+    return topic->find(0)->directory(id);
+  };
   DOHLE_CO_TRY(co_await process->logs->load(std::move(load)));
   process->logs->start();
   process->logs->on_directory_failed([process](storage::LogDirectory& directory, const Error& error) {

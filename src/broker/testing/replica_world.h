@@ -135,7 +135,7 @@ class ReplicaWorld {
   [[nodiscard]] config::NodeConfig config_of(std::int32_t broker) const;
   [[nodiscard]] transport::ClientConnection& connection(std::int32_t broker);
   [[nodiscard]] Member& member(std::int32_t broker) { return members_[static_cast<std::size_t>(broker) - 1]; }
-  [[nodiscard]] static runtime::Task<Result<>> open(Process* process, std::int32_t broker);
+  [[nodiscard]] static runtime::Task<Result<>> open(Process* process, std::int32_t broker, metadata::ImageRef image);
   [[nodiscard]] static runtime::Task<runtime::Unit> close(Process* process);
 
   config::TextMap overrides_;

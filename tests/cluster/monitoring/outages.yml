@@ -32,3 +32,11 @@ tests:
     promql_expr_test:
       - {eval_time: 20m, expr: ALERTS, exp_samples: []}
       - {eval_time: 45m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleSlowProduceRequests"}', value: 1}]}
+
+  - name: a listener is closed for five minutes
+    interval: 1m
+    input_series:
+      - {series: 'dohle_node_problem{job="dohle", instance="a", condition="listener_closed"}', values: 0x5 1x5 0x5}
+    promql_expr_test:
+      - {eval_time: 8m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleListenerClosed"}', value: 1}]}
+      - {eval_time: 15m, expr: ALERTS, exp_samples: []}

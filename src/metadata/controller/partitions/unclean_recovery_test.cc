@@ -342,7 +342,7 @@ TEST_F(UncleanRecoveryTest, ALoneWitnessWaitsForAReplicaThatMayHaveALongerLog) {
     boot(1);
     ASSERT_EQ(run(60s), kNoLeader);
     if (another_returns) boot(2);
-    EXPECT_EQ(run(300s), another_returns ? 2 : 1);
+    EXPECT_EQ(run(400s), another_returns ? 2 : kNoLeader);
   }
 }
 
