@@ -1,7 +1,7 @@
 // RestoreDetector: notices that a log directory has gone back in time, as after a restore from a backup or a snapshot.
 //
-// Each start stores its incarnation id in the log directories before it registers. A directory is an earlier copy if the
-// cluster's metadata has a later registration of this broker whose incarnation the directory does not know. A copy
+// Each start stores its incarnation id in the log directories before it registers. A directory is an earlier copy if
+// the cluster's metadata has a later registration of this broker whose incarnation the directory does not know. A copy
 // that was taken during the broker's last run cannot be recognized this way. On shard 0.
 #pragma once
 

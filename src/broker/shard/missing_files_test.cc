@@ -33,11 +33,10 @@ void lose_segment(runtime::MemoryFileSystem& disk, std::size_t index, SegmentLos
 
 // The victim, which leads if it is broker 1; whether it is stopped first; the segment; the loss.
 class MissingSegment : public ::testing::TestWithParam<std::tuple<std::int32_t, bool, std::size_t, SegmentLoss>> {};
-INSTANTIATE_TEST_SUITE_P(Cases, MissingSegment,
-                         ::testing::Combine(::testing::Values(1, 2), ::testing::Bool(),
-                                            ::testing::Range<std::size_t>(0, kSegmentCount),
-                                            ::testing::Values(SegmentLoss::kLogFile, SegmentLoss::kAllFiles,
-                                                              SegmentLoss::kTail)));
+INSTANTIATE_TEST_SUITE_P(
+    Cases, MissingSegment,
+    ::testing::Combine(::testing::Values(1, 2), ::testing::Bool(), ::testing::Range<std::size_t>(0, kSegmentCount),
+                       ::testing::Values(SegmentLoss::kLogFile, SegmentLoss::kAllFiles, SegmentLoss::kTail)));
 
 TEST_P(MissingSegment, IsRestoredBeforeItsReplicaLeads) {
   const auto [victim, is_stopped, segment, loss] = GetParam();

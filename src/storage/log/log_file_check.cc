@@ -134,7 +134,8 @@ runtime::Task<Result<>> Log::State::restore_files(std::function<bool()> is_curre
     DOHLE_MARK("storage.file_lost_while_running");
     const bool is_log = file.path.ends_with(kLogSuffix);
     if (!is_log || file.is_missing || !suspects.by_base.contains(file.segment)) {
-      log::warn("storage", "{} was {} while the node was running", file.path, file.is_missing ? "removed" : "shortened");
+      log::warn("storage", "{} was {} while the node was running", file.path,
+                file.is_missing ? "removed" : "shortened");
     }
     if (file.segment == kNoOffset) {
       if (file.path.ends_with(kPartitionMetadataFile)) metadata_written = false;

@@ -39,8 +39,8 @@ bool LogLoader::has_lost_transaction_index(Offset base, const SegmentSizes& size
   return log_.services.files.file_size(path).value_or(0) < listed->second.transaction_index;
 }
 
-// Without other replicas, removing the oldest segments is how an operator frees space, and a doubtful gap could never be
-// resolved. Only indexes in a gap count then.
+// Without other replicas, removing the oldest segments is how an operator frees space, and a doubtful gap could never
+// be resolved. Only indexes in a gap count then.
 std::set<Offset> LogLoader::find_absent_segments(const Entries& entries,
                                                  const std::map<Offset, SegmentSizes>& sizes) const {
   std::set<Offset> absent;

@@ -246,7 +246,8 @@ Task<Result<>> LogRepair::replace(SegmentScan& scan, DamagedBytes damage, Cleane
     std::vector<std::uint8_t> batches = placeholders_for(lost);
     batches.insert(batches.end(), next.batches.begin(), next.batches.end());
     if (into.sizes().log + batches.size() > std::numeric_limits<std::int32_t>::max()) {
-      co_return fail(Errc::kCorrupt, "the missing batches exceed one segment: stop the node and remove this replica's directory");
+      co_return fail(Errc::kCorrupt,
+                     "the missing batches exceed one segment: stop the node and remove this replica's directory");
     }
     DOHLE_CO_TRY(co_await in_background([&] { return into.append(batches); }));
   }

@@ -77,7 +77,8 @@ class FileLoss final : public Fault {
     simulation().note("rot", damage_event(node, file, first_lost.first_offset, batches.back().last_offset));
   }
 
-  // A node rejects a directory without its identity, and a partition.metadata that cannot be read: both need an operator.
+  // A node rejects a directory without its identity, and a partition.metadata that cannot be read: both need an
+  // operator.
   void destroy_other_file(SimNode& node, const std::string& directory) {
     auto& disk = node.machine().disk();
     auto& random = simulation().random();

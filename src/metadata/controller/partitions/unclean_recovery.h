@@ -54,7 +54,8 @@ struct RecoveryChoice {
   friend bool operator==(const RecoveryChoice&, const RecoveryChoice&) = default;
 };
 
-// The replica with the most complete of the reported logs, never one that a high watermark shows to be behind; null when none was reported.
+// The replica with the most complete of the reported logs, never one that a high watermark shows to be behind; null
+// when none was reported.
 [[nodiscard]] const ReplicaState* most_complete_replica(const RecoveryState& state);
 // The leader to elect now, or nothing while it is better to wait.
 [[nodiscard]] std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& claimed);
