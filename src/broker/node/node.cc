@@ -497,7 +497,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   };
   std::vector<storage::LogDirectory*> log_dirs;
   for (const auto& directory : logs_->directories()) {
-    if (std::ranges::contains(config_.log_dirs(), directory->path())) log_dirs.push_back(directory.get());
+    if (std::ranges::count(config_.log_dirs(), directory->path()) > 0) log_dirs.push_back(directory.get());
   }
   RestoreDetector detector(log_dirs, shards_.at(0).files(), quorum_->metadata(0), config_.node_id(), incarnation);
   co_await detector.begin();

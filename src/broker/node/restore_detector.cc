@@ -22,12 +22,12 @@ bool has_partition_directories(runtime::FileSystem& files, const std::string& pa
 }  // namespace
 
 bool has_missed_run(const DirectoryHistory& directory, const metadata::BrokerRegistration& registration) {
-  if (!std::ranges::contains(registration.directories, directory.id)) return false;
+  if (std::ranges::count(registration.directories, directory.id) == 0) return false;
   if (registration.epoch <= directory.clean_stop_epoch) return false;
   // A crash of Kafka or of an earlier release leaves no evidence. An emptied directory that kept its id has no logs.
   if (!directory.incarnations) return directory.clean_stop_epoch >= 0 || !directory.has_logs;
   return registration.epoch > directory.incarnations->broker_epoch &&
-         !std::ranges::contains(directory.incarnations->ids, registration.incarnation_id);
+         std::ranges::count(directory.incarnations->ids, registration.incarnation_id) == 0;
 }
 
 RestoreDetector::RestoreDetector(const std::vector<storage::LogDirectory*>& directories, runtime::FileSystem& files,

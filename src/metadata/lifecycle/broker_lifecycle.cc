@@ -96,7 +96,7 @@ runtime::Task<void> BrokerLifecycle::amend_directories() {
   const BrokerRegistration* own = metadata_.image()->cluster().broker(config_.broker_id);
   const bool has_substitutes =
       own != nullptr && own->epoch == broker_epoch_ && std::ranges::any_of(substitutes_, [own](const auto& each) {
-        return std::ranges::contains(own->directories, each.second);
+        return std::ranges::count(own->directories, each.second) > 0;
       });
   if (amendment_ == Amendment::kNone && has_substitutes) amendment_ = Amendment::kOwnIds;
   if (amendment_ != Amendment::kOwnIds || !co_await send_amendment(false)) co_return;

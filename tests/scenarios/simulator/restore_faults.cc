@@ -83,7 +83,7 @@ class DiskRestore final : public Fault {
     const auto roots = split(arguments().text("directories", "data"), ',');
     for (const std::string& file : covered_files()) {
       const std::string directory = file.substr(0, file.rfind('/'));
-      static_cast<void>(disk.remove_all(std::ranges::contains(roots, directory) ? file : directory));
+      static_cast<void>(disk.remove_all(std::ranges::count(roots, directory) > 0 ? file : directory));
     }
     for (const auto& [path, content] : *backup_) {
       static_cast<void>(disk.create_directories(path.substr(0, path.rfind('/'))));

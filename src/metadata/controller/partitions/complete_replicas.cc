@@ -88,7 +88,7 @@ void CompleteReplicas::forget_lost_replicas(const MetadataImage& before, const M
   }
   std::erase_if(complete_, [](const auto& entry) { return entry.second.empty(); });
   if (now == nullptr) return;
-  const auto is_new = [old](const Uuid& directory) { return !std::ranges::contains(old->directories, directory); };
+  const auto is_new = [old](const Uuid& directory) { return std::ranges::count(old->directories, directory) == 0; };
   if (old == nullptr || old->epoch != now->epoch || std::ranges::any_of(now->directories, is_new)) {
     find_lost_eligible_replicas(after, old, *now);
   }
