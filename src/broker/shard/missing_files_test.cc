@@ -14,7 +14,7 @@
 namespace dohle::broker {
 namespace {
 
-enum class SegmentLoss : std::uint8_t { kLogFile, kAllFiles, kTail };
+enum class SegmentLoss : std::uint8_t { kLogFile, kAllFiles, kAllFilesAndList, kTail };
 
 constexpr std::size_t kBatchesPerSegment = 10;
 constexpr std::size_t kSegmentCount = 3;
@@ -29,14 +29,16 @@ void lose_segment(runtime::MemoryFileSystem& disk, std::size_t index, SegmentLos
   ASSERT_TRUE(disk.remove_file(stem + ".log"));
   if (loss == SegmentLoss::kLogFile) return;
   for (const char* suffix : {".index", ".timeindex"}) ASSERT_TRUE(disk.remove_file(stem + suffix));
+  if (loss == SegmentLoss::kAllFilesAndList) ASSERT_TRUE(disk.remove_file("/data/t-0/.dohle-segments"));
 }
 
 // The victim, which leads if it is broker 1; whether it is stopped first; the segment; the loss.
 class MissingSegment : public ::testing::TestWithParam<std::tuple<std::int32_t, bool, std::size_t, SegmentLoss>> {};
-INSTANTIATE_TEST_SUITE_P(
-    Cases, MissingSegment,
-    ::testing::Combine(::testing::Values(1, 2), ::testing::Bool(), ::testing::Range<std::size_t>(0, kSegmentCount),
-                       ::testing::Values(SegmentLoss::kLogFile, SegmentLoss::kAllFiles, SegmentLoss::kTail)));
+INSTANTIATE_TEST_SUITE_P(Cases, MissingSegment,
+                         ::testing::Combine(::testing::Values(1, 2), ::testing::Bool(),
+                                            ::testing::Range<std::size_t>(0, kSegmentCount),
+                                            ::testing::Values(SegmentLoss::kLogFile, SegmentLoss::kAllFiles,
+                                                              SegmentLoss::kAllFilesAndList, SegmentLoss::kTail)));
 
 TEST_P(MissingSegment, IsRestoredBeforeItsReplicaLeads) {
   const auto [victim, is_stopped, segment, loss] = GetParam();
@@ -65,6 +67,26 @@ TEST_P(MissingSegment, IsRestoredBeforeItsReplicaLeads) {
     EXPECT_TRUE(world.read(broker, "t") == written) << broker;
     EXPECT_EQ(world.replica_traffic(broker).lost_offsets, 0U);
   }
+}
+
+TEST(ShortTimeIndex, DoesNotLetRetentionDeleteRecentRecords) {
+  constexpr std::uint64_t kTimeEntryBytes = 12;
+  ReplicaWorld world(
+      3, 1, {{"log.retention.check.interval.ms", "1000"}, {"log.flush.offset.checkpoint.interval.ms", "1000"}});
+  world.create_topic(
+      "t", {1, 2, 3},
+      {{"segment.bytes", "1048576"}, {"retention.ms", "120000"}, {"message.timestamp.type", "LogAppendTime"}});
+  for (std::size_t i = 0; i < kBatchesPerSegment + 2; ++i) {
+    ASSERT_EQ(world.produce(1, "t", std::string(100'000, 'x')).error, protocol::ErrorCode::kNone);
+    world.advance(std::chrono::seconds(i == 2 ? 100 : 1));
+  }
+  world.advance(std::chrono::seconds(10));  // for the recovery point, so that the start does not rebuild the index
+  world.stop(2, runtime::CrashLoss::kNothing);
+  const auto index = world.disk(2).open("/data/t-0/00000000000000000000.timeindex", runtime::OpenMode::kReadWrite);
+  ASSERT_TRUE(index.value()->truncate(kTimeEntryBytes));
+  world.start(2);
+  world.advance(std::chrono::seconds(30));
+  EXPECT_EQ(world.replica(2, "t").log().log_start(), Offset(0));
 }
 
 TEST(DamagedBeforeReplication, IsNotAcknowledged) {

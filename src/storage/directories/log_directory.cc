@@ -29,6 +29,12 @@ constexpr std::array<std::string_view, CheckpointLedger::kFiles> kCheckpointFile
                                                                                   kHighWatermarkFile, kCleanedFile};
 }  // namespace
 
+namespace {
+// The name of .dohle-incarnations after a clean stop. It counts only together with the clean marker: without that,
+// Apache Kafka or an earlier release has run here since, and has not recorded its run.
+constexpr std::string_view kStoppedIncarnationsFile = ".dohle-incarnations-stopped";
+}  // namespace
+
 class LogDirectory::State {
  public:
   State(std::string directory, runtime::Shards& all_shards, std::size_t owner)
@@ -171,12 +177,12 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path
   } else if (meta.error().code != Errc::kNotFound) {
     return fail(meta.error());
   }
-  if (const auto text = runtime::read_file(files, runtime::join_path(path, kIncarnationsFile), 1U << 16U)) {
-    state->incarnations = parse_incarnations(*text).value_or(Incarnations{});
-  }
   const auto marker = runtime::read_file(files, runtime::join_path(path, kCleanMarkerFile), 1U << 16U);
   state->clean = marker.has_value();
   if (marker) state->broker_epoch = parse_clean_marker(*marker);
+  auto runs = runtime::read_file(files, runtime::join_path(path, kIncarnationsFile), 1U << 16U);
+  if (!runs && marker) runs = runtime::read_file(files, runtime::join_path(path, kStoppedIncarnationsFile), 1U << 16U);
+  if (runs) state->incarnations = parse_incarnations(*runs).value_or(Incarnations{});
   if (!marker) {
     DOHLE_ASSIGN(state->journal, JournalContents::read(files, path));
   }
@@ -232,6 +238,11 @@ void LogDirectory::settle_journal() { state_->commit_log.settle_journal(); }
 runtime::Task<void> LogDirectory::end_journal() { return state_->commit_log.end_journal(); }
 
 Result<> LogDirectory::begin_use() {
+  const std::string runs = runtime::join_path(state_->path, kIncarnationsFile);
+  const std::string stopped = runtime::join_path(state_->path, kStoppedIncarnationsFile);
+  if (state_->clean && state_->files.exists(stopped) && !state_->files.exists(runs)) {
+    DOHLE_TRY(state_->files.rename(stopped, runs));
+  }
   auto removed = state_->files.remove_file(runtime::join_path(state_->path, kCleanMarkerFile));
   if (!removed) return removed.error().code == Errc::kNotFound ? Result<>{} : removed;
   return state_->files.sync_directory(state_->path);
@@ -337,10 +348,14 @@ runtime::Task<void> LogDirectory::sync_everything() {
 
 runtime::Task<Result<>> LogDirectory::write_clean_marker(std::int64_t broker_epoch) {
   State* state = state_.get();
-  co_return co_await runtime::run_on(state->commit_log.background(), [state, broker_epoch] {
+  co_return co_await runtime::run_on(state->commit_log.background(), [state, broker_epoch]() -> Result<> {
     state->write_log_summaries(broker_epoch);
-    return state->write_whatever_happens(runtime::join_path(state->path, kCleanMarkerFile),
-                                         format_clean_marker(broker_epoch));
+    DOHLE_TRY(state->write_whatever_happens(runtime::join_path(state->path, kCleanMarkerFile),
+                                            format_clean_marker(broker_epoch)));
+    if (!state->incarnations || state->incarnations->has_lost_records) return {};
+    static_cast<void>(state->files.rename(runtime::join_path(state->path, kIncarnationsFile),
+                                          runtime::join_path(state->path, kStoppedIncarnationsFile)));
+    return {};
   });
 }
 

@@ -21,14 +21,17 @@ namespace dohle::storage {
 
 void LogLoader::load_segment_list(const std::map<Offset, SegmentSizes>& sizes) {
   if (setup_.summary) return;  // no file has come or gone since a clean stop
-  const auto files = setup_.files_at_stop.empty() ? read_segment_list(log_.services.files, log_.path)
-                                                  : std::exchange(setup_.files_at_stop, {});
+  const bool is_of_clean_stop = !setup_.files_at_stop.empty();
+  const auto files =
+      is_of_clean_stop ? std::exchange(setup_.files_at_stop, {}) : read_segment_list(log_.services.files, log_.path);
   for (const auto& file : files) {
     if (const auto base = offset_in_name(file.name, kLogSuffix)) listed_[*base].log = file.size;
     if (const auto base = offset_in_name(file.name, kTxnIndexSuffix)) listed_[*base].transaction_index = file.size;
   }
-  // Apache Kafka may have run here since. Its compaction leaves gaps between segments, and ours does not.
   const bool is_outdated = !listed_.empty() && !sizes.empty() && listed_.rbegin()->first < sizes.rbegin()->first;
+  // Segments that a clean stop did not leave: its marker was copied over the files of a later run.
+  if (is_outdated && is_of_clean_stop && setup_.is_replicated) setup_.had_clean_shutdown = false;
+  // Apache Kafka may have run here since. Its compaction leaves gaps between segments, and ours does not.
   if (is_outdated && log_.config.cleanup_compact) listed_.clear();
 }
 
@@ -136,21 +139,24 @@ void LogLoader::pass_stub(const Segment& stub, Offset& next) {
   }
 }
 
-// A closed segment that is shorter than it was has lost its tail, unless it still reaches the next one.
+// A closed segment that is shorter than it was has lost its tail, unless it still reaches the next one. Where no list
+// says what it was, only compaction explains a gap.
 Result<> LogLoader::find_short_segments() {
-  if (!setup_.is_replicated) return {};
-  for (const auto& [base, listed] : listed_) {
-    if (!log_.segments.contains(base)) continue;
-    Segment& segment = *log_.segments.floor(base)->second;
-    const auto next = base_after(segment);
-    if (!next || segment.size() >= listed.log || segment.is_stub()) continue;
-    const auto end = segment.read_next_offset();
+  if (!setup_.is_replicated || setup_.summary) return {};
+  for (auto& [base, segment] : log_.segments) {
+    const auto next = base_after(*segment);
+    if (!next || segment->is_stub() || *next <= setup_.log_start) continue;
+    const std::uint64_t listed_size = listed_.contains(base) ? listed_.at(base).log : 0;
+    const bool is_accounted_for = listed_size > 0 && listed_.contains(*next);
+    const bool may_have_gap = log_.config.cleanup_compact || base < setup_.cleaned_end || log_.unverified_gap;
+    if (segment->size() >= listed_size && (is_accounted_for || may_have_gap)) continue;
+    const auto end = segment->read_next_offset();
     if (!end && end.error().code != Errc::kCorrupt) return fail(end.error());
     if (end && *end >= *next) continue;
-    log::warn("storage", "{} has {} of its {} bytes", segment.path(), segment.size(), listed.log);
-    DOHLE_TRY(segment.note_missing_tail(*next));
-    DOHLE_TRY(segment.seal());
-    DOHLE_TRY(segment.collect_files(log_.unsynced.files, true));
+    log::warn("storage", "{} ends before the next segment, which starts at offset {}", segment->path(), next->value());
+    DOHLE_TRY(segment->note_missing_tail(*next));
+    DOHLE_TRY(segment->seal());
+    DOHLE_TRY(segment->collect_files(log_.unsynced.files, true));
   }
   return {};
 }

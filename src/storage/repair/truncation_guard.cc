@@ -43,7 +43,11 @@ class TailCopy {
     if (saved) co_return Result<>{};
     static_cast<void>(co_await in_background([this] { return files_.remove_file(path(kPartialSuffix)); }));
     if (saved.error().code != Errc::kNoSpace) co_return saved;
-    if (!is_committed_) co_return Result<>{};
+    if (!is_committed_) {
+      log::warn("storage", "{}: no room to save the unconfirmed offsets {} to {} before their truncation", log_->path,
+                header_.first.value(), header_.end.prev().value());
+      co_return Result<>{};
+    }
     co_return fail(Errc::kNoSpace,
                    fmt::format("the committed records from offset {} on are not truncated until {} has room to save "
                                "them; free some space, or lower log.truncated.retention.bytes",

@@ -331,11 +331,24 @@ Result<> Segment::reopen(const ExpectedFile& file) {
   return {};
 }
 
+// A time index that has lost entries looks valid, and would let retention delete the segment early. So the last batches
+// are consulted too.
 Result<TimeEntry> Segment::max_timestamp(Probe probe) {
-  if (!max_timestamp_) {
-    DOHLE_ASSIGN(max_timestamp_, time_index_.last(probe));
+  if (max_timestamp_) return *max_timestamp_;
+  DOHLE_ASSIGN(TimeEntry max, time_index_.last(probe));
+  if (size_ == 0) return max_timestamp_.emplace(max);
+  OffsetIndex::Window window;
+  const auto last = index_.last(probe);
+  if (!last && last.error().code != Errc::kCorrupt) return fail(last.error());
+  auto tail = scan_towards(last ? std::max(last->offset, base_) : base_, window, probe);
+  if (!tail && tail.error().code != Errc::kCorrupt && tail.error().code != Errc::kNotFound) return fail(tail.error());
+  while (tail) {
+    const auto batch = tail->next();
+    if (!batch && batch.error().code != Errc::kCorrupt) return fail(batch.error());
+    if (!batch || !*batch) break;
+    if ((*batch)->max_timestamp > max.timestamp) max = {(*batch)->max_timestamp, (*batch)->last_offset};
   }
-  return *max_timestamp_;
+  return max_timestamp_.emplace(max);
 }
 
 Result<std::int64_t> Segment::retention_timestamp(Probe probe) {
