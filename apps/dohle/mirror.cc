@@ -16,6 +16,7 @@
 
 #include "dohle/connect.h"
 #include "dohle/mirror_progress.h"
+#include "dohle/mirror_promote.h"
 #include "dohle/server_process.h"
 #include "tools/cli/config_providers.h"
 #include "tools/cli/tool.h"
@@ -137,6 +138,10 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"sync.topic.configs.interval.seconds", "5"},
                    {"sync.topic.acls.interval.seconds", "5"},
                    {"tasks.max", options.text("tasks", "1")}};
+  if (options.has("keep-offsets")) {
+    file["offsets.preserved"] = "true";
+    file["failback.enabled"] = options.has("allow-reverse") ? "true" : "false";
+  }
   for (const char* work : {"refresh.topics", "refresh.groups", "sync.group.offsets", "emit.checkpoints"})
     file[fmt::format("{}.interval.seconds", work)] = "1";
   for (const char* topic :
@@ -165,6 +170,21 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   file["clusters"] = aliases[0] + "," + aliases[1];
   file[aliases[0] + "->" + aliases[1] + ".enabled"] = "true";
   return file;
+}
+
+connect::MirrorTopicSelection selection_of(const ParsedOptions& options) {
+  return {.filters = {{"topics", options.text("topics", ".*")}, {"topics.exclude", options.text("exclude-topics", "")}},
+          .source_cluster = std::nullopt};
+}
+
+Checked<int> fail_over(const ParsedOptions& options) {
+  DOHLE_TRY(require(options, {"to", "topics"}));
+  const std::int64_t gap = options.number("offset-gap", 1'000'000'000);
+  if (gap < 0 || gap > connect::kMaxFailOverGap) {
+    return complain(fmt::format("--offset-gap is {}, and must be from 0 to {}.", gap, connect::kMaxFailOverGap));
+  }
+  DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
+  return promote_topics(target, selection_of(options), gap);
 }
 
 }  // namespace
@@ -203,11 +223,16 @@ int run_mirror(const Arguments& arguments) {
        {"allow-reverse", Takes::kNothing, "", "Run although the clusters have been mirrored in the other direction."},
        {"allow-duplicates", Takes::kNothing, "",
         "Copy a topic although the target has the same records, or another mirror copies them back."},
+       {"keep-offsets", Takes::kNothing, "",
+        "Give each record its source offset. The target must be Dohle; copies are read-only until they are promoted."},
+       {"fail-over", Takes::kNothing, "", "Promote the copies of a lost source, unverified. Needs --to and --topics."},
+       {"offset-gap", Takes::kLong, "number", "The offsets that --fail-over skips. (default: 1000000000)"},
        {"from-config", Takes::kText, "properties file", "Client settings for the source cluster."},
        {"to-config", Takes::kText, "properties file", "Client settings for the target cluster."},
        {"replication-factor", Takes::kText, "number", "The replication factor of the copies. (default: the target's)"},
        {"tasks", Takes::kText, "number", "How many threads copy; 1 by default."}}};
   return run_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
+    if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
     auto workers = mirror_workers(file, {});

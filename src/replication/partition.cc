@@ -79,7 +79,7 @@ void Partition::fail_storage(const Error& error) {
 
 std::optional<storage::AppendFailure> Partition::refuse_append(bool wait_for_all, storage::AppendOrigin origin) const {
   if (auto leader = check_leader(kNoLeaderEpoch); !leader) return storage::AppendFailure{leader.error(), {}};
-  if (is_handing_over_ && origin == storage::AppendOrigin::kClient) {
+  if (is_handing_over_ && origin != storage::AppendOrigin::kCoordinator) {
     return storage::AppendFailure{{Errc::kNotLeader, "leadership is moving to another replica"}, {}};
   }
   if (wait_for_all && !has_enough_in_sync()) {

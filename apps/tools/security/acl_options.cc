@@ -154,7 +154,12 @@ Checked<Acls> acls_of(const ParsedOptions& options, AclPattern pattern) {
   }
   for (const auto& [target, acls] : out) {
     const auto valid = allowed_on(target.type);
-    if (std::ranges::all_of(acls, [&](const AclEntry& entry) { return valid.contains(entry.operation); })) continue;
+    const auto is_valid = [&, type = target.type](const AclEntry& entry) {
+      // On a topic, CLUSTER_ACTION lets a mirror append at given offsets.
+      return valid.contains(entry.operation) ||
+             (type == decltype(type)::kTopic && entry.operation == AclOperation::kClusterAction);
+    };
+    if (std::ranges::all_of(acls, is_valid)) continue;
     std::vector<std::string> names;
     for (const AclOperation operation : valid) names.emplace_back(acl_name(operation));
     return complain_with_usage(

@@ -150,6 +150,8 @@ Result<std::vector<DescribedConfig>> describe_topic(const NodeConfig& node, cons
                          ? std::vector<DescribedSynonym>{}
                          : SynonymChain(node, setting.sensitive()).of(setting.synonyms.front().name);
     out.push_back(describe_own(setting, values.get(setting.name), overrides, Source::kTopic, std::move(inherited)));
+    // MirrorMaker copies every topic setting that is not read-only.
+    out.back().read_only = setting.name.starts_with("mirror.");
   }
   add_unknown(Table::kTopic, overrides, Source::kTopic, out);
   return out;

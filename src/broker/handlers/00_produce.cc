@@ -1,5 +1,7 @@
 // Produce (0): appends one batch to each named partition; answers when acks says so. See produce/append_call.h for what
 // happens on a partition's shard.
+#include <algorithm>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +16,7 @@
 #include <protocol/error_map.h>
 #include <protocol/messages/produce_request.h>
 #include <protocol/messages/produce_response.h>
+#include <protocol/mirror_produce.h>
 #include <records/batch.h>
 #include <records/validator.h>
 
@@ -55,6 +58,16 @@ struct Refusal {
   std::optional<std::string> message;
 };
 
+// Null unless a mirror sends these records.
+std::unique_ptr<const MirrorAppend> mirror_append_of(const ProduceRequest& request, const Row& row) {
+  const auto& tags = row.asked->unknown_tags;
+  const auto source = std::ranges::find(tags, protocol::kMirrorSourceTag, &protocol::UnknownTag::tag);
+  if (request.acks != protocol::kMirrorAcks || source == tags.end()) return nullptr;
+  const bool moves_log_start =
+      std::ranges::count(row.data->unknown_tags, protocol::kMovesLogStartTag, &protocol::UnknownTag::tag) > 0;
+  return std::make_unique<const MirrorAppend>(MirrorAppend{std::string(as_text(source->data.get())), moves_log_start});
+}
+
 // Kafka looks at the first batch of every partition before anything else, and fails as a whole where it cannot read it,
 // or when it belongs to a transaction and the request names no transactional id that the client may write to.
 Refusal refuse_request(const ProduceRequest& request, const Access& access) {
@@ -62,6 +75,8 @@ Refusal refuse_request(const ProduceRequest& request, const Access& access) {
     return request.transactional_id &&
            access.allows(AclOperation::kWrite, AclResource::kTransactionalId, *request.transactional_id);
   };
+  // A mirror's batches lose their transactional flag. Other partitions of such a request fail for their acks.
+  if (request.acks == protocol::kMirrorAcks && !request.transactional_id) return {};
   bool is_transactional = false;
   for (const auto& topic : request.topic_data) {
     for (const auto& partition : topic.partition_data) {
@@ -179,6 +194,13 @@ ErrorCode check_row(const RequestContext& ctx, const ProduceRequest& request, co
   return ErrorCode::kNone;
 }
 
+ErrorCode check_mirror_row(const ProduceRequest& request, const Access& access, const Row& row,
+                           std::string_view topic) {
+  if (!access.allows_topic(AclOperation::kClusterAction, topic)) return ErrorCode::kTopicAuthorizationFailed;
+  if (request.transactional_id || !row.data->records) return ErrorCode::kInvalidRequest;
+  return is_internal_topic(topic) ? ErrorCode::kInvalidTopicException : ErrorCode::kNone;
+}
+
 struct Appends {
   absl::InlinedVector<AppendItem, 1> items;
   Rows rows;            // of each item
@@ -192,7 +214,12 @@ Appends collect_appends(RequestContext& ctx, const ProduceRequest& request, cons
   for (const Row& row : prepared.rows) {
     auto& answer = prepared.response.responses[row.topic].partition_responses[row.partition];
     if (std::exchange(resolved, row.asked) != row.asked) topic = resolve(ctx, access, *row.asked);
-    ErrorCode error = topic ? check_row(ctx, request, row, (*topic)->name) : topic.error();
+    auto mirror = mirror_append_of(request, row);
+    ErrorCode error = topic ? ErrorCode::kNone : topic.error();
+    if (topic) {
+      const std::string_view name = (*topic)->name;
+      error = mirror ? check_mirror_row(request, access, row, name) : check_row(ctx, request, row, name);
+    }
     if (error != ErrorCode::kNone) {
       // What is wrong with the records matters where there is a partition for them.
       if (topic && (*topic)->find(row.data->index) == nullptr) error = ErrorCode::kUnknownTopicOrPartition;
@@ -204,7 +231,8 @@ Appends collect_appends(RequestContext& ctx, const ProduceRequest& request, cons
                          .records = ctx.request.frame().sub(row.data->records->bytes()).share(),
                          .acks = request.acks,
                          .timeout_ms = request.timeout_ms,
-                         .connection = &ctx.request.connection()});
+                         .connection = &ctx.request.connection(),
+                         .mirror = std::move(mirror)});
     out.rows.push_back(row);
   }
   return out;

@@ -4,10 +4,14 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include <protocol/error_map.h>
 
+#include "produce/mirrored_batches.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
+#include "shard/mirror_topics.h"
 
 namespace dohle::broker {
 namespace {
@@ -111,6 +115,61 @@ runtime::Task<AppendOutcome> append_later(BrokerShard& shard, SlowAppends& slow,
   co_return co_await answered.take_task();
 }
 
+// A mirror topic takes records only from the mirror of its source, and any other topic takes none from a mirror.
+std::optional<AppendOutcome> check_writer(BrokerShard& shard, const AppendItem& item, const std::string& topic) {
+  const std::string_view source = mirror_source_of(*shard.image(), topic);
+  if (item.mirror ? !source.empty() && source == item.mirror->source : source.empty()) return std::nullopt;
+  AppendOutcome out = refuse(ErrorCode::kPolicyViolation);
+  out.error_message =
+      item.mirror ? fmt::format("The topic {} is not a mirror of this source", topic)
+                  : fmt::format("The topic {} is a mirror, and is read-only until `dohle mirror --promote`", topic);
+  return out;
+}
+
+// Validates in slices, and appends after what the connection sent to the partition before.
+runtime::Task<std::expected<storage::AppendInfo, AppendOutcome>> write_mirrored(BrokerShard& shard, SlowAppends& slow,
+                                                                                const AppendItem& item,
+                                                                                replication::Partition& partition,
+                                                                                Slice records) {
+  const auto rejected = [](const Error& error) {
+    AppendOutcome out = refuse(code_of(error));
+    out.error_message = error.message;
+    return std::unexpected(std::move(out));
+  };
+  const auto turn = co_await slow.turn({item.connection, item.id});
+  MirroredBatches batches(records.mutable_bytes());
+  for (;;) {
+    const auto is_done = batches.advance(kInlineBytes);
+    if (!is_done) co_return rejected(is_done.error());
+    if (*is_done) break;
+    co_await runtime::yield();
+  }
+  if (auto outcome = check_writer(shard, item, partition.topic())) co_return std::unexpected(std::move(*outcome));
+  batches.set_leader_epoch(partition.leader_epoch());
+  const auto appended =
+      co_await partition.append_waiting(std::move(records), true, {.origin = storage::AppendOrigin::kReplication});
+  if (!appended) co_return rejected(appended.error().error);
+  co_return *appended;
+}
+
+runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& slow, AppendItem item,
+                                             PartitionRef partition, Slice records) {
+  const auto appended = co_await write_mirrored(shard, slow, item, *partition, std::move(records));
+  if (!appended) co_return appended.error();
+  shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
+  const Offset end = appended->last_offset.next();
+  AppendOutcome out;
+  out.base_offset = appended->first_offset;
+  out.log_start = appended->log_start;
+  out = co_await answer_when_reached(partition, end, std::chrono::milliseconds(std::max(item.timeout_ms, 0)), out);
+  const bool is_gap = out.error == ErrorCode::kNone && appended->record_count == 0;
+  if (is_gap && item.mirror->moves_log_start && partition->check_leader(kNoLeaderEpoch) &&
+      partition->log().log_start() == appended->first_offset) {
+    out.log_start = partition->delete_records_before(end).value_or(out.log_start);
+  }
+  co_return out;
+}
+
 }  // namespace
 
 runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow) {
@@ -118,6 +177,10 @@ runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, Append
   const auto found = shard.leader_of(item.id);
   if (!found) return refuse(found.error());
   replication::Partition& partition = **found;
+  if (item.mirror) {
+    return append_mirrored(shard, slow, std::move(item), partition.shared_from_this(), std::move(records));
+  }
+  if (auto rejected = check_writer(shard, item, partition.topic())) return std::move(*rejected);
   if (slow.has({item.connection, item.id})) {
     return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), false);
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,12 @@ namespace dohle::broker {
 
 class BrokerShard;
 
+// Of a mirror's append; see protocol/mirror_produce.h.
+struct MirrorAppend {
+  std::string source;
+  bool moves_log_start = false;
+};
+
 struct AppendItem {
   TopicIdPartition id;
   ForeignSlice records;  // the records field; empty when it was null
@@ -25,6 +32,7 @@ struct AppendItem {
   std::int32_t timeout_ms = 0;
   storage::TransactionCheck transaction;
   const void* connection = nullptr;  // whose requests keep their order; it lives as long as they do
+  std::unique_ptr<const MirrorAppend> mirror = nullptr;
 };
 
 struct AppendOutcome {

@@ -51,7 +51,7 @@ struct LogBatch {
   std::int64_t first = 0;
   std::int64_t last = 0;
   std::uint64_t end_position = 0;  // in the bytes that were read
-  bool is_aborted = false;         // only for read_committed
+  bool is_aborted = false;         // for read_committed; also a batch without records
 };
 
 // A record that waits to be written to the dead letter topic (KIP-1191).

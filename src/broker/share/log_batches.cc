@@ -102,7 +102,8 @@ Result<> scan_fragments(const runtime::Fragments& fragments, std::int64_t from, 
         batch.last =
             (prefix->offset + load_be<std::int32_t>(header.data() + records::layout::kLastOffsetDelta)).value();
         record_count = load_be<std::int32_t>(header.data() + records::layout::kRecordCount);
-        batch.is_aborted = producers.is_aborted(header, batch.last);
+        // Nothing in a batch without records is delivered either. A mirror's may span a billion offsets.
+        batch.is_aborted = producers.is_aborted(header, batch.last) || record_count == 0;
       }
       if (batch.last < std::max(batch.first, next) || (!out.empty() && batch.first < next)) {
         return fail(Errc::kCorrupt, "the offsets of a batch are out of order");

@@ -1,5 +1,6 @@
 #include "transactions/markers.h"
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <string>
@@ -12,6 +13,7 @@
 #include <protocol/error_map.h>
 #include <records/builder.h>
 
+#include "shard/mirror_topics.h"
 #include "shard/partition_calls.h"
 
 namespace dohle::broker {
@@ -58,6 +60,11 @@ runtime::Task<ErrorCode> append_marker(BrokerShard& shard, MarkerItem item, coor
   const auto known = shard.leader_of(item.id);
   if (!known) co_return known.error();
   const PartitionRef partition = (*known)->shared_from_this();
+  // A producer whose records were rejected still ends its transaction here. Its marker would take a source's offset.
+  if (!mirror_source_of(*shard.image(), partition->topic()).empty() &&
+      std::ranges::count(partition->log().producer_states(), item.end.producer_id, &storage::ProducerInfo::id) == 0) {
+    co_return ErrorCode::kNone;
+  }
   const storage::AppendOptions options{.origin = storage::AppendOrigin::kCoordinator,
                                        .transaction = {.version = item.end.version}};
   Slice batch = marker_batch(item.end, shard.settled_clock().shown_ms());

@@ -63,7 +63,6 @@ Answer<bool> FetchedRecords::next_batch() {
       end_batch();
       continue;
     }
-    reader_.emplace(*batch_, &decompressor_);
     return true;
   }
 }
@@ -79,6 +78,7 @@ Answer<bool> FetchedRecords::next_record() {
     if (!reader_) {
       const auto any = next_batch();
       if (!any || !*any) return any;
+      reader_.emplace(*batch_, &decompressor_);
     }
     const auto more = reader_->next();
     if (!more) return corrupt(more.error());
@@ -100,6 +100,16 @@ Answer<> FetchedRecords::take(std::size_t max_records, ConsumerRecords& out) {
     position_ = record.offset.next().value();
   }
   return {};
+}
+
+Answer<> FetchedRecords::take_batches(std::vector<Slice>& out) {
+  for (;;) {
+    const auto any = next_batch();
+    if (!any) return std::unexpected(any.error());
+    if (!*any) return {};
+    out.push_back(frame_.sub(batch_->bytes()));
+    end_batch();
+  }
 }
 
 }  // namespace dohle::client

@@ -55,11 +55,11 @@ std::vector<TopicPartition> Fetcher::partitions() const {
   return out;
 }
 
-void Fetcher::seek(const TopicPartition& partition, std::int64_t offset) {
+void Fetcher::seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch) {
   const auto found = states_.find(partition);
   if (found == states_.end()) return;
-  found->second.position = ConsumerPosition{offset, -1};
-  found->second.unvalidated = false;
+  found->second.position = ConsumerPosition{offset, leader_epoch};
+  found->second.unvalidated = leader_epoch >= 0 && found->second.leader_epoch > leader_epoch;
   found->second.reset_to.reset();
   found->second.fetched.reset();
   outdate(found->second);
@@ -358,6 +358,29 @@ Answer<> Fetcher::take_from(const std::vector<TopicPartition>& ready, std::size_
     }
     if (state.fetched->exhausted()) state.fetched.reset();
   }
+  return {};
+}
+
+Answer<> Fetcher::take_batches(std::vector<FetchedBatches>& out) {
+  notice_leaders();
+  for (auto& [partition, state] : states_) {
+    if (!state.fetched || state.paused || state.unvalidated) continue;
+    const auto fetched = std::move(state.fetched);
+    FetchedBatches taken{.partition = partition, .from = fetched->position(), .to = *state.position, .batches = {}};
+    const Answer<> outcome = fetched->take_batches(taken.batches);
+    taken.to.offset = fetched->position();
+    if (fetched->leader_epoch() >= 0) taken.to.leader_epoch = fetched->leader_epoch();
+    state.position = taken.to;
+    if (taken.to.offset > taken.from) {
+      out.push_back(std::move(taken));
+    }
+    if (outcome) continue;
+    if (out.empty()) return outcome;
+    error_ = outcome.error();  // what came before it is returned first
+  }
+  // The next fetch begins after the last partition that this one had room for, in the order of its request.
+  const auto after = std::ranges::find_if(out, [this](const auto& one) { return last_taken_ < one.partition; });
+  if (!out.empty()) last_taken_ = (after == out.begin() ? out.back() : *(after - 1)).partition;
   return {};
 }
 

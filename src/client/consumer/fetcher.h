@@ -16,6 +16,7 @@
 #include <client/consumer.h>
 #include <client/consumer_config.h>
 #include <client/metrics.h>
+#include <client/partition_reader.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -45,7 +46,7 @@ class Fetcher {
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);
 
-  void seek(const TopicPartition& partition, std::int64_t offset);
+  void seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch = -1);
   // Finds the position by a special timestamp when next asked to.
   void seek_by(const TopicPartition& partition, std::int64_t timestamp);
   // Forgets where all stand: they begin at their committed offsets again.
@@ -63,6 +64,8 @@ class Fetcher {
   void work();
   // Moves records that have arrived into `out`, and the positions with them.
   [[nodiscard]] Answer<> take(std::size_t max_records, ConsumerRecords& out);
+  // The same in whole batches.
+  [[nodiscard]] Answer<> take_batches(std::vector<FetchedBatches>& out);
   // What the caller must decide; each once.
   [[nodiscard]] std::optional<KafkaError> take_error() { return std::exchange(error_, std::nullopt); }
 

@@ -84,6 +84,10 @@ Result<> SourceRun::begin_exactly_once() {
 Result<> SourceRun::run() {
   Result<> result = open();
   if (result) result = poll_until_stopped();
+  if (result && !run_.is_abandoned()) {
+    auto last = run_.gate_.call([&]() -> Result<std::vector<SourceRecord>> { return task_->drain(); });
+    if (last && !last->empty()) result = store(std::move(*last));
+  }
   if (result && !run_.is_abandoned()) result = settle(0);
   if (!run_.is_abandoned()) keep_offsets();
   close();
@@ -128,6 +132,11 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
   for (sending_ = 0; sending_ < records.size(); ++sending_) {
     SourceRecord& record = records[sending_];
     if (record.topic.empty()) continue;
+    if (record.forwarded > 0) {
+      poll.records += record.forwarded;
+      if (topics_.insert(record.topic).second) run_.services_.uses_topic(run_.id_, record.topic);
+      continue;
+    }
     ++poll.records;
     Original& original = poll.sources[sending_].original;
     if (dead_letters_) original = std::make_shared<const SourceRecord>(record);

@@ -61,6 +61,19 @@ PropertyMap connector_settings(const PropertyMap& file, const std::string& sourc
   return settings;
 }
 
+// Whether the worker would write the records unchanged, with the producer settings that the task can see too.
+bool may_forward_batches(const PropertyMap& file, const std::string& flow_prefix, const PropertyMap& flow,
+                         const PropertyMap& worker) {
+  const Config own({}, flow);
+  const Config shared({}, worker);
+  const auto keeps_bytes = [&](const char* key) {
+    return (flow.contains(key) ? own : shared).text(key).ends_with("ByteArrayConverter");
+  };
+  return std::ranges::all_of(std::array{"key.converter", "value.converter", "header.converter"}, keeps_bytes) &&
+         own.text("transforms").empty() && !own.is("errors.tolerance", "all") &&
+         !shared.is("exactly.once.source.support", "enabled") && settings_under(file, flow_prefix + "target.").empty();
+}
+
 WorkerOptions flow_worker(const PropertyMap& file, const std::string& source, const std::string& target,
                           const PropertyMap& flow) {
   const std::string bytes = "org.apache.kafka.connect.converters.ByteArrayConverter";
@@ -80,6 +93,11 @@ WorkerOptions flow_worker(const PropertyMap& file, const std::string& source, co
   if (worker.has_rest_api) worker.settings["listeners"] = listeners->second;
   for (const Plugin& plugin : {mirror_source(), mirror_checkpoint(), mirror_heartbeat()}) {
     PropertyMap connector = flow;
+    if (!may_forward_batches(file, fmt::format("{}->{}.", source, target), flow, worker.settings)) {
+      connector.erase("batch.forwarding.enabled");
+    } else if (plugin.class_name == mirror_source().class_name) {
+      connector.try_emplace("batch.forwarding.enabled", "true");
+    }
     connector["name"] = plugin.class_name.substr(plugin.class_name.rfind('.') + 1);
     connector["connector.class"] = plugin.class_name;
     worker.connectors.emplace_back(fmt::format("{}->{}", source, target), std::move(connector));

@@ -49,6 +49,22 @@ std::expected<AppendInfo, AppendFailure> Log::State::append_as_leader(Slice reco
 runtime::Task<std::expected<AppendInfo, AppendFailure>> Log::State::append_as_leader_waiting(
     Slice records, LeaderEpoch epoch, AppendOptions options, std::function<bool()> still_wanted) {
   const auto self = shared_from_this();
+  if (options.origin == AppendOrigin::kReplication) {
+    // From a mirror. The batches keep their offsets, and must begin at the log end, so a retry cannot duplicate them.
+    auto append = append_of_given(records, epoch, options.origin);
+    if (!append) co_return refuse(std::move(append.error()));
+    const auto turn = co_await door.lock();
+    Result<> ready = check_turn(still_wanted, "mirrored batches were written");
+    if (ready && append->info.first_offset != log_end) {
+      ready = fail(Errc::kOffsetOutOfRange, fmt::format("The batches begin at offset {}, but the log ends at {}",
+                                                        append->info.first_offset.value(), log_end.value()));
+    }
+    if (ready) ready = check_append(*append);
+    if (!ready) co_return refuse(std::move(ready.error()));
+    auto written = co_await write_in_turn(*append);
+    if (!written) co_return refuse(std::move(written.error()));
+    co_return *written;
+  }
   auto rules = validation_config(config, options, services.clock.wall_ms(), epoch, Offset(0));
   rules.max_decompressed_bytes = std::numeric_limits<std::uint64_t>::max();
   records::BatchValidator validator(std::move(records), rules);

@@ -124,6 +124,17 @@ def a_record_that_is_too_large_stops_the_copy_until_the_limit_is_raised():
     assert set(b.contents('a.large')[0]) == set(a.contents('large')[0]) and stop(mirror) == 0
 
 
+def large_batches_are_forwarded_with_their_compression():
+    a.create('packed', 1)
+    values = [f'{random.getrandbits(800):x}' for _ in range(20_000)]
+    a.produce('packed', values, '-z', 'zstd', '-X', 'linger.ms=1000', '-X', 'batch.size=900000', '-X', 'transactional.id=packed')
+    a.commit('packed', 'packed', {0: 12_345})
+    start()
+    eventually(lambda: b.contents('a.packed') == a.contents('packed') and b.unread('packed', 'a.packed') == a.unread('packed', 'packed'))
+    assert stop(mirror) == 0
+    assert 'compresscodec: zstd' in subprocess.check_output([DOHLE, 'dump-log', '--files', WORK / 'b' / 'a.packed-0' / f'{0:020}.log'], text=True)
+
+
 def exactly_once_survives_kills_of_two_processes_that_share_the_work():
     c = Cluster('c')
     path = mirror_file(a, c, 'c.exactly.once.source.support = enabled', 'tasks.max = 3', 'topics = once', 'c.session.timeout.ms = 6000',
@@ -174,5 +185,6 @@ def a_wrong_file_gets_one_sentence():
 
 run_cases(records_topics_and_settings_follow_in_both_directions_without_loops, groups_at_random_offsets_are_translated_exactly_across_markers,
           nothing_is_lost_when_the_mirror_or_a_cluster_is_killed, a_recreated_topic_is_copied_from_its_beginning, records_that_retention_took_first_are_reported,
-          a_record_that_is_too_large_stops_the_copy_until_the_limit_is_raised, exactly_once_survives_kills_of_two_processes_that_share_the_work,
+          a_record_that_is_too_large_stops_the_copy_until_the_limit_is_raised, large_batches_are_forwarded_with_their_compression,
+          exactly_once_survives_kills_of_two_processes_that_share_the_work,
           a_top_level_alias_names_the_copies_and_a_start_at_the_end_is_stored, a_transform_that_renames_topics_gets_a_warning, a_wrong_file_gets_one_sentence)

@@ -2,8 +2,9 @@
 import itertools
 import os
 import random
+import subprocess
 
-from clusters import DOHLE, WORK, Cluster, eventually, mirror_file, run_cases, spawn, stop
+from clusters import DOHLE, WORK, Cluster, Migration, eventually, mirror_file, run_cases, spawn, stop
 
 random.seed(1)
 JAVA = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m', '-cp', os.environ['KAFKA_JARS']]
@@ -50,4 +51,24 @@ def a_deleted_copy_is_filled_again():
     mirror_until_equal()
 
 
-run_cases(records_settings_and_groups_are_copied_in_both_directions, a_restart_continues_without_repeats, a_deleted_copy_is_filled_again)
+def kafka_reads_a_copy_that_has_kept_its_offsets():
+    kafka.create('kept', 1)
+    for codec in ('none', 'zstd'):
+        kafka.produce('kept', itertools.islice(NUMBERS, 5000), '-X', 'transactional.id=kept', '-z', codec)
+    with Migration(kafka, dohle, '--keep-offsets', '--topics', 'kept') as mirror:
+        mirror.wait_for('it is safe to switch')
+    subprocess.run([DOHLE, 'mirror', '--fail-over', '--to', dohle.address, '--topics', 'kept'], check=True, stdout=subprocess.DEVNULL)
+    dohle.produce('kept', ['last'])
+    expected = dohle.records('kept')
+    assert expected[0][:-1] == kafka.records('kept')[0] and expected[0][-1][0] == 1_000_010_002
+    # Without the marker of a clean stop, Kafka recovers the log.
+    assert stop(dohle.process) == 0
+    (WORK / 'dohle' / '.kafka_cleanshutdown').unlink()
+    (WORK / 'dohle' / 'recovery-point-offset-checkpoint').unlink()
+    dohle.server = kafka.server
+    dohle.start()
+    eventually(lambda: dohle.records('kept') == expected)
+
+
+run_cases(records_settings_and_groups_are_copied_in_both_directions, a_restart_continues_without_repeats, a_deleted_copy_is_filled_again,
+          kafka_reads_a_copy_that_has_kept_its_offsets)

@@ -38,6 +38,8 @@ class FetchedRecords {
 
   // Moves up to `max_records` into `out`. On an error the position is that of the bad record.
   [[nodiscard]] Answer<> take(std::size_t max_records, ConsumerRecords& out);
+  // Moves all batches that have records at or after the position into `out`, unread. Not after take().
+  [[nodiscard]] Answer<> take_batches(std::vector<Slice>& out);
 
  private:
   [[nodiscard]] Answer<bool> next_batch();

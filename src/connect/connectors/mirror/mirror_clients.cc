@@ -22,7 +22,10 @@ runtime::Task<runtime::Unit> MirrorClients::close() {
 }
 
 Result<client::Cluster*> MirrorClients::connect(std::string_view side, std::string_view kind) {
-  PropertyMap properties = client_properties(config_, side, kind);
+  return connect(side, client_properties(config_, side, kind));
+}
+
+Result<client::Cluster*> MirrorClients::connect(std::string_view side, PropertyMap properties) {
   // The status names a cluster that is down after this time. Requests are repeated for as long as it takes.
   properties.try_emplace("default.api.timeout.ms", "10000");
   auto config = client::ClientConfig::from(properties);

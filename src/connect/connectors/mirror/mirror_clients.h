@@ -45,6 +45,8 @@ class MirrorClients {
 
   // With the settings of client_properties(). It connects when it is first used. Called on the shard.
   [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, std::string_view kind);
+  // With these settings; `side` is for messages.
+  [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, PropertyMap properties);
   // Lets everything that waits for a broker fail. Called on the shard.
   void cut();
   [[nodiscard]] std::int64_t now_ms() { return guest_.shard().clock().now().ms(); }

@@ -127,6 +127,23 @@ ConfigKeys topic_keys() {
   };
 }
 
+ConfigKeys forwarding_keys() {
+  return {
+      {.name = "batch.forwarding.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether the task writes whole batches to the target cluster itself, without the worker's converters."},
+      {.name = "offsets.preserved",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether every record keeps its offset. The target must be Dohle, and copies are read-only there."},
+      {.name = "failback.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "With offsets.preserved: whether a topic becomes a mirror of the one that was promoted from it."},
+  };
+}
+
 ConfigKeys schedule_keys() {
   return {
       {.name = "refresh.topics.enabled",
@@ -169,7 +186,7 @@ ConfigKeys schedule_keys() {
 const ConfigKeys& mirror_keys() {
   static const ConfigKeys kKeys = [] {
     ConfigKeys keys;
-    for (const ConfigKeys& part : {policy_keys(), topic_keys(), schedule_keys()})
+    for (const ConfigKeys& part : {policy_keys(), topic_keys(), forwarding_keys(), schedule_keys()})
       keys.insert(keys.end(), part.begin(), part.end());
     return keys;
   }();
@@ -187,6 +204,15 @@ ConfigErrors check_mirror(const Config& config) {
   ConfigErrors errors;
   if (const auto policy = ReplicationPolicy::from(config); !policy) {
     errors.push_back({policy.error().message.substr(0, policy.error().message.find(':')), policy.error().message});
+  }
+  for (const std::string key : {"batch.forwarding.enabled", "offsets.preserved"}) {
+    if (config.flag(key) && !config.list("transforms").empty()) errors.push_back({key, key + " excludes transforms"});
+  }
+  if (config.flag("offsets.preserved") &&
+      (!config.text("replication.policy.class").ends_with("IdentityReplicationPolicy") ||
+       config.flag("heartbeats.rename.enabled"))) {
+    errors.push_back(
+        {"offsets.preserved", "offsets.preserved needs IdentityReplicationPolicy and heartbeats.rename.enabled=false"});
   }
   // Heartbeats do not involve the source.
   for (const std::string_view side : {"source", "target"}) {

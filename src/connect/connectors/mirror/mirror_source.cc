@@ -1,24 +1,16 @@
 // MirrorSourceConnector. Each task finds its own partitions, so new topics need no restart of tasks.
 #include <algorithm>
 #include <chrono>
-#include <deque>
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
-#include <client/consumer.h>
 #include <fmt/format.h>
 
-#include "connectors/mirror/duplicate_check.h"
-#include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_connectors.h"
-#include "connectors/mirror/mirror_records.h"
-#include "connectors/mirror/mirror_settings.h"
-#include "connectors/mirror/sync_writer.h"
-#include "connectors/mirror/topic_sync.h"
+#include "connectors/mirror/mirror_source_task.h"
 
 namespace dohle::connect::mirror {
 namespace {
@@ -27,47 +19,6 @@ using runtime::Task;
 using runtime::Unit;
 
 constexpr std::chrono::seconds kMaintenanceInterval{1};
-// After this time, a missing response or acknowledgement is reported.
-constexpr std::int64_t kStallMs = 4'000;
-constexpr std::int64_t kActivityWindowMs = 3'000;
-// The task stays below these, and so never waits in the runtime: its shard keeps fetching and finding topics.
-constexpr std::size_t kMaxPollsInFlight = 256;
-constexpr std::size_t kMaxBytesInFlight = std::size_t{14} << 20U;
-// A small poll stays in the processor's cache on its way to the producer. With exactly-once, each is a transaction.
-constexpr std::size_t kPipelinedPollBytes = std::size_t{256} << 10U;
-constexpr std::size_t kAwaitedPollBytes = std::size_t{8} << 20U;
-constexpr std::size_t kMaxPollRecords = 8'192;
-constexpr std::size_t kRecordOverheadBytes = 64;
-
-struct CopiedPartition {
-  TopicPartition source;
-  std::string remote_topic;
-  SourcePosition position;  // after the last record that was polled
-  RunTracker* tracker = nullptr;
-  bool is_assigned = false;
-  bool is_paused = false;     // until its position has been found or validated
-  bool rereads_last = false;  // the consumer starts one record early, to learn its leader epoch
-  std::int64_t last_timestamp_ms = -1;
-  // The largest jump in offsets since the log start offset was last compared with it.
-  std::int64_t gap_from = 0;
-  std::int64_t gap_to = 0;
-  std::uint64_t fetches_before = 0;  // what these brought does not fit its position
-  std::int64_t measured_offset = -1;
-  std::int64_t measured_end = INT64_MAX;
-  std::int64_t progressed_ms = 0;  // when it last advanced, or had no lag
-};
-
-struct PolledRecord {
-  CopiedPartition* partition;  // null if the record is to have no offset sync
-  std::int64_t offset = 0;
-  bool replaces = false;
-};
-
-struct PollInFlight {
-  std::vector<PolledRecord> records;
-  std::size_t bytes = 0;
-  std::int64_t sent_ms = 0;
-};
 
 bool is_other_topic(const Uuid& before, const Uuid& now) {
   return !before.is_zero() && !now.is_zero() && before != now;
@@ -80,116 +31,13 @@ bool has_router(const Config& config) {
   });
 }
 
-class MirrorSourceTask final : public SourceTask {
- public:
-  MirrorSourceTask(TaskContext context, ReplicationPolicy policy)
-      : context_(std::move(context)), policy_(std::move(policy)), clients_(context_) {}
-  MirrorSourceTask(const MirrorSourceTask&) = delete;
-  MirrorSourceTask& operator=(const MirrorSourceTask&) = delete;
-  ~MirrorSourceTask() override {
-    clients_.run([this] { return close(); });
-  }
+}  // namespace
 
-  Result<> open() {
-    Result<> opened;
-    clients_.on_shard([&] { opened = connect(); });
-    return opened;
-  }
-  Result<std::vector<SourceRecord>> poll() override {
-    return clients_.run([this] { return read(); });
-  }
-  [[nodiscard]] std::size_t max_polls_in_flight() const override { return kMaxPollsInFlight + 1; }
-  [[nodiscard]] bool isolates_rejected_records() const override { return true; }
-  void stored(std::span<const std::int64_t> offsets) override;
-  [[nodiscard]] SourceHealth health() const override;
-
- private:
-  Result<> connect();
-  Result<> connect_duplicate_check();
-  [[nodiscard]] DuplicateCheck::History history_of(const std::string& name, const TopicSync::Topic& topic) const;
-  Task<std::vector<SourceRecord>> store_check_marks();
-  void log_active_topics();
-  Task<Unit> close();
-  Task<void> maintain(runtime::Gate::Pass pass);
-  Task<Result<>> discover();
-  Task<void> copy_metadata();
-  void assign(const TopicSync::Topics& topics);
-  void resume(CopiedPartition& partition, const SourcePosition& previous, bool was_assigned);
-  Task<Result<>> find_start_offsets();
-  Task<Result<>> validate_positions();
-  void seek(CopiedPartition& partition);
-  void follow_consumer();
-  Task<void> report_deleted_records();
-  Task<Result<>> measure();
-  Task<Result<>> check_open_transactions(std::map<TopicPartition, std::int64_t> stalled);
-  [[nodiscard]] bool may_poll() const;
-  Task<Result<>> fetch(std::int64_t wait_ms);
-  Task<Result<std::vector<SourceRecord>>> read();
-  void take_fetched(std::vector<SourceRecord>& records, PollInFlight& poll, std::size_t max_bytes);
-  [[nodiscard]] CopiedPartition* current_partition(const client::ConsumerRecord& record);
-  void advance(CopiedPartition& partition, std::int64_t offset);
-  [[nodiscard]] std::int64_t now_ms() const { return context_.clock.now().ms(); }
-  [[nodiscard]] bool awaits_acknowledgements() const {
-    return !in_flight_.empty() && now_ms() - in_flight_.front().sent_ms > kStallMs;
-  }
-  void fill(SourceRecord& out, const client::ConsumerRecord& record, const CopiedPartition& partition) const;
-  [[nodiscard]] Value source_partition(const TopicPartition& partition) const {
-    return object({{"cluster", policy_.source()}, {"partition", partition.partition}, {"topic", partition.topic}});
-  }
-  // The key of a stored offset which says that a topic has passed the duplicate check.
-  [[nodiscard]] Value check_mark(const std::string& topic) const {
-    return object({{"checked_topic", topic}, {"cluster", policy_.source()}});
-  }
-  void warn(std::string text);
-
-  TaskContext context_;
-  ReplicationPolicy policy_;
-  MirrorClients clients_;
-  const SchemaRef bytes_ = schema_of(Type::kBytes, true);
-  client::Cluster* consumer_cluster_ = nullptr;
-  std::optional<client::Admin> source_;
-  std::optional<client::Admin> target_;
-  std::optional<client::Admin> syncs_cluster_;
-  std::optional<client::Consumer> consumer_;
-  client::ConsumerConfig configured_;  // the consumer's settings as the user gave them
-  const bool has_router_ = has_router(context_.config);
-  std::optional<TopicSync> topic_sync_;
-  std::optional<DuplicateCheck> duplicate_check_;
-  std::optional<SyncWriter> syncs_;
-  Schedule discovery_{interval_ms(context_.config, "refresh.topics"), true};
-  // One task does these for all.
-  Schedule config_sync_{context_.task == 0 ? interval_ms(context_.config, "sync.topic.configs") : -1};
-  Schedule acl_sync_{context_.task == 0 ? interval_ms(context_.config, "sync.topic.acls") : -1};
-
-  TopicSync::Topics topics_;
-  std::map<TopicPartition, CopiedPartition> partitions_;  // never erased: records in flight point here
-  client::ConsumerRecords fetched_;
-  std::uint64_t fetches_ = 0;
-  std::size_t taken_ = 0;  // of `fetched_`
-  // After a start it polls one record, then two, and so on, and awaits each poll. So a record that the target rejects
-  // is soon the only one that a restart sends again.
-  std::size_t poll_limit_ = 1;
-  bool is_pipelined_ = false;  // the runtime polls while records are in flight
-  std::deque<PollInFlight> in_flight_;
-  std::size_t bytes_in_flight_ = 0;
-  std::set<TopicPartition> unstored_;  // their positions have changed without a record
-  TopicSync::Topics unmarked_;         // have passed the duplicate check, but their marks have not been read back
-  Schedule mark_write_{kStallMs};
-  int mark_attempts_ = 0;
-  std::set<std::string> active_topics_;  // that have grown in the current window
-  Schedule activity_window_{context_.config.flag("log.active.topics.enabled") ? kActivityWindowMs : -1};
-  std::string logged_active_topics_;
-  SourceHealth measured_;
-  std::int64_t measured_ms_ = 0;
-  std::string read_error_;            // since the last maintenance
-  std::deque<std::string> warnings_;  // the latest ones about records; they stay
-  // These last as long as their cause.
-  std::string config_warning_;
-  std::string acl_warning_;
-  std::string topic_warning_;
-  runtime::StopSource stop_;
-  runtime::Gate gate_;
-};
+MirrorSourceTask::MirrorSourceTask(TaskContext context, ReplicationPolicy policy)
+    : context_(std::move(context)),
+      policy_(std::move(policy)),
+      clients_(context_),
+      has_router_(has_router(context_.config)) {}
 
 Result<> MirrorSourceTask::connect() {
   const Config& config = context_.config;
@@ -201,6 +49,11 @@ Result<> MirrorSourceTask::connect() {
   properties["enable.auto.commit"] = properties["allow.auto.create.topics"] = "false";
   properties.insert({{"auto.offset.reset", "earliest"}, {"max.poll.records", "256"}});
   DOHLE_ASSIGN(client::ConsumerConfig consumer_config, client::ConsumerConfig::from(properties));
+  if (keeps_offsets_) {
+    consumer_config.isolation_level = client::IsolationLevel::kReadCommitted;
+    consumer_config.auto_offset_reset = client::OffsetReset::kEarliest;
+  }
+  if (keeps_offsets_ || config.flag("batch.forwarding.enabled")) DOHLE_TRY(connect_forwarder());
   if (config.flag("emit.offset-syncs.enabled")) {
     const bool is_on_target = config.is("offset-syncs.topic.location", "target");
     const std::string_view side = is_on_target ? "target" : "source";
@@ -216,7 +69,8 @@ Result<> MirrorSourceTask::connect() {
     consumer_config.auto_offset_reset = client::OffsetReset::kEarliest;
   consumer_.emplace(*consumer_cluster_, std::move(consumer_config));
   topic_sync_.emplace(config, policy_, source_.emplace(*source), target_.emplace(*target));
-  if (config.flag("duplicate.check.enabled")) DOHLE_TRY(connect_duplicate_check());
+  // No topic is written to by its own clients while it is a mirror topic, so there can be no loop.
+  if (config.flag("duplicate.check.enabled") && !keeps_offsets_) DOHLE_TRY(connect_duplicate_check());
   runtime::spawn(maintain(gate_.enter()));
   return {};
 }
@@ -288,7 +142,10 @@ Task<Unit> MirrorSourceTask::close() {
   stop_.stop();
   if (syncs_) co_await syncs_->close();
   clients_.cut();
+  if (forwarder_) co_await forwarder_->close();
   co_await gate_.wait_empty();
+  forwarder_.reset();
+  batches_.clear();
   if (consumer_) co_await consumer_->close();
   consumer_.reset();
   syncs_.reset();
@@ -304,14 +161,19 @@ Task<void> MirrorSourceTask::maintain(runtime::Gate::Pass pass) {
     Result<> outcome = discovery_.is_due(clients_.now_ms()) ? co_await discover() : Result<>();
     if (const auto found = co_await find_start_offsets(); outcome) outcome = found;
     if (const auto validated = co_await validate_positions(); outcome) outcome = validated;
+    if (forwarder_) co_await restart_halted();
     if (const auto measured = co_await measure(); outcome) outcome = measured;
     if (now_ms() - measured_ms_ < kStallMs) co_await copy_metadata();
     if (stop_.stopped()) co_return;
+    if (syncs_ && keeps_offsets_) write_identity_syncs();
     if (syncs_) syncs_->write_pending();
     log_active_topics();
     std::string trouble = std::exchange(read_error_, {});
     if (trouble.empty() && syncs_) trouble = syncs_->error();
     if (!outcome) trouble = outcome.error().message;
+    if (const std::string stopped = forwarding_trouble(); !stopped.empty()) {
+      trouble = trouble.empty() ? stopped : fmt::format("{}. {}", stopped, trouble);
+    }
     if (!trouble.empty() && trouble != measured_.trouble) log::warn("mirror", "{}", trouble);
     measured_.trouble = trouble;
   } while (co_await runtime::sleep_for(kMaintenanceInterval, &stop_));
@@ -338,11 +200,14 @@ Task<Result<>> MirrorSourceTask::discover() {
                      abbreviated_list(verdict.interrupted)));
   for (const std::string& name : verdict.passed) unmarked_[name] = topics.at(name);
   const TopicSync::Topics listed = topics;
-  const Result<> created = co_await topic_sync_->create_missing(topics);
+  Result<> created = co_await topic_sync_->create_missing(topics);
   // What was being copied goes on.
   for (const auto& [name, topic] : topics_) {
     if (const auto found = listed.find(name); found != listed.end() && found->second.id == topic.id)
       topics.try_emplace(name, topic);
+  }
+  if (keeps_offsets_) {
+    if (const Result<> linked = co_await link(topics); created) created = linked;
   }
   if (stop_.stopped()) co_return created;
   TopicSync::Topics readable = topics;
@@ -366,14 +231,15 @@ Task<Result<>> MirrorSourceTask::discover() {
 Task<void> MirrorSourceTask::copy_metadata() {
   for (Schedule* schedule : {&config_sync_, &acl_sync_}) {
     if (!schedule->is_due(clients_.now_ms())) continue;
-    const auto copied =
-        co_await (schedule == &config_sync_ ? topic_sync_->copy_configs(topics_) : topic_sync_->copy_acls(topics_));
+    const auto copy_acls = [this] { return keeps_offsets_ ? copy_acl_patterns() : topic_sync_->copy_acls(topics_); };
+    const auto copied = co_await (schedule == &config_sync_ ? topic_sync_->copy_configs(topics_) : copy_acls());
     if (stop_.stopped()) co_return;
     std::string& warning = schedule == &config_sync_ ? config_warning_ : acl_warning_;
     if (!copied && copied.error().message != warning) log::warn("mirror", "{}", copied.error().message);
     warning = copied ? "" : copied.error().message;
     schedule->done(clients_.now_ms());
   }
+  if (share_sync_.is_due(clients_.now_ms())) co_await copy_share_groups();
 }
 
 void MirrorSourceTask::assign(const TopicSync::Topics& topics) {
@@ -392,6 +258,7 @@ void MirrorSourceTask::assign(const TopicSync::Topics& topics) {
     if (partition.is_assigned && partition.position.source_id == topic.id && partition.position.target_id == target_id)
       continue;
     const bool was_assigned = !partition.remote_topic.empty();
+    if (forwarder_) stop_forwarding(partition);
     const SourcePosition previous =
         was_assigned ? partition.position : decode_source_position(context_.stored_offset(source_partition(key)));
     if (was_assigned) {
@@ -431,11 +298,18 @@ void MirrorSourceTask::resume(CopiedPartition& partition, const SourcePosition& 
     if (reset == client::OffsetReset::kNone) return;
     partition.is_paused = reset != client::OffsetReset::kEarliest;
   }
+  if (keeps_offsets_) {
+    // The copy itself says where to continue.
+    partition.is_paused = false;
+    partition.forwarding.next = position.next;
+    return halt(partition, now_ms());
+  }
   if (partition.is_paused) return consumer_->pause({partition.source});
   seek(partition);
 }
 
 void MirrorSourceTask::seek(CopiedPartition& partition) {
+  if (forwarder_) return start_forwarding(partition, BatchPacker::appending());
   const SourcePosition& position = partition.position;
   // The consumer detects a truncation only if it knows the leader epoch of its position.
   partition.rereads_last =
@@ -509,6 +383,7 @@ Task<Result<>> MirrorSourceTask::validate_positions() {
 
 // The consumer also advances without a record: over transaction markers, and over what retention has deleted.
 void MirrorSourceTask::follow_consumer() {
+  if (forwarder_) return follow_reader();
   if (taken_ < fetched_.size()) return;
   for (const auto& [key, reached] : consumer_->positions()) {
     CopiedPartition& partition = partitions_.at(key);
@@ -518,6 +393,11 @@ void MirrorSourceTask::follow_consumer() {
     partition.rereads_last = false;
     unstored_.insert(key);
   }
+}
+
+void MirrorSourceTask::warn_of_deletion(CopiedPartition& partition, std::int64_t first, std::int64_t end) {
+  warn(fmt::format("Offsets {} to {} of {}-{} were deleted on {} before they were copied", first, end - 1,
+                   partition.source.topic, partition.source.partition, policy_.source()));
 }
 
 Task<void> MirrorSourceTask::report_deleted_records() {
@@ -530,8 +410,7 @@ Task<void> MirrorSourceTask::report_deleted_records() {
     CopiedPartition& partition = partitions_.at(key);
     if (!start) continue;
     if (start->offset >= partition.gap_to && partition.gap_to > partition.gap_from) {
-      warn(fmt::format("Offsets {} to {} of {}-{} were deleted on {} before they were copied", partition.gap_from,
-                       partition.gap_to - 1, key.topic, key.partition, policy_.source()));
+      warn_of_deletion(partition, partition.gap_from, partition.gap_to);
     }
     partition.gap_from = partition.gap_to = 0;
   }
@@ -558,9 +437,11 @@ Task<Result<>> MirrorSourceTask::measure() {
     }
     CopiedPartition& partition = partitions_.at(key);
     const auto position = positions.find(key);
-    const std::int64_t offset =
+    std::int64_t offset =
         position == positions.end() ? std::max<std::int64_t>(partition.position.next, 0) : position->second.offset;
+    if (forwarder_ && partition.forwarding.next >= 0) offset = std::min(offset, partition.forwarding.next);
     const std::int64_t behind = std::max<std::int64_t>(end->offset - offset, 0);
+    if (behind == 0) partition.forwarding.rejection.clear();
     if (std::exchange(partition.measured_offset, offset) != offset || behind == 0) partition.progressed_ms = now_ms();
     if (std::exchange(partition.measured_end, end->offset) < end->offset) active_topics_.insert(key.topic);
     if (now_ms() - partition.progressed_ms > kStallMs) stalled[key] = client::kLatestTimestamp;
@@ -590,26 +471,32 @@ SourceHealth MirrorSourceTask::health() const {
     if (!warning.empty()) health.warning += (health.warning.empty() ? "" : ". ") + warning;
   };
   std::ranges::for_each(warnings_, add);
-  for (const std::string* warning : {&config_warning_, &acl_warning_, &topic_warning_}) add(*warning);
-  if (health.trouble.empty() && awaits_acknowledgements())
+  for (const std::string* warning : {&config_warning_, &acl_warning_, &topic_warning_, &share_warning_}) add(*warning);
+  if (health.trouble.empty() && awaits_acknowledgements()) {
     health.trouble = fmt::format("{} has not acknowledged the records that were sent to it", policy_.target());
+    if (forwarder_) health.trouble += ": " + forwarder_->stall(kStallMs).value_or("");
+  }
   if (health.trouble.empty() && mark_attempts_ > 1)
     health.trouble = "The mirror's offsets topic has not stored the result of the duplicate check";
   if (!health.lag) return health;
   if (health.trouble.empty() && now_ms() - measured_ms_ > kStallMs)
     health.trouble = "The lag is out of date, because a cluster has not responded";
   *health.lag += static_cast<std::int64_t>(fetched_.size() - taken_);
+  if (forwarder_) {
+    if (!forwarder_->is_idle()) health.lag = std::max<std::int64_t>(*health.lag, 1);
+    return health;
+  }
   for (const PollInFlight& poll : in_flight_) *health.lag += std::ssize(poll.records);
   return health;
 }
 
 // Null if the record is not to be copied: its topic was deleted, and may have been created again.
-CopiedPartition* MirrorSourceTask::current_partition(const client::ConsumerRecord& record) {
-  const auto found = partitions_.find({std::string(record.topic), record.partition});
+CopiedPartition* MirrorSourceTask::current_partition(const TopicPartition& key) {
+  const auto found = partitions_.find(key);
   if (found == partitions_.end() || !found->second.is_assigned || found->second.fetches_before == fetches_)
     return nullptr;
   CopiedPartition& partition = found->second;
-  const client::TopicInfo* topic = consumer_cluster_->metadata().topic(record.topic);
+  const client::TopicInfo* topic = consumer_cluster_->metadata().topic(key.topic);
   if (topic == nullptr || topic->partitions.empty() || topic->id == partition.position.source_id) return &partition;
   partition.is_assigned = false;
   discovery_.make_due();
@@ -631,133 +518,7 @@ void MirrorSourceTask::advance(CopiedPartition& partition, std::int64_t offset) 
   }
 }
 
-// In place, because a SourceRecord is expensive to move.
-void MirrorSourceTask::fill(SourceRecord& out, const client::ConsumerRecord& record,
-                            const CopiedPartition& partition) const {
-  const auto set = [this](SchemaAndValue& field, const std::optional<Bytes>& bytes) {
-    field.schema = bytes_;
-    if (bytes) field.value = Value::Octets{std::string(as_text(*bytes))};
-  };
-  out.topic = partition.remote_topic;
-  out.topic_partition = record.partition;
-  if (record.timestamp_ms >= 0) out.timestamp_ms = record.timestamp_ms;
-  set(out.key, record.key);
-  set(out.value, record.value);
-  out.headers.reserve(record.headers.size());
-  for (const records::Header& header : record.headers) {
-    Header& copy = out.headers.emplace_back();
-    copy.name = header.key;
-    set(copy.value, header.value);
-  }
-}
-
-bool MirrorSourceTask::may_poll() const {
-  const std::size_t max_polls = poll_limit_ < kMaxPollRecords ? 1 : kMaxPollsInFlight;
-  return in_flight_.size() < max_polls && bytes_in_flight_ < kMaxBytesInFlight;
-}
-
-Task<Result<>> MirrorSourceTask::fetch(std::int64_t wait_ms) {
-  if (taken_ < fetched_.size()) co_return Result<>{};
-  auto polled = co_await consumer_->poll(wait_ms);
-  if (!polled) {
-    const auto failure = failed_to("read from " + policy_.source(), polled.error());
-    // A topic that may not be read must not hold up the others.
-    if (polled.error().code != protocol::ErrorCode::kTopicAuthorizationFailed) co_return failure;
-    read_error_ = failure.error().message;
-    co_return Result<>{};
-  }
-  fetched_ = std::move(*polled);
-  taken_ = 0;
-  ++fetches_;
-  co_return Result<>{};
-}
-
-Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
-  std::vector<SourceRecord> records;
-  is_pipelined_ |= !in_flight_.empty();
-  if (!may_poll()) {
-    // The runtime looks for acknowledgements between polls.
-    co_await runtime::sleep_for(std::chrono::milliseconds(awaits_acknowledgements() ? 100 : 1));
-    co_return records;
-  }
-  DOHLE_CO_TRY(co_await fetch(in_flight_.empty() ? 200 : 10));
-  if (!unmarked_.empty()) co_return co_await store_check_marks();
-  PollInFlight poll{.records = {}, .sent_ms = now_ms()};
-  // Before the records, whose offsets are later.
-  for (const TopicPartition& key : std::exchange(unstored_, {})) {
-    records.push_back({source_partition(key), encode(partitions_.at(key).position), {}});
-    poll.records.push_back({nullptr});
-  }
-  const std::size_t max_bytes = is_pipelined_ ? kPipelinedPollBytes : kAwaitedPollBytes;
-  while (taken_ < fetched_.size()) {
-    take_fetched(records, poll, max_bytes);
-    // With a timeout of 0 it does not suspend. An error recurs in the next poll.
-    if (poll.bytes >= max_bytes || records.size() >= poll_limit_ || !co_await fetch(0)) break;
-  }
-  bytes_in_flight_ += poll.bytes;
-  if (!records.empty()) in_flight_.push_back(std::move(poll));
-  co_return records;
-}
-
-void MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFlight& poll, std::size_t max_bytes) {
-  if (records.empty()) {
-    // A poll continues with the next fetched records, and is usually as long as the one before.
-    const std::size_t previous = in_flight_.empty() ? 0 : in_flight_.back().records.size();
-    const std::size_t expected = std::min(std::max(fetched_.size() - taken_, previous), poll_limit_);
-    records.reserve(expected);
-    poll.records.reserve(expected);
-  }
-  const auto has_room = [&] {
-    return taken_ < fetched_.size() && records.size() < poll_limit_ && poll.bytes < max_bytes;
-  };
-  while (has_room()) {
-    const client::ConsumerRecord& first = fetched_[taken_];
-    CopiedPartition* const partition = current_partition(first);
-    const std::size_t before = records.size();
-    for (; has_room() && fetched_[taken_].partition == first.partition && fetched_[taken_].topic == first.topic;
-         ++taken_) {
-      if (partition == nullptr) continue;
-      const client::ConsumerRecord& record = fetched_[taken_];
-      SourcePosition& position = partition->position;
-      if (std::exchange(partition->rereads_last, false) && record.offset == position.next - 1 &&
-          record.leader_epoch <= position.leader_epoch) {
-        continue;
-      }
-      advance(*partition, record.offset);
-      ++position.next;
-      position.leader_epoch = record.leader_epoch;
-      partition->last_timestamp_ms = record.timestamp_ms;
-      fill(records.emplace_back(), record, *partition);
-      poll.records.push_back({partition, record.offset, std::exchange(position.replaces, false)});
-      poll.bytes +=
-          kRecordOverheadBytes + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
-      for (const records::Header& header : record.headers)
-        poll.bytes += header.key.size() + (header.value ? header.value->size() : 0);
-    }
-    if (records.size() == before) continue;
-    // Only the last offset of a partition is stored.
-    records.back().partition = source_partition(partition->source);
-    records.back().offset = encode(partition->position);
-  }
-}
-
-void MirrorSourceTask::stored(std::span<const std::int64_t> offsets) {
-  const PollInFlight poll = std::move(in_flight_.front());
-  in_flight_.pop_front();
-  bytes_in_flight_ -= poll.bytes;
-  if (poll.bytes > 0) poll_limit_ = std::min(poll_limit_ * 2, kMaxPollRecords);
-  if (!syncs_) return;
-  const std::int64_t max_unsynced = context_.config.number("offset.lag.max");
-  clients_.on_shard([&] {
-    for (std::size_t at = 0; at < poll.records.size(); ++at) {
-      const auto& [partition, offset, replaces] = poll.records[at];
-      if (partition == nullptr) continue;
-      if (offsets[at] >= 0) syncs_->write(partition->source, partition->tracker->add(offset, offsets[at], replaces));
-      if (at + 1 == poll.records.size() || poll.records[at + 1].partition != partition)
-        syncs_->write(partition->source, partition->tracker->take_sync(max_unsynced));
-    }
-  });
-}
+namespace {
 
 Result<std::unique_ptr<SourceTask>> make_source_task(TaskContext context) {
   DOHLE_ASSIGN(ReplicationPolicy policy, ReplicationPolicy::from(context.config));

@@ -54,6 +54,7 @@ struct SourceRecord {
   std::vector<Header> headers = {};
   std::optional<std::int32_t> topic_partition = {};  // nothing: the producer chooses
   std::optional<Error> error = {};  // kMalformed: the source could not convert this record; errors.tolerance applies
+  std::size_t forwarded = 0;  // above 0: nothing is sent, because the task has itself stored so many records in `topic`
 };
 
 // What a source adds to its task's status.
@@ -74,6 +75,9 @@ class SourceTask {
   // from another thread when a stopping task does not return. It may be called more than once, and between two calls
   // of poll(), but never during construction or destruction.
   virtual void cancel() {}
+  // Called once when the task stops in order, for a task that stores records itself. It may wait a few seconds for
+  // those in flight, and returns their offsets like a last poll.
+  [[nodiscard]] virtual std::vector<SourceRecord> drain() { return {}; }
 
   // The rest must not block.
 

@@ -1,0 +1,51 @@
+#include "dohle/mirror_promote.h"
+
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "dohle/server_process.h"
+
+namespace dohle::app {
+namespace {
+
+// A topic that fails does not stop the others.
+runtime::Task<int> promote_selected(client::Admin& admin, connect::MirrorTopicSelection selection, std::int64_t gap) {
+  int status = 0;
+  const auto report = [&status](const std::string& message) {
+    fmt::print(stderr, "{}\n", message);
+    status = kExitFailure;
+  };
+  const auto topics = co_await connect::list_mirror_topics(admin, std::move(selection));
+  if (!topics || (topics->mirrored.empty() && topics->promoted.empty())) {
+    report(topics ? "No mirror topic matches. Only copies made with --keep-offsets are promoted."
+                  : topics.error().message);
+    co_return status;
+  }
+  std::vector<std::string> promoted = topics->promoted;
+  for (const std::string& topic : promoted) fmt::print("The topic {} was already promoted.\n", topic);
+  for (const std::string& topic : topics->mirrored) {
+    if (const auto done = co_await connect::promote_mirror_topic(admin, topic, gap); !done) {
+      report(done.error().message);
+      continue;
+    }
+    promoted.push_back(topic);
+    fmt::print("Promoted the topic {}{}.\n", topic,
+               gap > 0 ? fmt::format(", without verification and after a gap of {} offsets", gap) : "");
+  }
+  if (const auto seen = co_await connect::await_promotion(admin, std::move(promoted)); !seen)
+    report(seen.error().message);
+  if (status == 0) fmt::print("Producers can write to these topics now.\n");
+  co_return status;
+}
+
+}  // namespace
+
+Checked<int> promote_topics(const PropertyMap& target, const connect::MirrorTopicSelection& selection,
+                            std::int64_t gap) {
+  return with_admin(target, [&](client::Admin& admin) { return promote_selected(admin, selection, gap); });
+}
+
+}  // namespace dohle::app

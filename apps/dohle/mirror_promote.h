@@ -1,0 +1,18 @@
+// The last step of `dohle mirror --promote` and `--fail-over`.
+#pragma once
+
+#include <cstdint>
+
+#include <base/properties.h>
+#include <connect/mirror_promotion.h>
+
+#include "tools/cli/tool.h"
+
+namespace dohle::app {
+
+// Promotes the selected mirror topics of the cluster that `target` reaches, and prints each. Returns the exit status.
+// `gap` is that of connect::promote_mirror_topic().
+[[nodiscard]] Checked<int> promote_topics(const PropertyMap& target, const connect::MirrorTopicSelection& selection,
+                                          std::int64_t gap);
+
+}  // namespace dohle::app

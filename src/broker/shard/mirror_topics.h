@@ -1,0 +1,18 @@
+// Mirror topics: copies that keep their source's offsets, and take records only from their mirror.
+#pragma once
+
+#include <string_view>
+
+#include <metadata/image.h>
+#include <protocol/mirror_produce.h>
+
+namespace dohle::broker {
+
+// The topic's mirror.source, as a view of `image`. Empty for an ordinary topic.
+[[nodiscard]] inline std::string_view mirror_source_of(const metadata::MetadataImage& image, std::string_view topic) {
+  const metadata::ConfigMap& configs = image.configs().of(metadata::ConfigResourceType::kTopic, topic);
+  const auto found = configs.find(protocol::kMirrorSourceConfig);
+  return found == configs.end() ? std::string_view() : found->second;
+}
+
+}  // namespace dohle::broker

@@ -1,0 +1,226 @@
+// The task of MirrorSourceConnector. mirror_source.cc finds topics and positions, and measures the lag. Records reach
+// the target in one of two ways: mirror_source_batches.cc forwards whole batches, and mirror_source_records.cc hands
+// single records to the worker, for its transforms, converters and transactions.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <client/partition_reader.h>
+
+#include "connectors/mirror/duplicate_check.h"
+#include "connectors/mirror/forwarding/batch_forwarder.h"
+#include "connectors/mirror/mirror_clients.h"
+#include "connectors/mirror/mirror_records.h"
+#include "connectors/mirror/mirror_settings.h"
+#include "connectors/mirror/preserving/topic_links.h"
+#include "connectors/mirror/sync_writer.h"
+#include "connectors/mirror/topic_sync.h"
+
+namespace dohle::connect::mirror {
+
+// Of a partition whose batches the task forwards.
+struct ForwardingState {
+  // The position after the last batch that the target has acknowledged. Only this one is stored.
+  std::int64_t next = -1;
+  std::int32_t leader_epoch = -1;
+  bool replaces = false;
+
+  std::size_t unreported_records = 0;
+  std::int64_t synced_end = 0;  // if offsets are kept: as far as the last offset sync went
+  bool is_started = false;
+  bool is_throttled = false;       // paused until the target has caught up
+  bool expects_log_start = false;  // nothing has been copied, so offsets that the source has deleted are no loss
+  std::optional<std::int64_t> retry_ms = {};  // set while it is halted
+  std::string rejection = {};                 // why the target does not take its next record
+  std::string divergence = {};                // why it cannot continue at the end of its copy
+};
+
+struct CopiedPartition {
+  TopicPartition source;
+  std::string remote_topic;
+  SourcePosition position;  // after the last record that was polled
+  RunTracker* tracker = nullptr;
+  bool is_assigned = false;
+  bool is_paused = false;     // until its position has been found or validated
+  bool rereads_last = false;  // the consumer starts one record early, to learn its leader epoch
+  std::int64_t last_timestamp_ms = -1;
+  // The largest jump in offsets since the log start offset was last compared with it.
+  std::int64_t gap_from = 0;
+  std::int64_t gap_to = 0;
+  std::uint64_t fetches_before = 0;  // what these brought does not fit its position
+  std::int64_t measured_offset = -1;
+  std::int64_t measured_end = INT64_MAX;
+  std::int64_t progressed_ms = 0;  // when it last advanced, or had no lag
+  ForwardingState forwarding = {};
+};
+
+struct PolledRecord {
+  CopiedPartition* partition;  // null if the record is to have no offset sync
+  std::int64_t offset = 0;
+  bool replaces = false;
+};
+
+struct PollInFlight {
+  std::vector<PolledRecord> records;
+  std::size_t bytes = 0;
+  std::int64_t sent_ms = 0;
+};
+
+class MirrorSourceTask final : public SourceTask {
+ public:
+  MirrorSourceTask(TaskContext context, ReplicationPolicy policy);
+  MirrorSourceTask(const MirrorSourceTask&) = delete;
+  MirrorSourceTask& operator=(const MirrorSourceTask&) = delete;
+  ~MirrorSourceTask() override {
+    clients_.run([this] { return close(); });
+  }
+
+  Result<> open() {
+    Result<> opened;
+    clients_.on_shard([&] { opened = connect(); });
+    return opened;
+  }
+  Result<std::vector<SourceRecord>> poll() override {
+    return clients_.run([this] { return forwarder_ ? read_batches() : read(); });
+  }
+  std::vector<SourceRecord> drain() override {
+    return clients_.run([this] { return drain_batches(); });
+  }
+  [[nodiscard]] std::size_t max_polls_in_flight() const override { return kMaxPollsInFlight + 1; }
+  [[nodiscard]] bool isolates_rejected_records() const override { return true; }
+  void stored(std::span<const std::int64_t> offsets) override;
+  [[nodiscard]] SourceHealth health() const override;
+
+ private:
+  // After this time, a missing response or acknowledgement is reported.
+  static constexpr std::int64_t kStallMs = 4'000;
+  static constexpr std::int64_t kActivityWindowMs = 3'000;
+  static constexpr std::size_t kMaxPollsInFlight = 256;
+
+  Result<> connect();
+  Result<> connect_duplicate_check();
+  [[nodiscard]] DuplicateCheck::History history_of(const std::string& name, const TopicSync::Topic& topic) const;
+  runtime::Task<std::vector<SourceRecord>> store_check_marks();
+  void log_active_topics();
+  runtime::Task<runtime::Unit> close();
+  runtime::Task<void> maintain(runtime::Gate::Pass pass);
+  runtime::Task<Result<>> discover();
+  runtime::Task<void> copy_metadata();
+  void assign(const TopicSync::Topics& topics);
+  void resume(CopiedPartition& partition, const SourcePosition& previous, bool was_assigned);
+  runtime::Task<Result<>> find_start_offsets();
+  runtime::Task<Result<>> validate_positions();
+  void seek(CopiedPartition& partition);
+  void follow_consumer();
+  runtime::Task<void> report_deleted_records();
+  runtime::Task<Result<>> measure();
+  runtime::Task<Result<>> check_open_transactions(std::map<TopicPartition, std::int64_t> stalled);
+  [[nodiscard]] bool may_poll() const;
+  runtime::Task<Result<>> fetch(std::int64_t wait_ms);
+  runtime::Task<Result<std::vector<SourceRecord>>> read();
+  void take_fetched(std::vector<SourceRecord>& records, PollInFlight& poll, std::size_t max_bytes);
+  [[nodiscard]] CopiedPartition* current_partition(const TopicPartition& key);
+  void advance(CopiedPartition& partition, std::int64_t offset);
+  [[nodiscard]] std::int64_t now_ms() const { return context_.clock.now().ms(); }
+  [[nodiscard]] bool awaits_acknowledgements() const {
+    if (forwarder_) return forwarder_->stall(kStallMs).has_value();
+    return !in_flight_.empty() && now_ms() - in_flight_.front().sent_ms > kStallMs;
+  }
+  void fill(SourceRecord& out, const client::ConsumerRecord& record, const CopiedPartition& partition) const;
+  [[nodiscard]] Value source_partition(const TopicPartition& partition) const {
+    return object({{"cluster", policy_.source()}, {"partition", partition.partition}, {"topic", partition.topic}});
+  }
+  // The key of a stored offset which says that a topic has passed the duplicate check.
+  [[nodiscard]] Value check_mark(const std::string& topic) const {
+    return object({{"checked_topic", topic}, {"cluster", policy_.source()}});
+  }
+  void warn(std::string text);
+  void warn_of_deletion(CopiedPartition& partition, std::int64_t first, std::int64_t end);
+
+  // mirror_source_batches.cc
+  Result<> connect_forwarder();
+  runtime::Task<Result<std::vector<SourceRecord>>> read_batches();
+  runtime::Task<std::vector<SourceRecord>> drain_batches();
+  void start_forwarding(CopiedPartition& partition, std::unique_ptr<BatchPacker> packer);
+  void stop_forwarding(CopiedPartition& partition);
+  void halt(CopiedPartition& partition, std::int64_t retry_ms);
+  void forward(client::FetchedBatches fetched);
+  void follow_reader();
+  void on_forwarded(const TopicPartition& key, const OutgoingBatch& batch, std::int64_t base_offset);
+  void on_dropped(const TopicPartition& key, const std::string& rejection);
+  [[nodiscard]] std::vector<SourceRecord> take_forwarded();
+  void write_identity_syncs();
+  runtime::Task<void> restart_halted();
+  runtime::Task<void> resume_at_end_of_copies(std::map<TopicPartition, bool> halted);
+  [[nodiscard]] std::string forwarding_trouble() const;
+  runtime::Task<Result<>> link(TopicSync::Topics& topics);
+  runtime::Task<Result<>> copy_acl_patterns();
+  runtime::Task<void> copy_share_groups();
+
+  TaskContext context_;
+  ReplicationPolicy policy_;
+  MirrorClients clients_;
+  const SchemaRef bytes_ = schema_of(Type::kBytes, true);
+  client::Cluster* consumer_cluster_ = nullptr;
+  std::optional<client::Admin> source_;
+  std::optional<client::Admin> target_;
+  std::optional<client::Admin> syncs_cluster_;
+  std::optional<client::PartitionReader> consumer_;
+  client::ConsumerConfig configured_;  // the consumer's settings as the user gave them
+  const bool has_router_;
+  const bool keeps_offsets_ = context_.config.flag("offsets.preserved");
+  std::optional<TopicSync> topic_sync_;
+  std::optional<DuplicateCheck> duplicate_check_;
+  std::optional<SyncWriter> syncs_;
+  Schedule discovery_{interval_ms(context_.config, "refresh.topics"), true};
+  // One task does these for all.
+  Schedule config_sync_{context_.task == 0 ? interval_ms(context_.config, "sync.topic.configs") : -1};
+  Schedule acl_sync_{context_.task == 0 ? interval_ms(context_.config, "sync.topic.acls") : -1};
+  Schedule share_sync_{context_.task == 0 && keeps_offsets_ ? interval_ms(context_.config, "sync.group.offsets") : -1};
+
+  // Set if the task writes batches to the target itself. Its polls then have only offsets.
+  std::optional<BatchForwarder> forwarder_;
+  std::size_t max_forwarded_bytes_ = 0;          // that are not acknowledged
+  std::vector<client::FetchedBatches> batches_;  // polled, and not forwarded yet
+  LinkedTopics links_;                           // the mirror topics, if offsets are kept
+
+  TopicSync::Topics topics_;
+  std::map<TopicPartition, CopiedPartition> partitions_;  // never erased: records in flight point here
+  client::ConsumerRecords fetched_;
+  std::uint64_t fetches_ = 0;
+  std::size_t taken_ = 0;  // of `fetched_`
+  // After a start it polls one record, then two, and so on, and awaits each poll. So a record that the target rejects
+  // is soon the only one that a restart sends again.
+  std::size_t poll_limit_ = 1;
+  bool is_pipelined_ = false;  // the runtime polls while records are in flight
+  std::deque<PollInFlight> in_flight_;
+  std::size_t bytes_in_flight_ = 0;
+  std::set<TopicPartition> unstored_;  // their positions have changed without a record
+  TopicSync::Topics unmarked_;         // have passed the duplicate check, but their marks have not been read back
+  Schedule mark_write_{kStallMs};
+  int mark_attempts_ = 0;
+  std::set<std::string> active_topics_;  // that have grown in the current window
+  Schedule activity_window_{context_.config.flag("log.active.topics.enabled") ? kActivityWindowMs : -1};
+  std::string logged_active_topics_;
+  SourceHealth measured_;
+  std::int64_t measured_ms_ = 0;
+  std::string read_error_;            // since the last maintenance
+  std::deque<std::string> warnings_;  // the latest ones about records; they stay
+  // These last as long as their cause.
+  std::string config_warning_;
+  std::string acl_warning_;
+  std::string topic_warning_;
+  std::string share_warning_;
+  runtime::StopSource stop_;
+  runtime::Gate gate_;
+};
+
+}  // namespace dohle::connect::mirror
