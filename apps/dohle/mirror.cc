@@ -1,5 +1,6 @@
 // connect-mirror-maker.sh, and its short form `dohle mirror`.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdio>
 #include <utility>
@@ -71,6 +72,37 @@ bool has_reverse_mirror(const client::ClusterMetadata& source, std::string_view 
   return source.topic(fmt::format("mm2-offsets.{}.internal", target_id)) != nullptr;
 }
 
+// Two mirrors between the same clusters would join one worker group, and replace each other's options. The member of a
+// mirror that was killed remains until its session expires, so this waits for longer than that.
+runtime::Task<Result<>> reject_second_mirror(runtime::Shard& shard, PropertyMap worker) {
+  const std::string group = worker.at("group.id");
+  const std::int64_t session_ms = std::max<std::int64_t>(connect::Config({}, worker).number("session.timeout.ms"), 10'000);
+  DOHLE_CO_ASSIGN(client::ClientConfig config, client::ClientConfig::from(with_short_timeout(std::move(worker))));
+  client::Cluster cluster(shard, std::move(config));
+  client::Admin admin(cluster);
+  const std::int64_t deadline_ms = cluster.now().ms() + session_ms + 5'000;
+  Result<> outcome;
+  do {
+    if (!outcome) co_await runtime::sleep_for(std::chrono::milliseconds(500));
+    outcome = {};
+    for (const auto& [broker, reply] : co_await admin.list_groups({})) {
+      if (!reply) {
+        outcome = fail(Errc::kClosed, "Failed to look for another mirror on --to: " + reply.error().message);
+        continue;
+      }
+      for (const auto& listed : reply->body.groups) {
+        const std::string_view state = listed.group_state.get();
+        if (listed.group_id.get() != group || state == "Empty" || state == "Dead") continue;
+        outcome = fail(Errc::kInvalidConfig,
+                       "Another mirror is running between these clusters. Stop it, and run one whose --topics and "
+                       "--groups select what both are to copy.");
+      }
+    }
+  } while (!outcome && cluster.now().ms() < deadline_ms);
+  co_await cluster.close();
+  co_return outcome;
+}
+
 // The second check, after this mirror has created its own offsets topic. Of two opposite mirrors that start together,
 // at least one finds the other's topic here.
 runtime::Task<Result<>> reject_reverse_mirror(runtime::Shard& shard, PropertyMap source, std::string target_id) {
@@ -87,24 +119,45 @@ runtime::Task<Result<>> reject_reverse_mirror(runtime::Shard& shard, PropertyMap
                  "circle. This one has copied nothing. Add --allow-reverse to the one that is to run.");
 }
 
+// `source` is empty with --allow-reverse.
+runtime::Task<Result<>> reject_other_mirrors(runtime::Shard& shard, PropertyMap worker, PropertyMap source,
+                                             std::string target_id) {
+  DOHLE_CO_TRY(co_await reject_second_mirror(shard, std::move(worker)));
+  if (source.empty()) co_return Result<>{};
+  co_return co_await reject_reverse_mirror(shard, std::move(source), std::move(target_id));
+}
+
+// Whether a setting of a client file affects only how a cluster is reached, and how fast. Any other one could change
+// which records are copied, their order or their bytes, or where the mirror keeps its state.
+bool is_transport_setting(std::string_view key) {
+  for (const std::string_view client : {"consumer.", "producer.", "admin."}) {
+    if (key.starts_with(client)) key.remove_prefix(client.size());
+  }
+  const auto begins_key = [key](std::string_view prefix) { return key.starts_with(prefix); };
+  const auto ends_key = [key](std::string_view suffix) { return key.ends_with(suffix); };
+  constexpr std::array kPrefixes{"security.", "ssl.",         "sasl.",  "config.providers", "client.", "socket.",
+                                 "metadata.", "connections.", "fetch.", "compression.",     "linger.", "exactly.once."};
+  constexpr std::array kSuffixes{".timeout.ms",         ".interval.ms",       ".backoff.ms", ".backoff.max.ms",
+                                 ".bytes",              "batch.size",         "buffer.memory", "max.request.size",
+                                 ".storage.partitions", ".replication.factor", "max.poll.records"};
+  return std::ranges::any_of(kPrefixes, begins_key) || std::ranges::any_of(kSuffixes, ends_key);
+}
+
 // The settings of --from-config or --to-config, as those of a cluster in a MirrorMaker file.
 Checked<PropertyMap> cluster_options(const ParsedOptions& options, const std::string& side) {
   DOHLE_ASSIGN(PropertyMap settings, file_properties(options, side + "-config"));
-  settings["bootstrap.servers"] = options.text(side, "");
-  // They would reach the worker, and change the records.
+  settings.erase("bootstrap.servers");
   std::erase_if(settings, [&side](const auto& entry) {
-    const std::string& key = entry.first;
-    const bool is_of_converter =
-        key.starts_with("key.converter") || key.starts_with("value.converter") || key.starts_with("header.converter");
-    if (is_of_converter) fmt::print(stderr, "{} in --{}-config has no effect: records are copied as is.\n", key, side);
-    return is_of_converter;
+    if (is_transport_setting(entry.first)) return false;
+    fmt::print(stderr, "{} in --{}-config has no effect: all committed records are copied as is.\n", entry.first, side);
+    return true;
   });
+  settings["bootstrap.servers"] = options.text(side, "");
   const auto give_to = [&settings](const std::string& client, const std::string& key) {
     if (auto plain = settings.extract(key)) settings.try_emplace(client + key, std::move(plain.mapped()));
   };
   if (side == "from") {
-    give_to("consumer.", "isolation.level");
-    settings.try_emplace("consumer.isolation.level", "read_committed");
+    settings["consumer.isolation.level"] = "read_committed";
   } else {
     for (const char* key : {"max.request.size", "compression.type", "batch.size", "linger.ms", "buffer.memory"})
       give_to("producer.", key);
@@ -130,6 +183,7 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"sync.group.offsets.enabled", "true"},
                    {"duplicate.check.enabled", options.has("allow-duplicates") ? "false" : "true"},
                    {"log.active.topics.enabled", "true"},
+                   {"keep.source.retention.enabled", "true"},
                    {"topics", options.text("topics", ".*")},
                    {"groups", options.text("groups", ".*")},
                    {"topics.exclude", options.text("exclude-topics", "")},
@@ -161,7 +215,7 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   if (aliases[0] == aliases[1])
     return complain(
         fmt::format("--from and --to are the same cluster, or two with the same cluster id, {}.", aliases[0]));
-  if (!options.has("allow-reverse") && has_reverse_mirror(source, aliases[1])) {
+  if (!options.has("allow-reverse") && !options.has("verify") && has_reverse_mirror(source, aliases[1])) {
     return complain(
         "These clusters have been mirrored in the other direction, so records would be copied back to where they came "
         "from. Choose other topics, or stop that mirror and delete the originals, and then add --allow-reverse. See "
@@ -185,6 +239,69 @@ Checked<int> fail_over(const ParsedOptions& options) {
   }
   DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
   return promote_topics(target, selection_of(options), gap);
+}
+
+connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  const bool keeps_offsets = options.has("keep-offsets") || options.has("promote");
+  connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
+                                    .requires_equal_offsets = keeps_offsets,
+                                    .allows_extra_records = keeps_offsets && options.has("allow-reverse")};
+  if (options.has("source-alias")) {
+    verifier.flow["source.cluster.alias"] = options.text("source-alias", "");
+    verifier.flow.erase("replication.policy.class");
+  }
+  return verifier;
+}
+
+Checked<int> verify_or_promote(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  constexpr int kExitUnknown = 2;
+  const connect::VerifierOptions verifier = verifier_options(options, worker);
+  const auto result = connect::verify_mirror(verifier);
+  if (!result) return complain(result.error());
+  fmt::print("{}", verification_report(*result));
+  if (!result->is_complete()) return result->differences.empty() ? kExitUnknown : kExitFailure;
+  if (!options.has("promote")) return 0;
+  connect::MirrorTopicSelection selection = selection_of(options);
+  selection.source_cluster = verifier.flow.at("source.cluster.alias");
+  DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
+  return promote_topics(target, selection, 0);
+}
+
+runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
+                                                  connect::VerifierOptions options, MirrorProgress& progress) {
+  const auto verifier = connect::MirrorVerifier::open(shard, std::move(options));
+  if (!verifier) {
+    log::error("mirror", "The clusters cannot be compared: {}", verifier.error().message);
+    co_return runtime::Unit{};
+  }
+  const std::uint64_t on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
+  while (co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
+    progress.begin_verification();
+    progress.end_verification(co_await (*verifier)->verify());
+  }
+  stopped.remove(on_stop);
+  co_await (*verifier)->close();
+  co_return runtime::Unit{};
+}
+
+int run_migration(const ParsedOptions& options, const PropertyMap& file, connect::WorkerOptions worker) {
+  // Other tools log only errors.
+  log::set_level("mirror", log::Level::kWarn);
+  const std::vector<std::string> ids = connect::Config({}, file).list("clusters");
+  const PropertyMap source = options.has("allow-reverse") ? PropertyMap() : settings_under(file, ids[0] + ".");
+  worker.before_tasks = [settings = worker.settings, source, target_id = ids[1]](runtime::Shard& shard) {
+    return reject_other_mirrors(shard, settings, source, target_id);
+  };
+  MirrorProgress progress;
+  worker.beside_tasks = [verifier = verifier_options(options, worker), &progress](runtime::Shard& shard,
+                                                                                  runtime::StopSource& stopped) {
+    return verify_until_stopped(shard, stopped, verifier, progress);
+  };
+  worker.on_progress = [&progress](const std::vector<connect::TaskReport>& tasks) {
+    if (const std::string line = progress.update(tasks); !line.empty()) fmt::print("{}\n", line);
+    std::fflush(stdout);
+  };
+  return run_mirror_workers({std::move(worker)});
 }
 
 }  // namespace
@@ -225,6 +342,9 @@ int run_mirror(const Arguments& arguments) {
         "Copy a topic although the target has the same records, or another mirror copies them back."},
        {"keep-offsets", Takes::kNothing, "",
         "Give each record its source offset. The target must be Dohle; copies are read-only until they are promoted."},
+       {"verify", Takes::kNothing, "", "Only compare the clusters. Exit status: 0 equal, 1 different, 2 unknown."},
+       {"source-alias", Takes::kText, "name", "With --verify: the copies are named NAME.topic, as by MirrorMaker."},
+       {"promote", Takes::kNothing, "", "Verify the copies of --keep-offsets, and then make them writable."},
        {"fail-over", Takes::kNothing, "", "Promote the copies of a lost source, unverified. Needs --to and --topics."},
        {"offset-gap", Takes::kLong, "number", "The offsets that --fail-over skips. (default: 1000000000)"},
        {"from-config", Takes::kText, "properties file", "Client settings for the source cluster."},
@@ -234,24 +354,12 @@ int run_mirror(const Arguments& arguments) {
   return run_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
     if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
+    if (options.has("source-alias")) DOHLE_TRY(require(options, {"verify"}));
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
     auto workers = mirror_workers(file, {});
     if (!workers) return complain(workers.error());
-    // Other tools log only errors.
-    log::set_level("mirror", log::Level::kWarn);
-    if (!options.has("allow-reverse")) {
-      const std::vector<std::string> ids = connect::Config({}, file).list("clusters");
-      workers->front().before_tasks = [source = settings_under(file, ids[0] + "."),
-                                       target_id = ids[1]](runtime::Shard& shard) {
-        return reject_reverse_mirror(shard, source, target_id);
-      };
-    }
-    workers->front().on_progress = [progress =
-                                        MirrorProgress()](const std::vector<connect::TaskReport>& tasks) mutable {
-      if (const std::string line = progress.update(tasks); !line.empty()) fmt::print("{}\n", line);
-      std::fflush(stdout);
-    };
-    return run_mirror_workers(std::move(*workers));
+    if (options.has("verify") || options.has("promote")) return verify_or_promote(options, workers->front());
+    return run_migration(options, file, std::move(workers->front()));
   });
 }
 

@@ -7,11 +7,55 @@
 
 namespace dohle::app {
 
+namespace {
+
+std::string totals(const connect::Verification& result) {
+  return fmt::format("{} records in {} partitions, and {} groups", result.records, result.partitions, result.groups);
+}
+
+}  // namespace
+
+std::string verification_report(const connect::Verification& result) {
+  std::string text;
+  for (const std::string& line : result.differences) text += "DIFFERENT: " + line + "\n";
+  for (const std::string& line : result.unknowns) text += "UNKNOWN: " + line + "\n";
+  for (const std::string& line : result.notes) text += "Note: " + line + "\n";
+  if (!result.differences.empty()) return text + "The target differs from the source.\n";
+  if (!result.unknowns.empty()) return text + "The comparison is incomplete.\n";
+  if (!result.is_source_unchanged) return text + "The source changed during the comparison. Stop its clients.\n";
+  return text + fmt::format("Verified {}: no difference.\n", totals(result));
+}
+
+void MirrorProgress::end_verification(connect::Verification result) {
+  constexpr std::int64_t kMinValidSeconds = 10;
+  // After a long pass, the next one reads only what is new.
+  constexpr std::int64_t kMaxValidSeconds = 60;
+  verified_ = std::move(result);
+  verified_from_ = verification_began_;
+  verified_until_ = seconds_ + std::min(kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
+}
+
+std::string MirrorProgress::verdict(const std::string& warning) const {
+  const bool is_current = verified_ && seconds_ <= verified_until_ && verified_from_ > seconds_ - quiet_seconds_;
+  std::string findings = warning;
+  if (is_current) {
+    for (const auto* texts : {&verified_->differences, &verified_->unknowns}) {
+      if (!texts->empty()) findings += (findings.empty() ? "" : ". ") + texts->front();
+      if (texts->size() > 1) findings += fmt::format(" (and {} more, which --verify lists)", texts->size() - 1);
+    }
+  }
+  if (!findings.empty()) return ". The source is quiet, but check this before you switch clients: " + findings;
+  if (!is_current || !verified_->is_complete()) return "; caught up. Comparing both clusters.";
+  return fmt::format(". Verified {} on both clusters, and the source is quiet: it is safe to switch clients.",
+                     totals(*verified_));
+}
+
 std::string MirrorProgress::update(const std::vector<connect::TaskReport>& tasks) {
   // Longer than it takes to find a new topic, measure it, and write its offset syncs.
   constexpr int kQuietSecondsBeforeSwitch = 5;
   // A round over all groups can take any time, and the first may have begun before the last change.
   constexpr int kQuietRoundsBeforeSwitch = 2;
+  ++seconds_;
   std::int64_t rounds = 0;
   std::int64_t copied = 0;
   std::int64_t lag = 0;
@@ -46,10 +90,7 @@ std::string MirrorProgress::update(const std::vector<connect::TaskReport>& tasks
   } else if (!is_measured) {
     line += "; looking for topics and groups";
   } else if (quiet_rounds_ >= kQuietRoundsBeforeSwitch) {
-    line +=
-        warning.empty()
-            ? ". The target has all records and group offsets, and the source is quiet: it is safe to switch clients."
-            : ". The source is quiet, but check this before you switch clients: " + warning;
+    line += verdict(warning);
   } else if (lag <= rate) {
     line += "; caught up. Stop the producers and consumers of the source before you switch them.";
   } else {

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include <connect/mirror_verifier.h>
 #include <connect/worker.h>
 
 namespace dohle::app {
@@ -13,8 +15,18 @@ class MirrorProgress {
  public:
   // Called every second. Returns the line to print; empty if there is nothing new.
   [[nodiscard]] std::string update(const std::vector<connect::TaskReport>& tasks);
+  // A verification begins, and ends. Only one that began after the mirror became idle allows "safe to switch".
+  void begin_verification() { verification_began_ = seconds_; }
+  void end_verification(connect::Verification result);
 
  private:
+  [[nodiscard]] std::string verdict(const std::string& warning) const;
+
+  std::int64_t seconds_ = 0;  // calls of update()
+  std::int64_t verification_began_ = 0;
+  std::optional<connect::Verification> verified_;
+  std::int64_t verified_from_ = 0;   // when that one began
+  std::int64_t verified_until_ = 0;  // when it becomes too old
   std::int64_t copied_ = 0;
   std::int64_t lag_ = -1;
   double gain_per_second_ = 0;  // on the source, smoothed
@@ -23,5 +35,8 @@ class MirrorProgress {
   std::int64_t quiet_rounds_ = 0;  // those that have ended since the source became quiet
   std::string last_line_;
 };
+
+// What `dohle mirror --verify` prints.
+[[nodiscard]] std::string verification_report(const connect::Verification& result);
 
 }  // namespace dohle::app

@@ -1,5 +1,6 @@
 #include "dohle/mirror_progress.h"
 
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -17,6 +18,8 @@ TEST(MirrorProgressTest, IsSafeOnlyAfterAWholeRoundOverTheGroups) {
   MirrorProgress progress;
   const auto reports_safe = [&] {
     ++source.polls;
+    progress.begin_verification();
+    progress.end_verification({.differences = {}, .unknowns = {}, .notes = {}, .is_source_unchanged = true});
     return progress.update(tasks).contains("safe to switch");
   };
   for (source.records = 1; source.records <= 2; ++source.records) {
@@ -26,6 +29,41 @@ TEST(MirrorProgressTest, IsSafeOnlyAfterAWholeRoundOverTheGroups) {
     EXPECT_FALSE(reports_safe());
     ++checkpoint.polls;
     EXPECT_TRUE(reports_safe());
+  }
+}
+
+TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
+  std::vector<connect::TaskReport> tasks(2);
+  tasks[0].connector = "MirrorSourceConnector";
+  tasks[0].lag = tasks[1].lag = 0;
+  MirrorProgress progress;
+  std::string status;
+  const auto is_safe_after = [&](int seconds) {
+    for (; seconds > 0; --seconds) {
+      ++tasks[1].polls;
+      if (const std::string line = progress.update(tasks); !line.empty()) status = line;
+    }
+    return status.contains("safe to switch");
+  };
+  const auto is_safe_with = [&](const connect::Verification& result) {
+    progress.begin_verification();
+    progress.end_verification(result);
+    return is_safe_after(1);
+  };
+  connect::Verification complete;
+  complete.is_source_unchanged = true;
+  progress.begin_verification();
+  EXPECT_FALSE(is_safe_after(20));
+  progress.end_verification(complete);
+  EXPECT_FALSE(is_safe_after(1)) << "it began before the mirror was idle";
+  EXPECT_TRUE(is_safe_with(complete));
+  EXPECT_FALSE(is_safe_after(20)) << "it is too old";
+  EXPECT_FALSE(is_safe_with({}));
+  for (auto findings : {&connect::Verification::differences, &connect::Verification::unknowns}) {
+    connect::Verification result = complete;
+    (result.*findings).emplace_back("orders-0");
+    EXPECT_FALSE(is_safe_with(result));
+    EXPECT_TRUE(status.contains("orders-0"));
   }
 }
 

@@ -41,6 +41,9 @@ processes+=($!)
 await 'safe to switch' "$work/mirror.log"
 cat "$work/mirror.log"
 
+printf '\n$ bin/dohle.sh mirror --from %s --to %s --verify\n' "$first" "$second"
+bin/dohle.sh mirror --from "$first" --to "$second" --verify
+
 printf '\nThe first cluster is killed:\n\n$ kill -9 %s\n' "${processes[0]}"
 { kill -9 "${processes[0]}" && wait "${processes[0]}"; } 2>/dev/null || true
 consume "$second" 6544

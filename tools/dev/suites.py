@@ -26,7 +26,7 @@ WITHOUT_SHARDS = [*CTEST_LABELS, 'scenarios', 'builds', 'console/web_lint', 'com
 # The subject is a program beside the node.
 ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
                   'compat/mirror', 'compat/mirror_takeover', 'compat/mirror_kafka', 'compat/mirror_migration', 'compat/mirror_secured', 'bench/mirror',
-                  'compat/mirror_offsets',
+                  'compat/mirror_offsets', 'compat/mirror_verify',
                   'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/kerberos', 'compat/security', 'bench/share',
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
                   'node/connect_demo', 'node/streams_demo', 'bench/clients', 'bench/streams']

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/topic_name.h>
+#include <client/producer_config.h>
 #include <connect/json_text.h>
 #include <connect/plugins.h>
 
@@ -62,6 +63,12 @@ Result<> SourceRun::open() {
   // Many records come at a time, and each batch is one write to a disk.
   settings.try_emplace("batch.size", "500000");
   settings.try_emplace("client.id", fmt::format("connector-producer-{}-{}", run_.id_.connector, run_.id_.task));
+  // Without idempotence, a batch that is retried would follow those that were sent after it.
+  if (const auto config = client::ProducerConfig::from({settings.begin(), settings.end()});
+      config && !config->enable_idempotence) {
+    settings["max.in.flight.requests.per.connection"] = "1";
+    settings["enable.idempotence"] = "false";
+  }
   is_exactly_once_ = has_exactly_once_sources(run_.services_.worker);
   if (is_exactly_once_) settings["transactional.id"] = transactional_id(run_.services_.worker, run_.id_);
   DOHLE_ASSIGN(producer_, run_.services_.clients.open_producer(settings));

@@ -191,6 +191,7 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   }
   const auto on_ready = options.on_ready;
   const auto on_progress = options.on_progress;
+  const auto beside_tasks = options.beside_tasks;
   const auto before_tasks = options.before_tasks;
   const auto thread = shards.make_io_thread("connect-start");
   const PropertyMap settings = options.settings;
@@ -205,12 +206,16 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   if (started) {
     log::info("connect", "Kafka Connect started");
     if (on_ready) on_ready(*ports);
+    std::vector<runtime::Task<runtime::Unit>> background;
+    if (beside_tasks) background.push_back(beside_tasks(shard, stopped));
+    auto background_end = runtime::start_all(std::move(background));
     while (on_progress && co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
       on_progress(task_reports(worker.herder()));
     }
     runtime::Event end;
     stopped.on_stop([&end] { end.set(); });
     co_await end.wait();
+    static_cast<void>(co_await std::move(background_end));
   } else {
     complain(started.error());
   }

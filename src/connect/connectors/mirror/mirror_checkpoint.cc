@@ -33,6 +33,7 @@ std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
 struct SyncedPartition {
   OffsetMap map;
   std::string target_id;       // of the copy that `map` describes; empty with Java's syncs
+  std::int64_t first_copied = -1;  // the target offset of the first record that a sync describes
   bool was_recreated = false;  // earlier checkpoints may refer to a previous copy
 };
 
@@ -110,6 +111,8 @@ class MirrorCheckpointTask final : public SourceTask {
                                        const client::TopicInfo& copy, std::int64_t committed);
   Task<Result<>> translate_all();
   [[nodiscard]] bool is_own_commit(const std::string& group, const TopicPartition& partition, std::int64_t offset);
+  Task<Result<bool>> is_copied(const std::string& topic, const client::TopicInfo& copy);
+  Task<Result<std::int64_t>> effective_offset(const TopicPartition& partition, const client::CommittedOffset& commit);
   Task<Result<>> translate_group(const std::string& group,
                                  const client::PerPartition<client::CommittedOffset>& offsets);
   Task<Result<>> commit_on_target(const std::string& group, const Checkpoints& checkpoints);
@@ -128,6 +131,10 @@ class MirrorCheckpointTask final : public SourceTask {
 
   std::set<std::string> groups_;
   std::map<TopicPartition, SyncedPartition> synced_;
+  std::map<TopicPartition, TopicPartition> origins_;  // of the partitions on the target
+  // These two are cleared in each round.
+  std::map<std::string, bool> copied_topics_;
+  std::map<std::pair<TopicPartition, std::int32_t>, client::Answer<client::ListedOffset>> epoch_ends_;
   std::map<std::string, Checkpoints> latest_;
   std::map<std::string, Checkpoints> emitted_;
   std::map<std::string, client::Offsets> committed_;  // on the target, by this task
@@ -215,6 +222,7 @@ void MirrorCheckpointTask::take_sync(const client::ConsumerRecord& record) {
     synced = {.map = {}, .target_id = {}, .was_recreated = true};
   synced.target_id = target_id;
   synced.map.add(sync->run);
+  if (synced.first_copied < 0) synced.first_copied = sync->run.first_downstream();
 }
 
 // -1 if nothing is known about that offset.
@@ -229,6 +237,50 @@ std::int64_t MirrorCheckpointTask::translate(const std::string& group, const Top
   return holds ? earlier->second.downstream : -1;
 }
 
+// False for a topic that is left out, or whose first record is not copied yet, if both clusters have records in it.
+Task<Result<bool>> MirrorCheckpointTask::is_copied(const std::string& topic, const client::TopicInfo& copy) {
+  if (const auto known = copied_topics_.find(topic); known != copied_topics_.end()) co_return known->second;
+  for (auto at = synced_.lower_bound({topic, 0}); at != synced_.end() && at->first.topic == topic; ++at) {
+    const SyncedPartition& synced = at->second;
+    if (synced.map.downstream_end() > 0 && (synced.target_id.empty() || synced.target_id == copy.id.to_string()))
+      co_return copied_topics_[topic] = true;
+  }
+  const std::string remote = copy.name;
+  for (client::Admin* admin : {&*target_, &*source_}) {
+    const std::string& name = admin == &*source_ ? topic : remote;
+    const client::TopicInfo* info = admin->cluster().metadata().topic(name);
+    if (info == nullptr) continue;
+    std::map<TopicPartition, std::int64_t> wanted;
+    for (const auto& partition : info->partitions) wanted[{name, partition.index}] = client::kEarliestTimestamp;
+    const auto starts = co_await admin->list_offsets(wanted);
+    for (auto& [partition, timestamp] : wanted) timestamp = client::kLatestTimestamp;
+    bool is_empty = true;
+    for (const auto& [partition, end] : co_await admin->list_offsets(std::move(wanted))) {
+      const auto& start = starts.at(partition);
+      if (!start || !end) co_return failed_to("read the offsets of " + name, start ? end.error() : start.error());
+      is_empty &= start->offset >= end->offset;
+    }
+    if (is_empty) co_return copied_topics_[topic] = true;
+  }
+  co_return copied_topics_[topic] = false;
+}
+
+// Where the group continues on the source. After a truncation that is the end of its commit's leader epoch (KIP-320).
+Task<Result<std::int64_t>> MirrorCheckpointTask::effective_offset(const TopicPartition& partition,
+                                                                  const client::CommittedOffset& commit) {
+  if (commit.leader_epoch < 0) co_return commit.offset;
+  const std::pair key(partition, commit.leader_epoch);
+  if (!epoch_ends_.contains(key)) {
+    std::map<TopicPartition, std::int32_t> epochs{{partition, commit.leader_epoch}};
+    const auto ends = co_await find_epoch_ends(*source_, std::move(epochs));
+    epoch_ends_.emplace(key, ends.at(partition));
+  }
+  const auto& end = epoch_ends_.at(key);
+  if (end) co_return end->offset < 0 ? commit.offset : std::min(end->offset, commit.offset);
+  if (end.error().code == ErrorCode::kUnsupportedVersion) co_return commit.offset;
+  co_return failed_to(fmt::format("validate offsets of {}-{}", partition.topic, partition.partition), end.error());
+}
+
 Task<Result<>> MirrorCheckpointTask::translate_group(const std::string& group,
                                                      const client::PerPartition<client::CommittedOffset>& offsets) {
   Checkpoints checkpoints;
@@ -238,7 +290,18 @@ Task<Result<>> MirrorCheckpointTask::translate_group(const std::string& group,
     const TopicPartition remote{policy_.remote_topic(partition.topic), partition.partition};
     const client::TopicInfo* copy = target_->cluster().metadata().topic(remote.topic);
     if (copy == nullptr || copy->partition(remote.partition) == nullptr) continue;
-    const std::int64_t downstream = translate(group, partition, *copy, offset->offset);
+    // The metadata can be replaced while this waits.
+    const client::TopicInfo identity{.name = copy->name, .id = copy->id, .partitions = {}};
+    const auto copied = co_await is_copied(partition.topic, identity);
+    const auto committed = co_await effective_offset(partition, *offset);
+    if (!copied || !committed) {
+      read_warning_ = (copied ? committed.error() : copied.error()).message;
+      if (latest_[group].contains(remote)) checkpoints[remote] = latest_[group][remote];
+      continue;
+    }
+    if (!*copied) continue;
+    origins_[remote] = partition;
+    const std::int64_t downstream = translate(group, partition, identity, *committed);
     if (downstream < 0) unmapped[remote] = client::kEarliestTimestamp;
     checkpoints[remote] = {group, remote, offset->offset, downstream, offset->metadata};
   }
@@ -261,8 +324,12 @@ Task<Result<>> MirrorCheckpointTask::translate_all() {
   DOHLE_CO_TRY(co_await syncs_->read_to_end(take));
   if (const auto listed = co_await target_->refresh_metadata(); !listed)
     co_return failed_to("reach the cluster " + policy_.target(), listed.error());
+  if (const auto listed = co_await source_->refresh_metadata(); !listed)
+    co_return failed_to("reach the cluster " + policy_.source(), listed.error());
   changes_ = 0;
   read_warning_.clear();
+  copied_topics_.clear();
+  epoch_ends_.clear();
   for (const std::string& group : groups_) {
     const auto offsets = co_await source_->list_group_offsets(group, std::nullopt);
     if (!offsets && offsets.error().is_retriable())
@@ -297,7 +364,17 @@ Task<Result<>> MirrorCheckpointTask::commit_on_target(const std::string& group, 
   for (const auto& [partition, checkpoint] : checkpoints) {
     const bool has_offset = present && present->contains(partition) && present->at(partition);
     const std::int64_t there = has_offset ? present->at(partition)->offset : -1;
-    if (checkpoint.downstream > there || (checkpoint.downstream < there && is_own_commit(group, partition, there))) {
+    const std::int64_t first_copied = synced_[origins_[partition]].first_copied;
+    // Java's MirrorMaker leaves only the checkpoint as a trace of its commit.
+    const auto earlier = emitted_[group].find(partition);
+    const bool is_checkpoint = earlier != emitted_[group].end() && earlier->second.downstream == there;
+    if (there >= 0 && there < first_copied && checkpoint.downstream > there && !is_checkpoint &&
+        !is_own_commit(group, partition, there)) {
+      outcome = fail(Errc::kWouldBlock,
+                     fmt::format("The group {} keeps its offset {} of {}-{} on {}, because it has not read the records "
+                                 "that precede the copy at offset {}",
+                                 group, there, partition.topic, partition.partition, policy_.target(), first_copied));
+    } else if (checkpoint.downstream > there || (checkpoint.downstream < there && is_own_commit(group, partition, there))) {
       changes[partition] = {checkpoint.downstream, -1, checkpoint.metadata};
     } else if (checkpoint.downstream < there) {
       outcome = fail(

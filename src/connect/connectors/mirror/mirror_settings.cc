@@ -32,10 +32,10 @@ ConfigKeys policy_keys() {
        .about = "Consumer groups to leave out."},
       {.name = "config.properties.exclude",
        .type = kList,
-       // A copy with the source's timestamp limits would reject the older records.
+       // A copy with the source's limit on old timestamps would reject the older records.
        .otherwise = "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
                     "message.timestamp.difference.max.ms,message.timestamp.before.max.ms,"
-                    "message.timestamp.after.max.ms,message.timestamp.type,unclean.leader.election.enable,"
+                    "message.timestamp.type,unclean.leader.election.enable,"
                     "min.insync.replicas",
        .about = "Topic settings not to copy."},
       {.name = "use.defaults.from",
@@ -87,6 +87,10 @@ ConfigKeys topic_keys() {
        .type = kBoolean,
        .otherwise = "false",
        .about = "Whether it leaves out topics whose records would be copied back to where they came from."},
+      {.name = "keep.source.retention.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether a copy gets the source's retention and cleanup policy if the target's defaults keep less."},
       {.name = "log.active.topics.enabled",
        .type = kBoolean,
        .otherwise = "false",

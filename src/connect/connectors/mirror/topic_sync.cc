@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <fmt/format.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/create_partitions_request.h>
@@ -15,6 +16,7 @@
 #include <protocol/messages/describe_acls_response.h>
 
 #include "connectors/mirror/mirror_clients.h"
+#include "connectors/mirror/topic_limits.h"
 
 namespace dohle::connect::mirror {
 namespace {
@@ -191,7 +193,71 @@ Task<Result<>> TopicSync::create_missing(Topics& topics) {
     if (outcome) outcome = made;
     entry = made ? std::next(entry) : topics.erase(entry);
   }
+  if (!config_.flag("sync.topic.configs.enabled")) co_return outcome;
+  Topics fresh = topics;
+  std::erase_if(fresh, [this](const auto& entry) { return widened_.contains(entry.second.target_id); });
+  if (fresh.empty()) co_return outcome;
+  // A failure does not delay copying: copy_configs() repeats this, and reports it.
+  static_cast<void>(co_await widen_copies(fresh));
+  for (const auto& [name, topic] : fresh) widened_.insert(topic.target_id);
   co_return outcome;
+}
+
+Task<Result<std::map<std::string, PropertyMap>>> describe_effective_settings(client::Admin& admin, std::string cluster,
+                                                                             std::vector<std::string> names) {
+  protocol::DescribeConfigsRequest request;
+  for (std::string& name : names) request.resources.push_back({kTopicResource, std::move(name), std::nullopt});
+  const std::string action = "read the settings of topics on " + cluster;
+  const auto replies = co_await admin.describe_configs(std::move(request));
+  if (!replies) co_return failed_to(action, replies.error());
+  std::map<std::string, PropertyMap> topics;
+  for (const auto& reply : *replies) {
+    DOHLE_CO_TRY(check_items(action, reply->results, ErrorCode::kUnknownTopicOrPartition));
+    for (const auto& result : reply->results) {
+      for (const auto& config : result.configs) {
+        if (config.value) topics[result.resource_name.str()][config.name.str()] = config.value->str();
+      }
+    }
+  }
+  co_return topics;
+}
+
+Task<Result<std::string>> TopicSync::widen_copies(const Topics& topics) {
+  constexpr std::int8_t kSet = 0;
+  std::vector<std::string> names;
+  std::vector<std::string> remote_names;
+  for (const auto& [name, topic] : topics) {
+    names.push_back(name);
+    remote_names.push_back(policy_.remote_topic(name));
+  }
+  DOHLE_CO_ASSIGN(const auto sources, co_await describe_effective_settings(source_, policy_.source(), std::move(names)));
+  DOHLE_CO_ASSIGN(const auto copies, co_await describe_effective_settings(target_, policy_.target(), std::move(remote_names)));
+  protocol::IncrementalAlterConfigsRequest request;
+  std::string remaining;
+  for (const auto& [name, source] : sources) {
+    const auto copy = copies.find(policy_.remote_topic(name));
+    if (copy == copies.end()) continue;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kTopicResource;
+    resource.resource_name = copy->first;
+    for (const auto& [key, value] : source) {
+      if (!is_topic_limit(key) || !copy->second.contains(key) || keeps_as_much(key, copy->second, source)) continue;
+      const bool deletes = deletes_records(key);
+      if (policy_.copies_config(key) && (!deletes || config_.flag("keep.source.retention.enabled"))) {
+        resource.configs.push_back({key, kSet, value});
+      } else if (deletes && remaining.empty()) {
+        remaining = fmt::format("The copy {} has {}={}, so it deletes records that its source keeps with {}={}",
+                                copy->first, key, copy->second.at(key), key, value);
+      }
+    }
+    if (resource.configs.empty()) request.resources.pop_back();
+  }
+  if (request.resources.empty()) co_return remaining;
+  const std::string action = "raise the retention or the limits of topics on " + policy_.target();
+  const auto replies = co_await target_.incremental_alter_configs(std::move(request));
+  if (!replies) co_return failed_to(action, replies.error());
+  for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+  co_return remaining;
 }
 
 Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
@@ -203,7 +269,9 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
     names.push_back(name);
     remote_names.push_back(policy_.remote_topic(name));
   }
-  DOHLE_CO_ASSIGN(const TopicConfigs wanted, co_await describe_configs(source_, std::move(names)));
+  DOHLE_CO_ASSIGN(auto sources, co_await describe_effective_settings(source_, policy_.source(), names));
+  DOHLE_CO_ASSIGN(auto copies, co_await describe_effective_settings(target_, policy_.target(), remote_names));
+  DOHLE_CO_ASSIGN(TopicConfigs wanted, co_await describe_configs(source_, std::move(names)));
   DOHLE_CO_ASSIGN(const TopicConfigs present, co_await describe_configs(target_, std::move(remote_names)));
   protocol::IncrementalAlterConfigsRequest request;
   for (const auto& [name, configs] : wanted) {
@@ -215,17 +283,26 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
     // A setting that the source does not have, or takes from its brokers' files, is left alone.
     for (const auto& [key, value] : configs) {
       const auto there = remote->second.find(key);
+      // A limit that is wide enough is an operator's or widen_copies()'s, unless the source has just changed its own.
+      if (there != remote->second.end() && is_topic_limit(key) && there->second != previous_source_[name][key] &&
+          keeps_as_much(key, copies[remote->first], sources[name])) {
+        continue;
+      }
       if (value && (there == remote->second.end() || there->second != value))
         resource.configs.push_back({key, kSet, *value});
       if (!value && there != remote->second.end()) resource.configs.push_back({key, kDelete, std::nullopt});
     }
     if (resource.configs.empty()) request.resources.pop_back();
   }
-  if (request.resources.empty()) co_return Result<>{};
-  const std::string action = "change the settings of topics on " + policy_.target();
-  const auto replies = co_await target_.incremental_alter_configs(std::move(request));
-  if (!replies) co_return failed_to(action, replies.error());
-  for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+  if (!request.resources.empty()) {
+    const std::string action = "change the settings of topics on " + policy_.target();
+    const auto replies = co_await target_.incremental_alter_configs(std::move(request));
+    if (!replies) co_return failed_to(action, replies.error());
+    for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+  }
+  previous_source_ = std::move(wanted);
+  DOHLE_CO_ASSIGN(std::string remaining, co_await widen_copies(topics));
+  if (!remaining.empty()) co_return fail(Errc::kWouldBlock, std::move(remaining));
   co_return Result<>{};
 }
 

@@ -21,6 +21,10 @@ namespace dohle::connect::mirror {
 [[nodiscard]] runtime::Task<Result<>> create_internal_topic(client::Admin& admin, std::string name,
                                                             std::int64_t replication_factor, PropertyMap configs = {});
 
+// All settings of these topics, as the brokers apply them. `cluster` is the name for errors.
+[[nodiscard]] runtime::Task<Result<std::map<std::string, PropertyMap>>> describe_effective_settings(
+    client::Admin& admin, std::string cluster, std::vector<std::string> names);
+
 class TopicSync {
  public:
   struct Topic {
@@ -50,6 +54,9 @@ class TopicSync {
   // The settings that the policy copies. On the target, only those that a topic sets itself.
   [[nodiscard]] runtime::Task<Result<TopicConfigs>> describe_configs(client::Admin& admin,
                                                                      std::vector<std::string> names);
+  // Changes the copies that would reject or delete records which their sources keep. Returns a description of one that
+  // still would, or an empty text.
+  [[nodiscard]] runtime::Task<Result<std::string>> widen_copies(const Topics& topics);
   void log_excluded(std::string_view topic, std::string_view key, std::string_view value);
   [[nodiscard]] runtime::Task<Result<>> create(const std::string& name, const Topic& topic);
   [[nodiscard]] runtime::Task<Result<>> add_partitions(const std::string& name, const Topic& topic);
@@ -58,6 +65,8 @@ class TopicSync {
   const ReplicationPolicy& policy_;
   client::Admin& source_;
   client::Admin& target_;
+  std::set<Uuid> widened_;       // IDs of the copies that were compared with their sources before copying
+  TopicConfigs previous_source_;  // as of the last copy_configs()
   std::set<std::pair<std::string, std::string>> logged_exclusions_;  // topics and keys
 };
 

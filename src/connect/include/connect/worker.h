@@ -32,6 +32,8 @@ struct WorkerOptions {
   // On shard 0, after the worker's own topics exist and the leader of each of their partitions has responded, and
   // before any task runs. An error ends the worker.
   std::function<runtime::Task<Result<>>(runtime::Shard&)> before_tasks = {};
+  // On shard 0, once its connectors run. It has to end soon after the stop source is stopped.
+  std::function<runtime::Task<runtime::Unit>(runtime::Shard&, runtime::StopSource&)> beside_tasks = {};
 };
 
 // Until a signal ends it. Returns the exit code; says on standard error what keeps it from starting.

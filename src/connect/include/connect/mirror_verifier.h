@@ -1,0 +1,61 @@
+// MirrorVerifier: compares two clusters by reading both. It uses neither the positions nor the offset syncs of the
+// mirror that made the copy. docs/MIRRORING.md lists what it checks.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <base/properties.h>
+#include <base/result.h>
+#include <runtime/shard.h>
+#include <runtime/task.h>
+
+namespace dohle::connect {
+
+struct VerifierOptions {
+  // The settings of a MirrorSourceConnector, with variables resolved: both clusters, the aliases, the replication
+  // policy, and the filters on topics and groups.
+  PropertyMap flow;
+  // Each record, the end of each partition, and the position of each group and share group must have the same offset on
+  // both clusters.
+  bool requires_equal_offsets = false;
+  // With equal offsets: records that only the target has are not a difference.
+  bool allows_extra_records = false;
+};
+
+// Each entry of the lists is one sentence that names the topic, partition and offsets, or the group.
+struct Verification {
+  std::vector<std::string> differences;
+  std::vector<std::string> unknowns;  // what could not be checked, and why
+  std::vector<std::string> notes;     // harmless findings, such as repeated records
+  std::int64_t partitions = 0;
+  std::int64_t records = 0;  // of the source that were found on the target
+  std::int64_t groups = 0;
+  // The source's topics, end offsets and group offsets were the same before and after the comparison.
+  bool is_source_unchanged = false;
+
+  [[nodiscard]] bool is_complete() const { return differences.empty() && unknowns.empty() && is_source_unchanged; }
+};
+
+// Lives on one shard, with its own connections. It writes to neither cluster.
+class MirrorVerifier {
+ public:
+  // Fails with kInvalidConfig. It connects when it is first used.
+  [[nodiscard]] static Result<std::unique_ptr<MirrorVerifier>> open(runtime::Shard& shard, VerifierOptions options);
+  virtual ~MirrorVerifier() = default;
+
+  // The first call reads every record. A later one reads what is new, and checks that what it compared earlier is still
+  // there. One call at a time. A cluster that fails gives `unknowns`.
+  [[nodiscard]] virtual runtime::Task<Verification> verify() = 0;
+  // Makes a running verify() return soon, and all later ones fail.
+  virtual void cancel() = 0;
+  // Must be awaited before destruction, when no verify() is running.
+  [[nodiscard]] virtual runtime::Task<void> close() = 0;
+};
+
+// One full comparison, on the calling thread, which must not be a shard. Fails with kInvalidConfig.
+[[nodiscard]] Result<Verification> verify_mirror(VerifierOptions options);
+
+}  // namespace dohle::connect
