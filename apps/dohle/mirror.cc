@@ -76,7 +76,8 @@ bool has_reverse_mirror(const client::ClusterMetadata& source, std::string_view 
 // mirror that was killed remains until its session expires, so this waits for longer than that.
 runtime::Task<Result<>> reject_second_mirror(runtime::Shard& shard, PropertyMap worker) {
   const std::string group = worker.at("group.id");
-  const std::int64_t session_ms = std::max<std::int64_t>(connect::Config({}, worker).number("session.timeout.ms"), 10'000);
+  const std::int64_t session_ms =
+      std::max<std::int64_t>(connect::Config({}, worker).number("session.timeout.ms"), 10'000);
   DOHLE_CO_ASSIGN(client::ClientConfig config, client::ClientConfig::from(with_short_timeout(std::move(worker))));
   client::Cluster cluster(shard, std::move(config));
   client::Admin admin(cluster);
@@ -137,9 +138,10 @@ bool is_transport_setting(std::string_view key) {
   const auto ends_key = [key](std::string_view suffix) { return key.ends_with(suffix); };
   constexpr std::array kPrefixes{"security.", "ssl.",         "sasl.",  "config.providers", "client.", "socket.",
                                  "metadata.", "connections.", "fetch.", "compression.",     "linger.", "exactly.once."};
-  constexpr std::array kSuffixes{".timeout.ms",         ".interval.ms",       ".backoff.ms", ".backoff.max.ms",
-                                 ".bytes",              "batch.size",         "buffer.memory", "max.request.size",
-                                 ".storage.partitions", ".replication.factor", "max.poll.records"};
+  constexpr std::array kSuffixes{".timeout.ms",         ".interval.ms",     ".backoff.ms",
+                                 ".backoff.max.ms",     ".bytes",           "batch.size",
+                                 "buffer.memory",       "max.request.size", ".storage.partitions",
+                                 ".replication.factor", "max.poll.records"};
   return std::ranges::any_of(kPrefixes, begins_key) || std::ranges::any_of(kSuffixes, ends_key);
 }
 
@@ -215,7 +217,8 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   if (aliases[0] == aliases[1])
     return complain(
         fmt::format("--from and --to are the same cluster, or two with the same cluster id, {}.", aliases[0]));
-  if (!options.has("allow-reverse") && !options.has("verify") && has_reverse_mirror(source, aliases[1])) {
+  if (!options.has("allow-reverse") && !options.has("verify") && !options.has("acknowledge") &&
+      has_reverse_mirror(source, aliases[1])) {
     return complain(
         "These clusters have been mirrored in the other direction, so records would be copied back to where they came "
         "from. Choose other topics, or stop that mirror and delete the originals, and then add --allow-reverse. See "
@@ -245,7 +248,10 @@ connect::VerifierOptions verifier_options(const ParsedOptions& options, const co
   const bool keeps_offsets = options.has("keep-offsets") || options.has("promote");
   connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
                                     .requires_equal_offsets = keeps_offsets,
-                                    .allows_extra_records = keeps_offsets && options.has("allow-reverse")};
+                                    .allows_extra_records = keeps_offsets && options.has("allow-reverse"),
+                                    .ignores_expired_records = options.has("ignore-expired"),
+                                    // A producer that is still running would lose what it writes afterwards.
+                                    .min_quiet_ms = options.has("promote") ? 5'000 : 0};
   if (options.has("source-alias")) {
     verifier.flow["source.cluster.alias"] = options.text("source-alias", "");
     verifier.flow.erase("replication.policy.class");
@@ -259,12 +265,29 @@ Checked<int> verify_or_promote(const ParsedOptions& options, const connect::Work
   const auto result = connect::verify_mirror(verifier);
   if (!result) return complain(result.error());
   fmt::print("{}", verification_report(*result));
-  if (!result->is_complete()) return result->differences.empty() ? kExitUnknown : kExitFailure;
+  if (!result->is_complete())
+    return result->differences.empty() && result->warnings.empty() ? kExitUnknown : kExitFailure;
   if (!options.has("promote")) return 0;
   connect::MirrorTopicSelection selection = selection_of(options);
   selection.source_cluster = verifier.flow.at("source.cluster.alias");
-  DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
-  return promote_topics(target, selection, 0);
+  return promote_topics(settings_under(verifier.flow, "target.cluster."), selection, 0);
+}
+
+runtime::Task<int> acknowledge_and_print(client::Admin& target, PropertyMap flow) {
+  const auto texts = co_await connect::acknowledge_mirror_warnings(target, std::move(flow));
+  if (!texts) {
+    fmt::print(stderr, "{}\n", texts.error().message);
+    co_return kExitFailure;
+  }
+  for (const std::string& text : *texts) fmt::print("Acknowledged: {}\n", text);
+  if (texts->empty()) fmt::print("There is no warning to acknowledge.\n");
+  co_return 0;
+}
+
+Checked<int> acknowledge(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  const PropertyMap flow = verifier_options(options, worker).flow;
+  return with_admin(settings_under(flow, "target.cluster."),
+                    [&flow](client::Admin& target) { return acknowledge_and_print(target, flow); });
 }
 
 runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
@@ -292,6 +315,7 @@ int run_migration(const ParsedOptions& options, const PropertyMap& file, connect
   worker.before_tasks = [settings = worker.settings, source, target_id = ids[1]](runtime::Shard& shard) {
     return reject_other_mirrors(shard, settings, source, target_id);
   };
+  worker.replaced_error = "Another mirror with other options has taken over between these clusters, so this one ends.";
   MirrorProgress progress;
   worker.beside_tasks = [verifier = verifier_options(options, worker), &progress](runtime::Shard& shard,
                                                                                   runtime::StopSource& stopped) {
@@ -343,7 +367,10 @@ int run_mirror(const Arguments& arguments) {
        {"keep-offsets", Takes::kNothing, "",
         "Give each record its source offset. The target must be Dohle; copies are read-only until they are promoted."},
        {"verify", Takes::kNothing, "", "Only compare the clusters. Exit status: 0 equal, 1 different, 2 unknown."},
-       {"source-alias", Takes::kText, "name", "With --verify: the copies are named NAME.topic, as by MirrorMaker."},
+       {"source-alias", Takes::kText, "name",
+        "With --verify or --acknowledge: the copies are named NAME.topic, as by MirrorMaker."},
+       {"ignore-expired", Takes::kNothing, "", "Do not require records that are older than the source's retention.ms."},
+       {"acknowledge", Takes::kNothing, "", "Only print and delete the stored warnings about lost records."},
        {"promote", Takes::kNothing, "", "Verify the copies of --keep-offsets, and then make them writable."},
        {"fail-over", Takes::kNothing, "", "Promote the copies of a lost source, unverified. Needs --to and --topics."},
        {"offset-gap", Takes::kLong, "number", "The offsets that --fail-over skips. (default: 1000000000)"},
@@ -352,12 +379,17 @@ int run_mirror(const Arguments& arguments) {
        {"replication-factor", Takes::kText, "number", "The replication factor of the copies. (default: the target's)"},
        {"tasks", Takes::kText, "number", "How many threads copy; 1 by default."}}};
   return run_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
+    const auto is_given = [&options](const char* mode) { return options.has(mode); };
+    if (std::ranges::count_if(std::array{"verify", "promote", "fail-over", "acknowledge"}, is_given) > 1)
+      return complain("Only one of --verify, --promote, --fail-over and --acknowledge can be given.");
+    if (options.has("offset-gap")) DOHLE_TRY(require(options, {"fail-over"}));
     if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
-    if (options.has("source-alias")) DOHLE_TRY(require(options, {"verify"}));
+    if (options.has("source-alias") && !options.has("acknowledge")) DOHLE_TRY(require(options, {"verify"}));
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
     auto workers = mirror_workers(file, {});
     if (!workers) return complain(workers.error());
+    if (options.has("acknowledge")) return acknowledge(options, workers->front());
     if (options.has("verify") || options.has("promote")) return verify_or_promote(options, workers->front());
     return run_migration(options, file, std::move(workers->front()));
   });

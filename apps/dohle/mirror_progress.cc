@@ -19,8 +19,10 @@ std::string verification_report(const connect::Verification& result) {
   std::string text;
   for (const std::string& line : result.differences) text += "DIFFERENT: " + line + "\n";
   for (const std::string& line : result.unknowns) text += "UNKNOWN: " + line + "\n";
+  for (const std::string& line : result.warnings) text += "LOST: " + line + "\n";
   for (const std::string& line : result.notes) text += "Note: " + line + "\n";
   if (!result.differences.empty()) return text + "The target differs from the source.\n";
+  if (!result.warnings.empty()) return text + "The mirror has warnings. --acknowledge deletes them.\n";
   if (!result.unknowns.empty()) return text + "The comparison is incomplete.\n";
   if (!result.is_source_unchanged) return text + "The source changed during the comparison. Stop its clients.\n";
   return text + fmt::format("Verified {}: no difference.\n", totals(result));
@@ -39,6 +41,11 @@ std::string MirrorProgress::verdict(const std::string& warning) const {
   const bool is_current = verified_ && seconds_ <= verified_until_ && verified_from_ > seconds_ - quiet_seconds_;
   std::string findings = warning;
   if (is_current) {
+    if (!verified_->warnings.empty()) {
+      const std::string& first = verified_->warnings.front();
+      if (!findings.contains(first)) findings += (findings.empty() ? "" : ". ") + first;
+      findings += " (see --acknowledge)";
+    }
     for (const auto* texts : {&verified_->differences, &verified_->unknowns}) {
       if (!texts->empty()) findings += (findings.empty() ? "" : ". ") + texts->front();
       if (texts->size() > 1) findings += fmt::format(" (and {} more, which --verify lists)", texts->size() - 1);
@@ -87,12 +94,14 @@ std::string MirrorProgress::update(const std::vector<connect::TaskReport>& tasks
     if (trouble.contains("larger than") && trouble.contains("(topic "))
       line += " (--to-config can set max.request.size and compression.type)";
     if (trouble.starts_with("Not copying ")) line += " (see --exclude-topics and --allow-duplicates)";
+    if (!warning.empty()) line += ". Warning: " + warning;
   } else if (!is_measured) {
     line += "; looking for topics and groups";
   } else if (quiet_rounds_ >= kQuietRoundsBeforeSwitch) {
     line += verdict(warning);
   } else if (lag <= rate) {
     line += "; caught up. Stop the producers and consumers of the source before you switch them.";
+    if (!warning.empty()) line += " Warning: " + warning;
   } else {
     line += fmt::format(", {} a second; {} to go", rate, lag);
     if (gain_per_second_ >= 1) line += fmt::format(", about {:.0f} s", static_cast<double>(lag) / gain_per_second_);

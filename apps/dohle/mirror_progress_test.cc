@@ -19,7 +19,8 @@ TEST(MirrorProgressTest, IsSafeOnlyAfterAWholeRoundOverTheGroups) {
   const auto reports_safe = [&] {
     ++source.polls;
     progress.begin_verification();
-    progress.end_verification({.differences = {}, .unknowns = {}, .notes = {}, .is_source_unchanged = true});
+    progress.end_verification(
+        {.differences = {}, .unknowns = {}, .notes = {}, .warnings = {}, .is_source_unchanged = true});
     return progress.update(tasks).contains("safe to switch");
   };
   for (source.records = 1; source.records <= 2; ++source.records) {
@@ -59,7 +60,8 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
   EXPECT_TRUE(is_safe_with(complete));
   EXPECT_FALSE(is_safe_after(20)) << "it is too old";
   EXPECT_FALSE(is_safe_with({}));
-  for (auto findings : {&connect::Verification::differences, &connect::Verification::unknowns}) {
+  for (auto findings :
+       {&connect::Verification::differences, &connect::Verification::unknowns, &connect::Verification::warnings}) {
     connect::Verification result = complete;
     (result.*findings).emplace_back("orders-0");
     EXPECT_FALSE(is_safe_with(result));

@@ -61,10 +61,13 @@ class FakeKafka final : public TaskClients {
     return out;
   }
 
+  std::function<void(const kafka::Settings&)> on_open_producer;  // set before a task starts
+
   Result<std::unique_ptr<TaskConsumer>> open_consumer(const kafka::Settings& /*settings*/) override {
     return std::make_unique<Consumer>(*this);
   }
-  Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& /*settings*/) override {
+  Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& settings) override {
+    if (on_open_producer) on_open_producer(settings);
     return std::make_unique<Producer>(*this);
   }
   Result<> create_topic(const kafka::Settings& /*settings*/, kafka::NewTopic /*topic*/,

@@ -92,6 +92,24 @@ TEST_F(SourceRunTest, ResumesAtTheStoredOffsetAndRetriesAPoll) {
   EXPECT_THAT(kafka_.events(), ElementsAre("send out b", "send out c", "flush"));
 }
 
+class SourceOrderTest : public SourceRunTest,
+                        public testing::WithParamInterface<std::pair<const char*, const char*>> {};
+
+TEST_P(SourceOrderTest, HasOneRequestInFlightWithoutIdempotence) {
+  kafka_.on_open_producer = [](const kafka::Settings& settings) {
+    EXPECT_THAT(settings, testing::Contains(testing::Pair("max.in.flight.requests.per.connection", "1")));
+  };
+  use_source({"a"});
+  start_worker();
+  put_connector("source", {{std::string("producer.override.") + GetParam().first, GetParam().second},
+                           {"producer.override.max.in.flight.requests.per.connection", "5"}});
+  ASSERT_TRUE(stores(1));
+}
+
+INSTANTIATE_TEST_SUITE_P(ProducerSettings, SourceOrderTest,
+                         testing::Values(std::pair("acks", "1"), std::pair("acks", "0"), std::pair("retries", "0"),
+                                         std::pair("enable.idempotence", "false")));
+
 TEST_F(SourceRunTest, StoresNoOffsetBeyondARejectedRecordUnlessItIsTolerated) {
   use_source({"a", "huge", "b"});
   start_worker();

@@ -71,6 +71,18 @@ class Worker {
     statuses_.reset();
     offsets_.reset();
   }
+  // Whether the stored settings are those of the command line.
+  [[nodiscard]] bool runs_own_connectors() const {
+    bool are_equal = true;
+    herder_.look([&](const Herder::View& view) {
+      for (const auto& [file, config] : options_.connectors) {
+        const ConnectorState* stored = view.configs.find(config.at("name"));
+        are_equal = are_equal && stored != nullptr && stored->config == config;
+      }
+    });
+    return are_equal;
+  }
+  [[nodiscard]] const WorkerOptions& options() const { return options_; }
   [[nodiscard]] const Herder& herder() const { return herder_; }
   [[nodiscard]] RestFace& rest() { return rest_; }
 
@@ -178,6 +190,28 @@ Result<> check_worker(WorkerOptions& options) {
   return {};
 }
 
+// Until the worker is stopped, or has to end.
+runtime::Task<Result<>> run_started(runtime::Shard& shard, const Worker& worker, runtime::StopSource& stopped) {
+  const WorkerOptions& options = worker.options();
+  std::vector<runtime::Task<runtime::Unit>> background;
+  if (options.beside_tasks) background.push_back(options.beside_tasks(shard, stopped));
+  auto background_end = runtime::start_all(std::move(background));
+  Result<> outcome;
+  while (options.on_progress && co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
+    if (!options.replaced_error.empty() && !worker.runs_own_connectors()) {
+      outcome = fail(Errc::kInvalidConfig, options.replaced_error);
+      stopped.stop();
+      break;
+    }
+    options.on_progress(task_reports(worker.herder()));
+  }
+  runtime::Event end;
+  stopped.on_stop([&end] { end.set(); });
+  co_await end.wait();
+  static_cast<void>(co_await std::move(background_end));
+  co_return outcome;
+}
+
 }  // namespace
 
 runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
@@ -190,8 +224,6 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
     listeners->advertised = fmt::format("{}:{}", shard.network().canonical_host_name(), shard.random().below(INT32_MAX));
   }
   const auto on_ready = options.on_ready;
-  const auto on_progress = options.on_progress;
-  const auto beside_tasks = options.beside_tasks;
   const auto before_tasks = options.before_tasks;
   const auto thread = shards.make_io_thread("connect-start");
   const PropertyMap settings = options.settings;
@@ -206,19 +238,9 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   if (started) {
     log::info("connect", "Kafka Connect started");
     if (on_ready) on_ready(*ports);
-    std::vector<runtime::Task<runtime::Unit>> background;
-    if (beside_tasks) background.push_back(beside_tasks(shard, stopped));
-    auto background_end = runtime::start_all(std::move(background));
-    while (on_progress && co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
-      on_progress(task_reports(worker.herder()));
-    }
-    runtime::Event end;
-    stopped.on_stop([&end] { end.set(); });
-    co_await end.wait();
-    static_cast<void>(co_await std::move(background_end));
-  } else {
-    complain(started.error());
+    started = co_await run_started(shard, worker, stopped);
   }
+  if (!started) complain(started.error());
   worker.rest().stop_validations();
   for (const auto& server : servers) co_await server->stop();
   co_await runtime::run_on(*thread, [&] {

@@ -64,4 +64,9 @@ std::string abbreviated_list(std::span<const std::string> names) {
   return fmt::format("{} and {} more", fmt::join(names.first(kMaxNames), ", "), names.size() - kMaxNames);
 }
 
+std::string first_of(std::span<const std::string> problems, std::string_view what) {
+  if (problems.size() <= 1) return problems.empty() ? "" : problems.front();
+  return fmt::format("{} (and {} more {})", problems.front(), problems.size() - 1, what);
+}
+
 }  // namespace dohle::connect::mirror

@@ -51,5 +51,7 @@ struct RecordContent {
 
 // "a, b, c and 2 more"
 [[nodiscard]] std::string abbreviated_list(std::span<const std::string> names);
+// The first of several problems, with the number of the others; empty if there is none.
+[[nodiscard]] std::string first_of(std::span<const std::string> problems, std::string_view what);
 
 }  // namespace dohle::connect::mirror

@@ -9,9 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include <base/log.h>
 #include <client/consumer.h>
 #include <fmt/format.h>
 
+#include "connectors/mirror/copy_evidence.h"
+#include "connectors/mirror/group_offsets.h"
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_records.h"
@@ -32,8 +35,8 @@ std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
 // The state of one partition according to its offset syncs.
 struct SyncedPartition {
   OffsetMap map;
-  std::string target_id;       // of the copy that `map` describes; empty with Java's syncs
-  std::int64_t first_copied = -1;  // the target offset of the first record that a sync describes
+  std::string target_id;  // of the copy that `map` describes; empty with Java's syncs
+  ForeignRange foreign = {};
   bool was_recreated = false;  // earlier checkpoints may refer to a previous copy
 };
 
@@ -95,27 +98,31 @@ class MirrorCheckpointTask final : public SourceTask {
   Result<std::vector<SourceRecord>> poll() override {
     return clients_.run([this] { return work(); });
   }
-  [[nodiscard]] SourceHealth health() const override {
-    const std::string& of_offsets = read_warning_.empty() ? commit_warning_ : read_warning_;
-    return {.lag = changes_, .warning = of_offsets.empty() ? group_warning_ : of_offsets};
-  }
+  [[nodiscard]] SourceHealth health() const override { return {.lag = changes_, .warning = warning_}; }
 
  private:
   Result<> connect();
   Task<runtime::Unit> close();
   Task<Result<std::vector<SourceRecord>>> work();
   Task<Result<>> load_checkpoints();
-  Task<Result<>> list_groups();
+  Task<void> list_groups();
   void take_sync(const client::ConsumerRecord& record);
   [[nodiscard]] std::int64_t translate(const std::string& group, const TopicPartition& partition,
                                        const client::TopicInfo& copy, std::int64_t committed);
   Task<Result<>> translate_all();
   [[nodiscard]] bool is_own_commit(const std::string& group, const TopicPartition& partition, std::int64_t offset);
-  Task<Result<bool>> is_copied(const std::string& topic, const client::TopicInfo& copy);
-  Task<Result<std::int64_t>> effective_offset(const TopicPartition& partition, const client::CommittedOffset& commit);
-  Task<Result<>> translate_group(const std::string& group,
-                                 const client::PerPartition<client::CommittedOffset>& offsets);
-  Task<Result<>> commit_on_target(const std::string& group, const Checkpoints& checkpoints);
+  [[nodiscard]] TopicPartition copy_of(const TopicPartition& key) const {
+    return {policy_.remote_topic(key.topic), key.partition};
+  }
+  [[nodiscard]] bool has_syncs(const std::string& topic);
+  Task<std::set<std::string>> find_uncopied_topics(std::set<std::string> topics);
+  Task<void> find_truncations(const GroupOffsets& source);
+  [[nodiscard]] Checkpoints translate_group(const std::string& group, const client::Offsets& offsets);
+  Task<void> start_at_log_starts(std::map<std::string, Checkpoints>& translated);
+  [[nodiscard]] client::Offsets plan_commit(const std::string& group, const client::Offsets& present);
+  Task<client::Answer<>> commit_group(std::string group, client::Offsets changes);
+  Task<void> commit_on_target();
+  void update_warning();
   [[nodiscard]] std::vector<SourceRecord> changed_checkpoints();
 
   TaskContext context_;
@@ -129,21 +136,22 @@ class MirrorCheckpointTask final : public SourceTask {
   Schedule emission_{interval_ms(context_.config, "emit.checkpoints")};
   Schedule group_sync_{interval_ms(context_.config, "sync.group.offsets")};
 
-  std::set<std::string> groups_;
+  Groups groups_;
   std::map<TopicPartition, SyncedPartition> synced_;
   std::map<TopicPartition, TopicPartition> origins_;  // of the partitions on the target
   // These two are cleared in each round.
-  std::map<std::string, bool> copied_topics_;
   std::map<std::pair<TopicPartition, std::int32_t>, client::Answer<client::ListedOffset>> epoch_ends_;
+  std::map<TopicPartition, std::int64_t> log_starts_;  // of some copies
   std::map<std::string, Checkpoints> latest_;
   std::map<std::string, Checkpoints> emitted_;
   std::map<std::string, client::Offsets> committed_;  // on the target, by this task
   std::map<std::string, client::Offsets> unstored_commits_;
   std::optional<std::int64_t> changes_;  // of translations, in the last round
   // Each is from the last round of its kind.
-  std::string group_warning_;
-  std::string read_warning_;
-  std::string commit_warning_;
+  std::vector<std::string> listing_problems_;
+  std::vector<std::string> read_problems_;
+  std::vector<std::string> commit_problems_;
+  std::string warning_;
 };
 
 Result<> MirrorCheckpointTask::connect() {
@@ -182,29 +190,28 @@ Task<Result<>> MirrorCheckpointTask::load_checkpoints() {
   co_return Result<>{};
 }
 
-Task<Result<>> MirrorCheckpointTask::list_groups() {
-  std::set<std::string> groups;
-  std::string warning;
-  for (const auto& [broker, reply] : co_await source_->list_groups({})) {
-    if (!reply) co_return failed_to("list the groups of " + policy_.source(), reply.error());
-    for (const auto& group : reply->body.groups) {
-      if (!policy_.copies_group(group.group_id)) continue;
-      if (group.group_type.get() == "share") {
-        warning = fmt::format("The offsets of the share group {} are not copied", group.group_id.get());
-      } else {
-        groups.insert(group.group_id.str());
-      }
+Task<void> MirrorCheckpointTask::list_groups() {
+  GroupListing listing = co_await list_selected_groups(*source_, policy_, policy_.source());
+  // The groups of an unavailable coordinator have not been deleted.
+  if (!listing.problems.empty()) listing.groups.merge(groups_);
+  if (listing.problems.empty()) group_refresh_.done(clients_.now_ms());
+  listing_problems_ = std::move(listing.problems);
+  groups_.clear();
+  std::vector<std::string> names;
+  for (const auto& [name, kind] : listing.groups) {
+    names.push_back(name);
+    if (kind == GroupKind::kConsumer) {
+      groups_[name] = kind;
+    } else if (!context_.config.flag("offsets.preserved")) {
+      listing_problems_.push_back(fmt::format("The offsets of the share group {} are not copied", name));
     }
   }
-  if (const auto pattern = policy_.unmatched_group_pattern({groups.begin(), groups.end()}); pattern && warning.empty())
-    warning = fmt::format("{} matches no group that can be copied from {}", *pattern, policy_.source());
-  group_warning_ = std::move(warning);
-  groups_ = std::move(groups);
+  if (const auto pattern = policy_.unmatched_group_pattern(names))
+    listing_problems_.push_back(
+        fmt::format("{} matches no group that can be copied from {}", *pattern, policy_.source()));
   std::erase_if(latest_, [this](const auto& entry) { return !groups_.contains(entry.first); });
   std::erase_if(emitted_, [this](const auto& entry) { return !groups_.contains(entry.first); });
   std::erase_if(committed_, [this](const auto& entry) { return !groups_.contains(entry.first); });
-  group_refresh_.done(clients_.now_ms());
-  co_return Result<>{};
 }
 
 void MirrorCheckpointTask::take_sync(const client::ConsumerRecord& record) {
@@ -222,7 +229,7 @@ void MirrorCheckpointTask::take_sync(const client::ConsumerRecord& record) {
     synced = {.map = {}, .target_id = {}, .was_recreated = true};
   synced.target_id = target_id;
   synced.map.add(sync->run);
-  if (synced.first_copied < 0) synced.first_copied = sync->run.first_downstream();
+  synced.foreign.add(decode_foreign_range(header(kForeignHeader).value_or("")));
 }
 
 // -1 if nothing is known about that offset.
@@ -237,105 +244,139 @@ std::int64_t MirrorCheckpointTask::translate(const std::string& group, const Top
   return holds ? earlier->second.downstream : -1;
 }
 
-// False for a topic that is left out, or whose first record is not copied yet, if both clusters have records in it.
-Task<Result<bool>> MirrorCheckpointTask::is_copied(const std::string& topic, const client::TopicInfo& copy) {
-  if (const auto known = copied_topics_.find(topic); known != copied_topics_.end()) co_return known->second;
+bool MirrorCheckpointTask::has_syncs(const std::string& topic) {
+  const client::TopicInfo* copy = target_->cluster().metadata().topic(policy_.remote_topic(topic));
   for (auto at = synced_.lower_bound({topic, 0}); at != synced_.end() && at->first.topic == topic; ++at) {
     const SyncedPartition& synced = at->second;
-    if (synced.map.downstream_end() > 0 && (synced.target_id.empty() || synced.target_id == copy.id.to_string()))
-      co_return copied_topics_[topic] = true;
+    if (copy == nullptr || synced.map.downstream_end() == 0) continue;
+    if (synced.target_id.empty() || synced.target_id == copy->id.to_string()) return true;
   }
-  const std::string remote = copy.name;
+  return false;
+}
+
+// The source task may leave out a topic that has records on both clusters. Only an offset sync shows that it has not.
+Task<std::set<std::string>> MirrorCheckpointTask::find_uncopied_topics(std::set<std::string> topics) {
+  if (!context_.config.flag("duplicate.check.enabled") && !context_.config.flag("offsets.preserved")) topics.clear();
+  std::erase_if(topics, [this](const std::string& topic) { return has_syncs(topic); });
   for (client::Admin* admin : {&*target_, &*source_}) {
-    const std::string& name = admin == &*source_ ? topic : remote;
-    const client::TopicInfo* info = admin->cluster().metadata().topic(name);
-    if (info == nullptr) continue;
-    std::map<TopicPartition, std::int64_t> wanted;
-    for (const auto& partition : info->partitions) wanted[{name, partition.index}] = client::kEarliestTimestamp;
-    const auto starts = co_await admin->list_offsets(wanted);
-    for (auto& [partition, timestamp] : wanted) timestamp = client::kLatestTimestamp;
-    bool is_empty = true;
-    for (const auto& [partition, end] : co_await admin->list_offsets(std::move(wanted))) {
-      const auto& start = starts.at(partition);
-      if (!start || !end) co_return failed_to("read the offsets of " + name, start ? end.error() : start.error());
-      is_empty &= start->offset >= end->offset;
+    const auto name_of = [&](const std::string& topic) {
+      return admin == &*source_ ? topic : policy_.remote_topic(topic);
+    };
+    std::vector<TopicPartition> partitions;
+    for (const std::string& topic : topics) {
+      const client::TopicInfo* info = admin->cluster().metadata().topic(name_of(topic));
+      if (info == nullptr) continue;
+      for (const auto& partition : info->partitions) partitions.push_back({info->name, partition.index});
     }
-    if (is_empty) co_return copied_topics_[topic] = true;
+    std::set<std::string> used;
+    const auto isolation = client::IsolationLevel::kReadUncommitted;
+    for (const auto& [key, bounds] : co_await list_log_bounds(*admin, std::move(partitions), isolation)) {
+      if (!bounds || bounds->start < bounds->end) used.insert(key.topic);
+    }
+    std::erase_if(topics, [&](const std::string& topic) { return !used.contains(name_of(topic)); });
   }
-  co_return copied_topics_[topic] = false;
+  co_return topics;
 }
 
-// Where the group continues on the source. After a truncation that is the end of its commit's leader epoch (KIP-320).
-Task<Result<std::int64_t>> MirrorCheckpointTask::effective_offset(const TopicPartition& partition,
-                                                                  const client::CommittedOffset& commit) {
-  if (commit.leader_epoch < 0) co_return commit.offset;
-  const std::pair key(partition, commit.leader_epoch);
-  if (!epoch_ends_.contains(key)) {
-    std::map<TopicPartition, std::int32_t> epochs{{partition, commit.leader_epoch}};
-    const auto ends = co_await find_epoch_ends(*source_, std::move(epochs));
-    epoch_ends_.emplace(key, ends.at(partition));
+// After a truncation, a group continues at the end of its commit's leader epoch (KIP-320).
+Task<void> MirrorCheckpointTask::find_truncations(const GroupOffsets& source) {
+  epoch_ends_.clear();
+  for (;;) {
+    // A request has one epoch for each partition.
+    std::map<TopicPartition, std::int32_t> epochs;
+    for (const auto& [group, offsets] : source.offsets) {
+      for (const auto& [key, commit] : offsets) {
+        const client::PartitionInfo* info = source_->cluster().metadata().partition(key.topic, key.partition);
+        if (commit.leader_epoch < 0 || info == nullptr || info->leader_epoch == commit.leader_epoch) continue;
+        if (!epoch_ends_.contains({key, commit.leader_epoch})) epochs[key] = commit.leader_epoch;
+      }
+    }
+    if (epochs.empty()) co_return;
+    for (auto& [key, end] : co_await find_epoch_ends(*source_, epochs))
+      epoch_ends_.emplace(std::pair(key, epochs.at(key)), std::move(end));
   }
-  const auto& end = epoch_ends_.at(key);
-  if (end) co_return end->offset < 0 ? commit.offset : std::min(end->offset, commit.offset);
-  if (end.error().code == ErrorCode::kUnsupportedVersion) co_return commit.offset;
-  co_return failed_to(fmt::format("validate offsets of {}-{}", partition.topic, partition.partition), end.error());
 }
 
-Task<Result<>> MirrorCheckpointTask::translate_group(const std::string& group,
-                                                     const client::PerPartition<client::CommittedOffset>& offsets) {
+Checkpoints MirrorCheckpointTask::translate_group(const std::string& group, const client::Offsets& offsets) {
   Checkpoints checkpoints;
-  std::map<TopicPartition, std::int64_t> unmapped;
-  for (const auto& [partition, offset] : offsets) {
-    if (!offset || offset->offset < 0 || !policy_.copies_topic(partition.topic)) continue;
-    const TopicPartition remote{policy_.remote_topic(partition.topic), partition.partition};
+  for (const auto& [partition, commit] : offsets) {
+    const TopicPartition remote = copy_of(partition);
     const client::TopicInfo* copy = target_->cluster().metadata().topic(remote.topic);
     if (copy == nullptr || copy->partition(remote.partition) == nullptr) continue;
-    // The metadata can be replaced while this waits.
-    const client::TopicInfo identity{.name = copy->name, .id = copy->id, .partitions = {}};
-    const auto copied = co_await is_copied(partition.topic, identity);
-    const auto committed = co_await effective_offset(partition, *offset);
-    if (!copied || !committed) {
-      read_warning_ = (copied ? committed.error() : copied.error()).message;
-      if (latest_[group].contains(remote)) checkpoints[remote] = latest_[group][remote];
-      continue;
+    std::int64_t position = commit.offset;
+    if (const auto found = epoch_ends_.find({partition, commit.leader_epoch}); found != epoch_ends_.end()) {
+      const auto& end = found->second;
+      if (end && end->offset >= 0) position = std::min(position, end->offset);
+      if (!end && end.error().code != ErrorCode::kUnsupportedVersion) {
+        read_problems_.push_back(fmt::format("Failed to validate the offset of the group {} in {}-{}: {}", group,
+                                             partition.topic, partition.partition, end.error().message));
+        if (latest_[group].contains(remote)) checkpoints[remote] = latest_[group][remote];
+        continue;
+      }
     }
-    if (!*copied) continue;
     origins_[remote] = partition;
-    const std::int64_t downstream = translate(group, partition, identity, *committed);
-    if (downstream < 0) unmapped[remote] = client::kEarliestTimestamp;
-    checkpoints[remote] = {group, remote, offset->offset, downstream, offset->metadata};
+    checkpoints[remote] = {group, remote, commit.offset, translate(group, partition, *copy, position), commit.metadata};
   }
-  // Without an offset the group would start where auto.offset.reset says, which is usually the end.
-  if (!unmapped.empty()) {
-    for (const auto& [remote, start] : co_await target_->list_offsets(std::move(unmapped))) {
-      if (!start) co_return failed_to("read the offsets of " + remote.topic, start.error());
-      checkpoints[remote].downstream = start->offset;
+  return checkpoints;
+}
+
+// For offsets without a mapping: a group without an offset would start where auto.offset.reset says, usually at the
+// end.
+Task<void> MirrorCheckpointTask::start_at_log_starts(std::map<std::string, Checkpoints>& translated) {
+  std::map<TopicPartition, std::int64_t> wanted;
+  for (const auto& [group, checkpoints] : translated) {
+    for (const auto& [remote, checkpoint] : checkpoints) {
+      if (checkpoint.downstream < 0 || !synced_[origins_[remote]].foreign.empty())
+        wanted[remote] = client::kEarliestTimestamp;
     }
   }
-  *changes_ += checkpoints != latest_[group];
-  latest_[group] = std::move(checkpoints);
-  co_return Result<>{};
+  log_starts_.clear();
+  if (wanted.empty()) co_return;
+  for (const auto& [remote, start] : co_await target_->list_offsets(std::move(wanted))) {
+    if (start) log_starts_[remote] = start->offset;
+    if (!start)
+      read_problems_.push_back(failed_to("read the offsets of " + remote.topic, start.error()).error().message);
+  }
+  for (auto& [group, checkpoints] : translated) {
+    for (auto& [remote, checkpoint] : checkpoints) {
+      if (checkpoint.downstream < 0 && log_starts_.contains(remote)) checkpoint.downstream = log_starts_[remote];
+    }
+    std::erase_if(checkpoints, [](const auto& entry) { return entry.second.downstream < 0; });
+  }
 }
 
 Task<Result<>> MirrorCheckpointTask::translate_all() {
   if (earlier_checkpoints_) DOHLE_CO_TRY(co_await load_checkpoints());
-  if (group_refresh_.is_due(clients_.now_ms())) DOHLE_CO_TRY(co_await list_groups());
+  if (const auto listed = co_await source_->refresh_metadata(); !listed)
+    co_return failed_to("reach the cluster " + policy_.source(), listed.error());
+  if (group_refresh_.is_due(clients_.now_ms())) co_await list_groups();
+  GroupOffsets source = co_await read_group_offsets(*source_, groups_, false);
   const auto take = [this](const client::ConsumerRecord& record) { take_sync(record); };
   DOHLE_CO_TRY(co_await syncs_->read_to_end(take));
   if (const auto listed = co_await target_->refresh_metadata(); !listed)
     co_return failed_to("reach the cluster " + policy_.target(), listed.error());
+  // After the syncs, so that its leader epochs show every truncation that they follow.
   if (const auto listed = co_await source_->refresh_metadata(); !listed)
     co_return failed_to("reach the cluster " + policy_.source(), listed.error());
+  read_problems_.clear();
+  if (!source.errors.empty())
+    read_problems_.push_back(describe_group_errors("read the offsets", policy_.source(), source.errors));
+  std::set<std::string> topics;
+  for (const auto& [group, offsets] : source.offsets) {
+    for (const auto& [key, commit] : offsets) topics.insert(key.topic);
+  }
+  std::erase_if(topics, [this](const std::string& topic) { return !policy_.copies_topic(topic); });
+  for (const std::string& topic : co_await find_uncopied_topics(topics)) topics.erase(topic);
+  for (auto& [group, offsets] : source.offsets)
+    std::erase_if(offsets, [&topics](const auto& entry) { return !topics.contains(entry.first.topic); });
+  co_await find_truncations(source);
+  std::map<std::string, Checkpoints> translated;
+  for (const auto& [group, offsets] : source.offsets) translated[group] = translate_group(group, offsets);
+  co_await start_at_log_starts(translated);
   changes_ = 0;
-  read_warning_.clear();
-  copied_topics_.clear();
-  epoch_ends_.clear();
-  for (const std::string& group : groups_) {
-    const auto offsets = co_await source_->list_group_offsets(group, std::nullopt);
-    if (!offsets && offsets.error().is_retriable())
-      co_return failed_to("read the offsets of the group " + group, offsets.error());
-    if (!offsets) read_warning_ = failed_to("read the offsets of the group " + group, offsets.error()).error().message;
-    if (offsets) DOHLE_CO_TRY(co_await translate_group(group, *offsets));
+  for (auto& [group, checkpoints] : translated) {
+    *changes_ += checkpoints != latest_[group];
+    latest_[group] = std::move(checkpoints);
   }
   co_return Result<>{};
 }
@@ -354,48 +395,75 @@ bool MirrorCheckpointTask::is_own_commit(const std::string& group, const TopicPa
 }
 
 // An offset that consumers have committed on the target is only moved forward. One that the mirror has committed also
-// follows the source backward. The error says why the target's offsets differ from the checkpoints.
-Task<Result<>> MirrorCheckpointTask::commit_on_target(const std::string& group, const Checkpoints& checkpoints) {
-  const std::string action = fmt::format("commit the offsets of the group {} on {}", group, policy_.target());
-  const auto present = co_await target_->list_group_offsets(group, std::nullopt);
-  if (!present && present.error().code != ErrorCode::kGroupIdNotFound) co_return failed_to(action, present.error());
-  Result<> outcome;
+// follows the source backward.
+client::Offsets MirrorCheckpointTask::plan_commit(const std::string& group, const client::Offsets& present) {
   client::Offsets changes;
-  for (const auto& [partition, checkpoint] : checkpoints) {
-    const bool has_offset = present && present->contains(partition) && present->at(partition);
-    const std::int64_t there = has_offset ? present->at(partition)->offset : -1;
-    const std::int64_t first_copied = synced_[origins_[partition]].first_copied;
-    // Java's MirrorMaker leaves only the checkpoint as a trace of its commit.
-    const auto earlier = emitted_[group].find(partition);
-    const bool is_checkpoint = earlier != emitted_[group].end() && earlier->second.downstream == there;
-    if (there >= 0 && there < first_copied && checkpoint.downstream > there && !is_checkpoint &&
-        !is_own_commit(group, partition, there)) {
-      outcome = fail(Errc::kWouldBlock,
-                     fmt::format("The group {} keeps its offset {} of {}-{} on {}, because it has not read the records "
-                                 "that precede the copy at offset {}",
-                                 group, there, partition.topic, partition.partition, policy_.target(), first_copied));
-    } else if (checkpoint.downstream > there || (checkpoint.downstream < there && is_own_commit(group, partition, there))) {
-      changes[partition] = {checkpoint.downstream, -1, checkpoint.metadata};
-    } else if (checkpoint.downstream < there) {
-      outcome = fail(
-          Errc::kWouldBlock,
+  for (const auto& [partition, checkpoint] : latest_.at(group)) {
+    const std::int64_t there = present.contains(partition) ? present.at(partition).offset : -1;
+    const ForeignRange& foreign = synced_[origins_[partition]].foreign;
+    const std::int64_t log_start = log_starts_.contains(partition) ? log_starts_.at(partition) : 0;
+    const std::int64_t wanted = foreign.limit(there, checkpoint.downstream, log_start);
+    if (wanted < checkpoint.downstream) {
+      commit_problems_.push_back(
+          fmt::format("The group {} stays at offset {} of {}-{} on {} and will repeat records, because it has not read "
+                      "what another "
+                      "producer wrote there before offset {}",
+                      group, wanted, partition.topic, partition.partition, policy_.target(), foreign.end));
+    }
+    if (wanted > there || (wanted < there && is_own_commit(group, partition, there))) {
+      changes[partition] = {wanted, -1, checkpoint.metadata};
+    } else if (wanted < there) {
+      commit_problems_.push_back(
           fmt::format("The group {} keeps its offset {} of {}-{} on {}, which is ahead of the translated offset {}",
-                      group, there, partition.topic, partition.partition, policy_.target(), checkpoint.downstream));
+                      group, there, partition.topic, partition.partition, policy_.target(), wanted));
     }
   }
+  return changes;
+}
+
+Task<client::Answer<>> MirrorCheckpointTask::commit_group(std::string group, client::Offsets changes) {
+  client::Answer<> outcome;
   if (changes.empty()) co_return outcome;
-  const auto results = co_await target_->alter_group_offsets(group, changes);
-  if (!results) co_return failed_to(action, results.error());
-  for (const auto& [partition, result] : *results) {
+  DOHLE_CO_ASSIGN(const auto results, co_await target_->alter_group_offsets(group, changes));
+  for (const auto& [partition, result] : results) {
     if (result) {
       unstored_commits_[group][partition] = committed_[group][partition] = changes[partition];
-    } else if (result.error().code == ErrorCode::kUnknownMemberId) {
-      outcome = failed_to(action, {ErrorCode::kUnknownMemberId, "it has members there"});
-    } else {
-      outcome = failed_to(action, result.error());
+      continue;
     }
+    // Not retriable, since it says nothing about the coordinator's other groups.
+    const bool has_members = result.error().code == ErrorCode::kUnknownMemberId;
+    outcome =
+        client::failure(ErrorCode::kUnknownServerError, has_members ? "it has members there" : result.error().message);
   }
   co_return outcome;
+}
+
+Task<void> MirrorCheckpointTask::commit_on_target() {
+  commit_problems_.clear();
+  Groups groups;
+  for (const auto& [group, checkpoints] : latest_) {
+    if (!checkpoints.empty()) groups[group] = GroupKind::kConsumer;
+  }
+  GroupOffsets present = co_await read_group_offsets(*target_, std::move(groups), false);
+  std::vector<std::string> names;
+  for (const auto& [group, offsets] : present.offsets) names.push_back(group);
+  const auto commit = [&](const std::string& group) {
+    return commit_group(group, plan_commit(group, present.offsets.at(group)));
+  };
+  present.errors.merge(co_await for_each_group(*target_, std::move(names), commit));
+  std::ranges::sort(commit_problems_);
+  if (present.errors.empty()) co_return;
+  commit_problems_.insert(commit_problems_.begin(),
+                          describe_group_errors("commit the offsets", policy_.target(), present.errors));
+}
+
+void MirrorCheckpointTask::update_warning() {
+  std::string warning;
+  for (const auto* problems : {&read_problems_, &commit_problems_, &listing_problems_}) {
+    if (!problems->empty()) warning += (warning.empty() ? "" : ". ") + first_of(*problems, "problems");
+  }
+  if (!warning.empty() && warning != warning_) log::warn("mirror", "{}", warning);
+  warning_ = std::move(warning);
 }
 
 std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints() {
@@ -427,13 +495,10 @@ Task<Result<std::vector<SourceRecord>>> MirrorCheckpointTask::work() {
   if (!translated) changes_.reset();
   // What is known is committed even when the source has just failed: that is when it is needed.
   if (group_sync_.is_due(now_ms) || (!translated && context_.config.flag("sync.group.offsets.enabled"))) {
-    commit_warning_.clear();
-    for (const auto& [group, checkpoints] : latest_) {
-      if (const auto committed = co_await commit_on_target(group, checkpoints); !committed)
-        commit_warning_ = committed.error().message;
-    }
+    co_await commit_on_target();
     if (translated) group_sync_.done(now_ms);
   }
+  update_warning();
   if (!translated) co_return fail(translated.error());
   std::vector<SourceRecord> records;
   if (emission_.is_due(now_ms)) {

@@ -84,6 +84,25 @@ runtime::Task<client::PerPartition<client::ListedOffset>> find_epoch_ends(
   co_return ends;
 }
 
+runtime::Task<client::PerPartition<LogBounds>> list_log_bounds(client::Admin& admin,
+                                                               std::vector<TopicPartition> partitions,
+                                                               client::IsolationLevel isolation) {
+  client::PerPartition<LogBounds> bounds;
+  if (partitions.empty()) co_return bounds;
+  std::map<TopicPartition, std::int64_t> wanted;
+  for (TopicPartition& key : partitions) wanted[std::move(key)] = client::kEarliestTimestamp;
+  const auto starts = co_await admin.list_offsets(std::exchange(wanted, {}));
+  for (const auto& [key, start] : starts) {
+    if (start) wanted[key] = client::kLatestTimestamp;
+    if (!start) bounds[key] = std::unexpected(start.error());
+  }
+  for (const auto& [key, end] : co_await admin.list_offsets(std::move(wanted), isolation)) {
+    if (end) bounds[key] = LogBounds{starts.at(key)->offset, end->offset};
+    if (!end) bounds[key] = std::unexpected(end.error());
+  }
+  co_return bounds;
+}
+
 std::size_t task_of(std::string_view name, std::int32_t partition, std::size_t tasks) {
   return (crc32c(as_bytes(name)) + static_cast<std::size_t>(partition)) % tasks;
 }

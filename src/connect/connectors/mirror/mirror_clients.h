@@ -87,6 +87,14 @@ class MirrorClients {
 [[nodiscard]] runtime::Task<client::PerPartition<client::ListedOffset>> find_epoch_ends(
     client::Admin& admin, std::map<TopicPartition, std::int32_t> epochs);
 
+struct LogBounds {
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+};
+[[nodiscard]] runtime::Task<client::PerPartition<LogBounds>> list_log_bounds(client::Admin& admin,
+                                                                             std::vector<TopicPartition> partitions,
+                                                                             client::IsolationLevel isolation);
+
 // Which of `tasks` tasks works on a partition. It does not change as topics come and go.
 [[nodiscard]] std::size_t task_of(std::string_view name, std::int32_t partition, std::size_t tasks);
 

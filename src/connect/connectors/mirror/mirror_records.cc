@@ -4,6 +4,7 @@
 #include <charconv>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/bytes.h>
 
 namespace dohle::connect::mirror {
@@ -72,12 +73,36 @@ std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_vi
   return is_valid && version == 0 ? std::optional(std::move(checkpoint)) : std::nullopt;
 }
 
+std::string encode(const ForeignRange& range) {
+  return range.empty() ? "" : std::to_string(range.first) + "-" + std::to_string(range.end);
+}
+
+ForeignRange decode_foreign_range(std::string_view text) {
+  const std::size_t dash = text.find('-');
+  if (dash == std::string_view::npos) return {};
+  const auto first = parse_number<std::int64_t>(text.substr(0, dash));
+  const auto end = parse_number<std::int64_t>(text.substr(dash + 1));
+  return first && end ? ForeignRange{*first, *end} : ForeignRange{};
+}
+
+Value encode(const StoredWarning& warning, std::string_view cluster) {
+  return object({{"cluster", std::string(cluster)}, {"warning", warning.text}, {"warning_topic", warning.topic}});
+}
+
+std::optional<StoredWarning> decode_warning(const Value& partition) {
+  const std::string_view text = partition.text_at("warning");
+  if (text.empty()) return std::nullopt;
+  return StoredWarning{std::string(partition.text_at("warning_topic")), std::string(text)};
+}
+
 Value encode(const SourcePosition& position) {
   Value::Map fields{{"offset", position.next - 1},
                     {"leader_epoch", position.leader_epoch},
                     {"topic_id", position.source_id.to_string()},
                     {"target_topic_id", position.target_id.to_string()}};
   if (position.replaces) fields.push_back({"replaces", true});
+  if (position.target_end >= 0) fields.push_back({"target_end", position.target_end});
+  if (!position.foreign.empty()) fields.push_back({"foreign_offsets", encode(position.foreign)});
   return object(std::move(fields));
 }
 
@@ -92,9 +117,13 @@ SourcePosition decode_source_position(const Value& offset) {
   const std::int64_t epoch = integer_at(offset, "leader_epoch").value_or(-1);
   // For Java, -1 means that there is no offset. With a topic ID it is the position before offset 0.
   if (last < (offset.find("topic_id") == nullptr ? 0 : -1) || last > kMaxOffset) return {};
-  return {last + 1, epoch >= 0 && epoch <= INT32_MAX ? static_cast<std::int32_t>(epoch) : -1,
+  return {last + 1,
+          epoch >= 0 && epoch <= INT32_MAX ? static_cast<std::int32_t>(epoch) : -1,
           Uuid::parse(offset.text_at("topic_id")).value_or(Uuid{}),
-          Uuid::parse(offset.text_at("target_topic_id")).value_or(Uuid{}), offset.find("replaces") != nullptr};
+          Uuid::parse(offset.text_at("target_topic_id")).value_or(Uuid{}),
+          offset.find("replaces") != nullptr,
+          integer_at(offset, "target_end").value_or(-1),
+          decode_foreign_range(offset.text_at("foreign_offsets"))};
 }
 
 KeyAndValue encode_heartbeat(std::string_view source, std::string_view target, std::int64_t time_ms) {

@@ -25,6 +25,11 @@ namespace dohle::connect::mirror {
 inline constexpr std::string_view kRunLengthHeader = "dohle.run.length";      // in decimal
 inline constexpr std::string_view kTargetIdHeader = "dohle.target.topic.id";  // of the copy that the run is in
 inline constexpr std::string_view kReplacesHeader = "dohle.run.replaces";     // without a value; see OffsetRun
+inline constexpr std::string_view kForeignHeader = "dohle.foreign.offsets";   // a ForeignRange; empty for none
+
+// "FIRST-END". Anything else is decoded as an empty range.
+[[nodiscard]] std::string encode(const ForeignRange& range);
+[[nodiscard]] ForeignRange decode_foreign_range(std::string_view text);
 
 struct KeyAndValue {
   std::string key;
@@ -57,12 +62,24 @@ struct SourcePosition {
   std::int32_t leader_epoch = -1;  // of the record before it
   Uuid source_id = {};             // zero if it is not known
   Uuid target_id = {};
-  bool replaces = false;  // of the run that the next record begins
+  bool replaces = false;         // of the run that the next record begins
+  std::int64_t target_end = -1;  // the target offset after the last record that was copied; -1 if it is not known
+  ForeignRange foreign = {};
 };
 [[nodiscard]] Value encode(const SourcePosition& position);
 [[nodiscard]] SourcePosition decode_source_position(const Value& offset);
 // An integer field of a stored offset.
 [[nodiscard]] std::optional<std::int64_t> integer_at(const Value& offset, std::string_view key);
+
+// A warning about lost records. It is stored as a source offset, until a tombstone acknowledges it.
+struct StoredWarning {
+  std::string topic;  // on the source
+  std::string text;
+  friend auto operator<=>(const StoredWarning&, const StoredWarning&) = default;
+};
+// Its source partition.
+[[nodiscard]] Value encode(const StoredWarning& warning, std::string_view cluster);
+[[nodiscard]] std::optional<StoredWarning> decode_warning(const Value& partition);
 
 [[nodiscard]] KeyAndValue encode_heartbeat(std::string_view source, std::string_view target, std::int64_t time_ms);
 

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_source_task.h"
+#include "connectors/mirror/verifying/foreign_records.h"
 
 namespace dohle::connect::mirror {
 namespace {
@@ -71,6 +73,7 @@ Result<> MirrorSourceTask::connect() {
   topic_sync_.emplace(config, policy_, source_.emplace(*source), target_.emplace(*target));
   // No topic is written to by its own clients while it is a mirror topic, so there can be no loop.
   if (config.flag("duplicate.check.enabled") && !keeps_offsets_) DOHLE_TRY(connect_duplicate_check());
+  load_warnings();
   runtime::spawn(maintain(gate_.enter()));
   return {};
 }
@@ -100,15 +103,17 @@ DuplicateCheck::History MirrorSourceTask::history_of(const std::string& name, co
   return history;
 }
 
-// No record is sent until the marks have been read back, so that a restart does not take its own copies for originals.
-// The runtime writes offsets asynchronously, and does not repeat a write that has failed.
-Task<std::vector<SourceRecord>> MirrorSourceTask::store_check_marks() {
+// No record is sent until the marks of the duplicate check and the warnings have been read back, so that a restart
+// neither takes its own copies for originals nor forgets a loss. The runtime writes offsets asynchronously, and does
+// not repeat a write that has failed.
+Task<std::vector<SourceRecord>> MirrorSourceTask::store_marks() {
   co_await runtime::sleep_for(std::chrono::milliseconds(10));
   for (auto first = unmarked_.begin(); first != unmarked_.end(); first = unmarked_.erase(first)) {
     if (history_of(first->first, first->second) != DuplicateCheck::History::kCopied) break;
   }
+  std::erase_if(unstored_warnings_, [this](const StoredWarning& warning) { return is_stored(warning); });
   std::vector<SourceRecord> records;
-  if (unmarked_.empty()) {
+  if (!has_unstored_marks()) {
     mark_write_.make_due();
     mark_attempts_ = 0;
   } else if (mark_write_.is_due(now_ms())) {
@@ -116,6 +121,8 @@ Task<std::vector<SourceRecord>> MirrorSourceTask::store_check_marks() {
     ++mark_attempts_;
     for (const auto& [name, topic] : unmarked_)
       records.push_back({check_mark(name), encode(SourcePosition{.next = 0, .source_id = topic.id}), {}});
+    for (const StoredWarning& warning : unstored_warnings_)
+      records.push_back({encode(warning, policy_.source()), object({{"time_ms", context_.clock.wall_ms()}}), {}});
     in_flight_.push_back({.records = std::vector<PolledRecord>(records.size()), .sent_ms = now_ms()});
   }
   co_return records;
@@ -130,12 +137,28 @@ void MirrorSourceTask::log_active_topics() {
     log::warn("mirror", "Records are still arriving in {}", names);
 }
 
-void MirrorSourceTask::warn(std::string text) {
-  constexpr std::size_t kMaxWarnings = 10;
-  if (!warnings_.empty() && warnings_.back() == text) return;
-  log::warn("mirror", "{}", text);
-  if (warnings_.size() == kMaxWarnings) warnings_.pop_front();
-  warnings_.push_back(std::move(text));
+void MirrorSourceTask::warn(const std::string& topic, std::string text) {
+  constexpr std::ptrdiff_t kMaxWarningsPerTopic = 20;
+  if (std::exchange(last_warning_, text) != text) log::warn("mirror", "{}", text);
+  const auto first = warnings_.lower_bound({topic, ""});
+  const auto last = std::find_if(first, warnings_.end(), [&topic](const auto& one) { return one.topic != topic; });
+  if (!warnings_.contains({topic, text}) && std::distance(first, last) >= kMaxWarningsPerTopic)
+    text = fmt::format("The topic {} has had more losses, which only the log lists", topic);
+  const auto [warning, is_new] = warnings_.insert({topic, std::move(text)});
+  if (!is_new) return;
+  unstored_warnings_.insert(*warning);
+  mark_write_.make_due();
+  mark_attempts_ = 0;
+}
+
+void MirrorSourceTask::load_warnings() {
+  for (const auto& [key, value] : context_.stored_offsets()) {
+    auto warning = decode_warning(key);
+    if (!warning || !policy_.copies_topic(warning->topic)) continue;
+    if (task_of(warning->topic, 0, context_.tasks) != context_.task) continue;
+    log::warn("mirror", "Not acknowledged: {}", warning->text);
+    warnings_.insert(std::move(*warning));
+  }
 }
 
 Task<Unit> MirrorSourceTask::close() {
@@ -159,6 +182,7 @@ Task<void> MirrorSourceTask::maintain(runtime::Gate::Pass pass) {
     // The copy may have been deleted.
     if (awaits_acknowledgements()) discovery_.make_due();
     Result<> outcome = discovery_.is_due(clients_.now_ms()) ? co_await discover() : Result<>();
+    if (const auto inspected = co_await inspect_copies(); outcome) outcome = inspected;
     if (const auto found = co_await find_start_offsets(); outcome) outcome = found;
     if (const auto validated = co_await validate_positions(); outcome) outcome = validated;
     if (forwarder_) co_await restart_halted();
@@ -168,6 +192,7 @@ Task<void> MirrorSourceTask::maintain(runtime::Gate::Pass pass) {
     if (syncs_ && keeps_offsets_) write_identity_syncs();
     if (syncs_) syncs_->write_pending();
     log_active_topics();
+    std::erase_if(warnings_, [this](const auto& one) { return !unstored_warnings_.contains(one) && !is_stored(one); });
     std::string trouble = std::exchange(read_error_, {});
     if (trouble.empty() && syncs_) trouble = syncs_->error();
     if (!outcome) trouble = outcome.error().message;
@@ -195,9 +220,8 @@ Task<Result<>> MirrorSourceTask::discover() {
   if (duplicate_check_) {
     DOHLE_CO_ASSIGN(verdict, co_await duplicate_check_->filter(topics));
   }
-  if (!verdict.interrupted.empty())
-    warn(fmt::format("{} may have duplicates, because another mirror has run in the other direction",
-                     abbreviated_list(verdict.interrupted)));
+  for (const std::string& name : verdict.interrupted)
+    warn(name, name + " may have duplicates, because another mirror has run in the other direction");
   for (const std::string& name : verdict.passed) unmarked_[name] = topics.at(name);
   const TopicSync::Topics listed = topics;
   Result<> created = co_await topic_sync_->create_missing(topics);
@@ -222,9 +246,24 @@ Task<Result<>> MirrorSourceTask::discover() {
   topic_warning_ =
       unmatched ? fmt::format("{} matches no topic that can be copied from {}", *unmatched, policy_.source()) : "";
   if (has_router_) topic_warning_ = "A transform renames topics; group offsets are not translated for the new names";
+  if (context_.task == 0) note_omitted_topics();
   // Only a discovery starts a deferred topic.
   if (created && verdict.outcome && verdict.deferred.empty()) discovery_.done(clients_.now_ms());
   co_return created ? verdict.outcome : created;
+}
+
+void MirrorSourceTask::note_omitted_topics() {
+  const auto is_on_target = [this](std::string_view name) {
+    return target_->cluster().metadata().topic(name) != nullptr;
+  };
+  std::vector<std::string> omissions;
+  for (const auto& [name, topic] : source_->cluster().metadata().topics) {
+    const auto omission = topics_.contains(name) ? std::nullopt : policy_.omission(name, is_on_target);
+    if (!omission) continue;
+    if (logged_omissions_.insert(name).second) log::warn("mirror", "{}", omission->text);
+    if (!omission->is_internal) omissions.push_back(omission->text);
+  }
+  omission_warning_ = first_of(omissions, "topics");
 }
 
 // A failure is logged, and holds up nothing.
@@ -282,13 +321,20 @@ void MirrorSourceTask::assign(const TopicSync::Topics& topics) {
 void MirrorSourceTask::resume(CopiedPartition& partition, const SourcePosition& previous, bool was_assigned) {
   SourcePosition& position = partition.position;
   const client::OffsetReset reset = configured_.auto_offset_reset;
+  const std::string& topic = partition.source.topic;
+  partition.has_history =
+      (previous.next >= 0 || previous.replaces) && !is_other_topic(previous.target_id, position.target_id);
+  if (syncs_ && !keeps_offsets_ && !has_router_) {
+    position.target_end = partition.has_history ? previous.target_end : 0;
+    if (partition.has_history) add_foreign(partition, previous.foreign);
+  }
   if (is_other_topic(previous.source_id, position.source_id)) {
-    warn(fmt::format("The topic {} was re-created on {}; copying it from its beginning", partition.source.topic,
-                     policy_.source()));
+    warn(topic,
+         fmt::format("The topic {} was re-created on {}; copying it from its beginning", topic, policy_.source()));
     position.replaces = true;
   } else if (is_other_topic(previous.target_id, position.target_id)) {
-    warn(fmt::format("The copy {} was deleted on {}; copying it again from its beginning", partition.remote_topic,
-                     policy_.target()));
+    warn(topic, fmt::format("The copy {} was deleted on {}; copying it again from its beginning",
+                            partition.remote_topic, policy_.target()));
   } else if (previous.next >= 0) {
     position.next = previous.next;
     position.leader_epoch = previous.leader_epoch;
@@ -304,8 +350,56 @@ void MirrorSourceTask::resume(CopiedPartition& partition, const SourcePosition& 
     partition.forwarding.next = position.next;
     return halt(partition, now_ms());
   }
-  if (partition.is_paused) return consumer_->pause({partition.source});
+  partition.awaits_inspection = position.target_end >= 0;
+  if (partition.is_paused || partition.awaits_inspection) return consumer_->pause({partition.source});
   seek(partition);
+}
+
+void MirrorSourceTask::add_foreign(CopiedPartition& partition, const ForeignRange& range) {
+  partition.position.foreign.add(range);
+  syncs_->set_foreign(partition.source, partition.position.foreign);
+}
+
+// Finds the records that other producers have written to the copies before this task began.
+Task<Result<>> MirrorSourceTask::inspect_copies() {
+  std::vector<TopicPartition> keys;
+  std::vector<TopicPartition> copies;
+  for (const auto& [key, partition] : partitions_) {
+    if (!partition.is_assigned || !partition.awaits_inspection) continue;
+    keys.push_back(key);
+    copies.push_back({partition.remote_topic, key.partition});
+  }
+  if (keys.empty()) co_return Result<>{};
+  const auto written = co_await list_log_bounds(*target_, copies, client::IsolationLevel::kReadCommitted);
+  const auto originals = co_await list_log_bounds(*source_, keys, configured_.isolation_level);
+  Result<> outcome;
+  for (std::size_t at = 0; at < keys.size() && !stop_.stopped(); ++at) {
+    CopiedPartition& partition = partitions_.at(keys[at]);
+    SourcePosition& position = partition.position;
+    const auto& copy = written.at(copies[at]);
+    const auto& original = originals.at(keys[at]);
+    client::Answer<ForeignRange> foreign;
+    if (!copy || !original) {
+      foreign = std::unexpected(copy ? original.error() : copy.error());
+    } else if (!partition.has_history || (!position.replaces && original->start <= position.next)) {
+      // Otherwise the source has lost the records that the mirror may have written last.
+      const LogRange source{source_->cluster(), keys[at], std::max(position.next, original->start), original->end};
+      const LogRange target{target_->cluster(), copies[at], std::max(position.target_end, copy->start), copy->end};
+      foreign = co_await find_foreign_records(source, target, configured_.isolation_level, partition.has_history);
+    }
+    if (!foreign) {
+      discovery_.make_due();
+      outcome = failed_to(fmt::format("compare the end of {}-{} with its source", copies[at].topic, keys[at].partition),
+                          foreign.error());
+      continue;
+    }
+    add_foreign(partition, *foreign);
+    // The worker reports the offsets of single records too late for the stored position.
+    position.target_end = forwarder_ ? copy->end : -1;
+    partition.awaits_inspection = false;
+    if (!partition.is_paused) seek(partition);
+  }
+  co_return outcome;
 }
 
 void MirrorSourceTask::seek(CopiedPartition& partition) {
@@ -328,8 +422,7 @@ void MirrorSourceTask::seek(CopiedPartition& partition) {
 Task<Result<>> MirrorSourceTask::find_start_offsets() {
   std::map<TopicPartition, std::int64_t> wanted;
   for (const auto& [key, partition] : partitions_) {
-    if (partition.is_assigned && partition.is_paused && partition.position.next < 0)
-      wanted[key] = client::kLatestTimestamp;
+    if (partition.awaits_position() && partition.position.next < 0) wanted[key] = client::kLatestTimestamp;
   }
   if (wanted.empty()) co_return Result<>{};
   auto starts = co_await source_->list_offsets(wanted, configured_.isolation_level);
@@ -359,8 +452,7 @@ Task<Result<>> MirrorSourceTask::find_start_offsets() {
 Task<Result<>> MirrorSourceTask::validate_positions() {
   std::map<TopicPartition, std::int32_t> epochs;
   for (const auto& [key, partition] : partitions_) {
-    if (partition.is_assigned && partition.is_paused && partition.position.next >= 0)
-      epochs[key] = partition.position.leader_epoch;
+    if (partition.awaits_position() && partition.position.next >= 0) epochs[key] = partition.position.leader_epoch;
   }
   Result<> outcome;
   for (const auto& [key, end] : co_await find_epoch_ends(*source_, std::move(epochs))) {
@@ -387,6 +479,7 @@ void MirrorSourceTask::follow_consumer() {
   if (taken_ < fetched_.size()) return;
   for (const auto& [key, reached] : consumer_->positions()) {
     CopiedPartition& partition = partitions_.at(key);
+    if (partition.awaits_inspection) continue;
     if (!partition.is_assigned || partition.is_paused || reached.offset <= partition.position.next) continue;
     advance(partition, reached.offset);
     partition.position.leader_epoch = reached.leader_epoch;
@@ -396,7 +489,8 @@ void MirrorSourceTask::follow_consumer() {
 }
 
 void MirrorSourceTask::warn_of_deletion(CopiedPartition& partition, std::int64_t first, std::int64_t end) {
-  warn(fmt::format("Offsets {} to {} of {}-{} were deleted on {} before they were copied", first, end - 1,
+  warn(partition.source.topic,
+       fmt::format("Offsets {} to {} of {}-{} were deleted on {} before they were copied", first, end - 1,
                    partition.source.topic, partition.source.partition, policy_.source()));
 }
 
@@ -470,14 +564,17 @@ SourceHealth MirrorSourceTask::health() const {
   const auto add = [&health](const std::string& warning) {
     if (!warning.empty()) health.warning += (health.warning.empty() ? "" : ". ") + warning;
   };
-  std::ranges::for_each(warnings_, add);
-  for (const std::string* warning : {&config_warning_, &acl_warning_, &topic_warning_, &share_warning_}) add(*warning);
+  constexpr std::size_t kMaxShownWarnings = 10;
+  for (const StoredWarning& warning : warnings_ | std::views::take(kMaxShownWarnings)) add(warning.text);
+  if (warnings_.size() > kMaxShownWarnings) add(fmt::format("{} more warnings", warnings_.size() - kMaxShownWarnings));
+  for (const auto* text : {&config_warning_, &acl_warning_, &topic_warning_, &omission_warning_, &share_warning_})
+    add(*text);
   if (health.trouble.empty() && awaits_acknowledgements()) {
     health.trouble = fmt::format("{} has not acknowledged the records that were sent to it", policy_.target());
     if (forwarder_) health.trouble += ": " + forwarder_->stall(kStallMs).value_or("");
   }
   if (health.trouble.empty() && mark_attempts_ > 1)
-    health.trouble = "The mirror's offsets topic has not stored the result of the duplicate check";
+    health.trouble = "The mirror's offsets topic has not stored a warning or the result of the duplicate check";
   if (!health.lag) return health;
   if (health.trouble.empty() && now_ms() - measured_ms_ > kStallMs)
     health.trouble = "The lag is out of date, because a cluster has not responded";
@@ -507,10 +604,10 @@ CopiedPartition* MirrorSourceTask::current_partition(const TopicPartition& key) 
 void MirrorSourceTask::advance(CopiedPartition& partition, std::int64_t offset) {
   const std::int64_t expected = std::exchange(partition.position.next, offset);
   if (expected > offset) {
-    warn(
-        fmt::format("{}-{} was truncated on {} below offset {}; copying continues at {}, and the target keeps the "
-                    "records that the source lost",
-                    partition.source.topic, partition.source.partition, policy_.source(), expected, offset));
+    warn(partition.source.topic,
+         fmt::format("{}-{} was truncated on {} below offset {}; copying continues at {}, and the target keeps the "
+                     "records that the source lost",
+                     partition.source.topic, partition.source.partition, policy_.source(), expected, offset));
     partition.position.replaces = true;
   } else if (expected >= 0 && offset - expected > partition.gap_to - partition.gap_from) {
     partition.gap_from = expected;

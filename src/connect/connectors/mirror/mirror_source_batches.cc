@@ -37,12 +37,6 @@ PropertyMap forwarder_properties(const Config& config) {
   return properties;
 }
 
-// The first of several problems, with the number of the others.
-std::string first_of(const std::vector<std::string>& problems, std::string_view what) {
-  if (problems.size() <= 1) return problems.empty() ? "" : problems.front();
-  return fmt::format("{} (and {} more {})", problems.front(), problems.size() - 1, what);
-}
-
 }  // namespace
 
 Result<> MirrorSourceTask::connect_forwarder() {
@@ -73,14 +67,14 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read_batches(
       read_error_ = failure.error().message;
     }
   }
-  if (!unmarked_.empty()) co_return co_await store_check_marks();
+  if (has_unstored_marks()) co_return co_await store_marks();
   for (client::FetchedBatches& fetched : std::exchange(batches_, {})) forward(std::move(fetched));
   forwarder_->send_due();
   co_return take_forwarded();
 }
 
 runtime::Task<std::vector<SourceRecord>> MirrorSourceTask::drain_batches() {
-  if (!forwarder_ || !unmarked_.empty()) co_return std::vector<SourceRecord>();
+  if (!forwarder_ || has_unstored_marks()) co_return std::vector<SourceRecord>();
   stop_.stop();
   forwarder_->send_nothing_new();
   for (const std::int64_t deadline_ms = now_ms() + kDrainMs; forwarder_->has_requests() && now_ms() < deadline_ms;) {
@@ -91,6 +85,7 @@ runtime::Task<std::vector<SourceRecord>> MirrorSourceTask::drain_batches() {
 
 std::vector<SourceRecord> MirrorSourceTask::take_forwarded() {
   std::vector<SourceRecord> records;
+  if (has_unstored_marks()) return records;
   for (const TopicPartition& key : std::exchange(unstored_, {})) {
     CopiedPartition& partition = partitions_.at(key);
     ForwardingState& state = partition.forwarding;
@@ -169,7 +164,7 @@ void MirrorSourceTask::forward(client::FetchedBatches fetched) {
 
 // The reader also moves without a batch: to the log start offset, and back after a truncation.
 void MirrorSourceTask::follow_reader() {
-  if (!batches_.empty() || !unmarked_.empty() || stop_.stopped()) return;
+  if (!batches_.empty() || has_unstored_marks() || stop_.stopped()) return;
   ++fetches_;
   for (const auto& [key, reached] : consumer_->positions()) {
     if (reached.offset == partitions_.at(key).position.next) continue;
@@ -181,6 +176,11 @@ void MirrorSourceTask::follow_reader() {
 void MirrorSourceTask::on_forwarded(const TopicPartition& key, const OutgoingBatch& batch, std::int64_t base_offset) {
   CopiedPartition& partition = partitions_.at(key);
   ForwardingState& state = partition.forwarding;
+  if (syncs_ && !keeps_offsets_ && batch.records > 0) {
+    const std::int64_t expected = std::exchange(partition.position.target_end, base_offset + batch.records);
+    if (base_offset < 0) partition.position.target_end = -1;
+    if (expected >= 0 && !batch.may_be_repeated) add_foreign(partition, {expected, base_offset});
+  }
   std::int64_t downstream = base_offset;
   for (const CopiedRange& range : batch.ranges) {
     bool replaces = std::exchange(state.replaces, false) || range.first < state.next;
@@ -211,6 +211,8 @@ void MirrorSourceTask::on_dropped(const TopicPartition& key, const std::string& 
                                                  key.partition, partition.position.next, rejection);
     discovery_.make_due();
   } else if (!keeps_offsets_ && partition.is_assigned) {
+    // A dropped batch may have been written.
+    partition.position.target_end = -1;
     seek(partition);
   }
 }
@@ -253,6 +255,11 @@ runtime::Task<void> MirrorSourceTask::resume_at_end_of_copies(std::map<TopicPart
     if (!point) {
       state.retry_ms = now_ms() + kHaltMs;
       continue;
+    }
+    if (point->has_own_records) {
+      warn(key.topic, fmt::format("{}-{} has records before offset {} on the target that the source lacks. They are "
+                                  "kept, but groups are moved past them",
+                                  key.topic, key.partition, point->offset));
     }
     state.expects_log_start = point->is_copy_empty && partition.position.next < 0;
     partition.position.next = point->offset;

@@ -71,7 +71,7 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
     co_return records;
   }
   DOHLE_CO_TRY(co_await fetch(in_flight_.empty() ? 200 : 10));
-  if (!unmarked_.empty()) co_return co_await store_check_marks();
+  if (has_unstored_marks()) co_return co_await store_marks();
   PollInFlight poll{.records = {}, .sent_ms = now_ms()};
   // Before the records, whose offsets are later.
   for (const TopicPartition& key : std::exchange(unstored_, {})) {

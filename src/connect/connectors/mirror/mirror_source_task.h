@@ -49,7 +49,10 @@ struct CopiedPartition {
   SourcePosition position;  // after the last record that was polled
   RunTracker* tracker = nullptr;
   bool is_assigned = false;
-  bool is_paused = false;     // until its position has been found or validated
+  bool is_paused = false;  // until its position has been found or validated
+  // It is also paused until the records that its copy has from position.target_end on have been inspected.
+  bool awaits_inspection = false;
+  bool has_history = false;   // records have been copied into this copy before
   bool rereads_last = false;  // the consumer starts one record early, to learn its leader epoch
   std::int64_t last_timestamp_ms = -1;
   // The largest jump in offsets since the log start offset was last compared with it.
@@ -60,6 +63,8 @@ struct CopiedPartition {
   std::int64_t measured_end = INT64_MAX;
   std::int64_t progressed_ms = 0;  // when it last advanced, or had no lag
   ForwardingState forwarding = {};
+
+  [[nodiscard]] bool awaits_position() const { return is_assigned && is_paused && !awaits_inspection; }
 };
 
 struct PolledRecord {
@@ -108,7 +113,8 @@ class MirrorSourceTask final : public SourceTask {
   Result<> connect();
   Result<> connect_duplicate_check();
   [[nodiscard]] DuplicateCheck::History history_of(const std::string& name, const TopicSync::Topic& topic) const;
-  runtime::Task<std::vector<SourceRecord>> store_check_marks();
+  runtime::Task<std::vector<SourceRecord>> store_marks();
+  [[nodiscard]] bool has_unstored_marks() const { return !unmarked_.empty() || !unstored_warnings_.empty(); }
   void log_active_topics();
   runtime::Task<runtime::Unit> close();
   runtime::Task<void> maintain(runtime::Gate::Pass pass);
@@ -116,6 +122,9 @@ class MirrorSourceTask final : public SourceTask {
   runtime::Task<void> copy_metadata();
   void assign(const TopicSync::Topics& topics);
   void resume(CopiedPartition& partition, const SourcePosition& previous, bool was_assigned);
+  void note_omitted_topics();
+  runtime::Task<Result<>> inspect_copies();
+  void add_foreign(CopiedPartition& partition, const ForeignRange& range);
   runtime::Task<Result<>> find_start_offsets();
   runtime::Task<Result<>> validate_positions();
   void seek(CopiedPartition& partition);
@@ -142,7 +151,12 @@ class MirrorSourceTask final : public SourceTask {
   [[nodiscard]] Value check_mark(const std::string& topic) const {
     return object({{"checked_topic", topic}, {"cluster", policy_.source()}});
   }
-  void warn(std::string text);
+  // Reports a loss until the operator acknowledges it. No position is stored before the warning.
+  void warn(const std::string& topic, std::string text);
+  void load_warnings();
+  [[nodiscard]] bool is_stored(const StoredWarning& warning) const {
+    return !context_.stored_offset(encode(warning, policy_.source())).is_null();
+  }
   void warn_of_deletion(CopiedPartition& partition, std::int64_t first, std::int64_t end);
 
   // mirror_source_batches.cc
@@ -212,12 +226,16 @@ class MirrorSourceTask final : public SourceTask {
   std::string logged_active_topics_;
   SourceHealth measured_;
   std::int64_t measured_ms_ = 0;
-  std::string read_error_;            // since the last maintenance
-  std::deque<std::string> warnings_;  // the latest ones about records; they stay
+  std::string read_error_;  // since the last maintenance
+  std::set<StoredWarning> warnings_;
+  std::set<StoredWarning> unstored_warnings_;  // those of them that have not been read back
+  std::string last_warning_;
+  std::set<std::string> logged_omissions_;
   // These last as long as their cause.
   std::string config_warning_;
   std::string acl_warning_;
   std::string topic_warning_;
+  std::string omission_warning_;
   std::string share_warning_;
   runtime::StopSource stop_;
   runtime::Gate gate_;

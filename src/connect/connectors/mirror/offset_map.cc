@@ -5,6 +5,16 @@
 
 namespace dohle::connect::mirror {
 
+void ForeignRange::add(const ForeignRange& more) {
+  if (more.empty()) return;
+  *this = empty() ? more : ForeignRange{std::min(first, more.first), std::max(end, more.end)};
+}
+
+std::int64_t ForeignRange::limit(std::int64_t position, std::int64_t wanted, std::int64_t log_start) const {
+  const std::int64_t first_unread = std::max({first, position, log_start});
+  return first_unread < end ? std::min(wanted, first_unread) : wanted;
+}
+
 std::optional<OffsetRun> RunTracker::add(std::int64_t upstream, std::int64_t downstream, bool replaces) {
   const bool continues = run_ && !replaces && upstream == run_->upstream + 1 && downstream == run_->downstream + 1;
   const auto ended = continues ? std::nullopt : take_sync(1);

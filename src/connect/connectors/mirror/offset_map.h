@@ -23,6 +23,18 @@ struct OffsetRun {
   friend bool operator==(const OffsetRun&, const OffsetRun&) = default;
 };
 
+// The target offsets from the first to the last record of a copy that another producer has written.
+struct ForeignRange {
+  std::int64_t first = 0;
+  std::int64_t end = 0;
+
+  [[nodiscard]] bool empty() const { return first >= end; }
+  void add(const ForeignRange& more);
+  // How far a group at `position` (-1 for none) may be moved towards `wanted` without passing one of these records.
+  [[nodiscard]] std::int64_t limit(std::int64_t position, std::int64_t wanted, std::int64_t log_start) const;
+  friend bool operator==(const ForeignRange&, const ForeignRange&) = default;
+};
+
 // On the side that copies.
 class RunTracker {
  public:

@@ -100,5 +100,22 @@ TEST(OffsetMapTest, TranslatesExactlyAfterTheSourceIsTruncated) {
   EXPECT_EQ(map.translate(50), 110);
 }
 
+TEST(ForeignRangeTest, AGroupPassesNoRetainedRecordOfTheRange) {
+  ForeignRange range;
+  EXPECT_EQ(range.limit(-1, 9, 0), 9);
+  range.add({6, 7});
+  range.add({3, 4});
+  for (std::int64_t log_start = 0; log_start < 10; ++log_start) {
+    for (std::int64_t position = -1; position < 10; ++position) {
+      for (std::int64_t wanted = log_start; wanted < 10; ++wanted) {
+        const std::int64_t moved = range.limit(position, wanted, log_start);
+        const std::int64_t from = std::max(position, log_start);
+        for (const std::int64_t foreign : {3, 6}) EXPECT_FALSE(from <= foreign && foreign < moved);
+        if (from > 6 || wanted <= 3) EXPECT_EQ(moved, wanted);
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace dohle::connect::mirror

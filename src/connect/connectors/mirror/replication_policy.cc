@@ -1,6 +1,7 @@
 #include "connectors/mirror/replication_policy.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,16 +9,32 @@
 namespace dohle::connect::mirror {
 namespace {
 
-bool matches_any(const std::vector<JavaRegex>& patterns, std::string_view text) {
-  return std::ranges::any_of(patterns, [&](const JavaRegex& pattern) { return pattern.matches_name(text); });
+Result<bool> matches_any(const std::vector<JavaRegex>& patterns, std::string_view name) {
+  for (const JavaRegex& pattern : patterns) {
+    const Result<bool> matches = pattern.matches(name);
+    if (!matches || *matches) return matches;
+  }
+  return false;
 }
+
+Result<bool> passes_filters(const std::vector<JavaRegex>& included, const std::vector<JavaRegex>& excluded,
+                            std::string_view kind, std::string_view name) {
+  const Result<bool> is_included = matches_any(included, name);
+  if (is_included && !*is_included) return false;
+  const Result<bool> is_excluded = matches_any(excluded, name);
+  if (is_excluded && (*is_excluded || is_included)) return !*is_excluded;
+  return fail(Errc::kMalformed, fmt::format("The {} {} is not copied, because a filter fails on its name: {}", kind,
+                                            name, (is_included ? is_excluded : is_included).error().message));
+}
+
+bool has_internal_prefix(std::string_view topic) { return topic.starts_with("__") || topic.starts_with('.'); }
 
 std::optional<std::string> first_unmatched(const std::vector<JavaRegex>& patterns,
                                            const std::vector<std::string>& texts,
                                            const std::vector<std::string>& names) {
   for (std::size_t at = 0; at < patterns.size(); ++at) {
-    if (std::ranges::none_of(names, [&](const std::string& name) { return patterns[at].matches_name(name); }))
-      return texts[at];
+    const auto matches = [&](const std::string& name) { return patterns[at].matches(name).value_or(false); };
+    if (std::ranges::none_of(names, matches)) return texts[at];
   }
   return std::nullopt;
 }
@@ -67,28 +84,56 @@ std::string ReplicationPolicy::remote_topic(std::string_view topic) const {
   return has_prefix(topic) ? fmt::format("{}{}{}", source_, separator_, topic) : std::string(topic);
 }
 
-bool ReplicationPolicy::is_internal(std::string_view topic) const {
+bool ReplicationPolicy::is_mirror_maker_topic(std::string_view topic) const {
   const std::string suffix = internal_separator_ + "internal";
-  return topic.starts_with("__") || topic.starts_with('.') || (topic.starts_with("mm2") && topic.ends_with(suffix)) ||
+  return (topic.starts_with("mm2") && topic.ends_with(suffix)) ||
          topic.ends_with(internal_separator_ + "checkpoints" + suffix);
 }
 
-bool ReplicationPolicy::copies_topic(std::string_view topic) const {
-  std::string_view original = topic;
-  while (has_prefix(topic) && !separator_.empty() && original.contains(separator_)) {
-    const std::string_view cluster = original.substr(0, original.find(separator_));
-    if (cluster == target_ || (cluster == source_ && !is_identity_)) return false;
-    original.remove_prefix(cluster.size() + separator_.size());
+std::pair<std::string_view, std::string_view> ReplicationPolicy::find_loop(std::string_view topic) const {
+  std::string_view rest = topic;
+  while (has_prefix(topic) && !separator_.empty() && rest.contains(separator_)) {
+    const std::string_view cluster = rest.substr(0, rest.find(separator_));
+    rest.remove_prefix(cluster.size() + separator_.size());
+    if (cluster == target_ || (cluster == source_ && !is_identity_)) return {cluster, rest};
   }
-  const bool is_chosen = matches_any(topics_, topic) && !matches_any(excluded_topics_, topic);
-  return (is_chosen || (copies_heartbeats_ && original == kHeartbeatsTopic)) && !is_internal(topic);
+  return {{}, rest};
 }
 
-bool ReplicationPolicy::copies_group(std::string_view group) const {
-  return matches_any(groups_, group) && !matches_any(excluded_groups_, group);
+bool ReplicationPolicy::copies_topic(std::string_view topic) const {
+  const auto [alias, original] = find_loop(topic);
+  if (!alias.empty() || has_internal_prefix(topic) || is_mirror_maker_topic(topic)) return false;
+  return (copies_heartbeats_ && original == kHeartbeatsTopic) ||
+         passes_filters(topics_, excluded_topics_, "topic", topic).value_or(false);
 }
 
-bool ReplicationPolicy::copies_config(std::string_view name) const { return !matches_any(excluded_configs_, name); }
+std::optional<ReplicationPolicy::Omission> ReplicationPolicy::omission(
+    std::string_view topic, const std::function<bool(std::string_view)>& is_on_target) const {
+  constexpr std::array<std::string_view, 4> kKafkaTopics{"__consumer_offsets", "__transaction_state",
+                                                         "__share_group_state", "__remote_log_metadata"};
+  if (is_mirror_maker_topic(topic) || std::ranges::count(kKafkaTopics, topic) > 0) return std::nullopt;
+  const Result<bool> is_selected = passes_filters(topics_, excluded_topics_, "topic", topic);
+  if (!is_selected) return Omission{is_selected.error().message};
+  if (!*is_selected) return std::nullopt;
+  if (has_internal_prefix(topic)) {
+    return Omission{fmt::format("The topic {} is not copied, because it has the name of an internal one", topic), true};
+  }
+  const auto [alias, original] = find_loop(topic);
+  if (alias.empty() || topic.ends_with(kHeartbeatsTopic)) return std::nullopt;
+  if (alias == target_ && is_on_target(original)) return std::nullopt;
+  return Omission{fmt::format(
+      "The topic {} is not copied, because its name marks it as a copy from {}; choose another alias or separator",
+      topic, alias)};
+}
+
+Result<bool> ReplicationPolicy::selects_group(std::string_view group) const {
+  return passes_filters(groups_, excluded_groups_, "group", group);
+}
+
+// Names of settings are short, and not chosen by users.
+bool ReplicationPolicy::copies_config(std::string_view name) const {
+  return std::ranges::none_of(excluded_configs_, [name](const JavaRegex& one) { return one.matches_name(name); });
+}
 
 std::optional<std::string> ReplicationPolicy::unmatched_topic_pattern(const std::vector<std::string>& names) const {
   return first_unmatched(topics_, topic_texts_, names);

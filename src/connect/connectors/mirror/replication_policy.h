@@ -1,9 +1,11 @@
 // ReplicationPolicy: what one flow of MirrorMaker copies, and under which names. No I/O.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/java_regex.h>
@@ -24,7 +26,17 @@ class ReplicationPolicy {
   [[nodiscard]] std::string remote_topic(std::string_view topic) const;
   // False for internal topics, and for those that have already passed through one of the two clusters.
   [[nodiscard]] bool copies_topic(std::string_view topic) const;
-  [[nodiscard]] bool copies_group(std::string_view group) const;
+  // Fails if a pattern exceeds the limits of JavaRegex on that name, which is then not copied.
+  [[nodiscard]] Result<bool> selects_group(std::string_view group) const;
+  [[nodiscard]] bool copies_group(std::string_view group) const { return selects_group(group).value_or(false); }
+  struct Omission {
+    std::string text;  // a sentence
+    bool is_internal = false;
+  };
+  // Why a topic is not copied, unless the filters exclude it, it belongs to Kafka or MirrorMaker, or it is a copy of a
+  // topic of the target.
+  [[nodiscard]] std::optional<Omission> omission(std::string_view topic,
+                                                 const std::function<bool(std::string_view)>& is_on_target) const;
   [[nodiscard]] bool copies_config(std::string_view name) const;
   // The first entry of `topics` that matches none of these names.
   [[nodiscard]] std::optional<std::string> unmatched_topic_pattern(const std::vector<std::string>& names) const;
@@ -36,7 +48,10 @@ class ReplicationPolicy {
  private:
   using Patterns = std::vector<JavaRegex>;
   [[nodiscard]] bool has_prefix(std::string_view topic) const;
-  [[nodiscard]] bool is_internal(std::string_view topic) const;
+  [[nodiscard]] bool is_mirror_maker_topic(std::string_view topic) const;
+  // The alias of either cluster that the topic's name has as a prefix, and the rest of the name. Without such a prefix,
+  // an empty alias and the name without any prefix.
+  [[nodiscard]] std::pair<std::string_view, std::string_view> find_loop(std::string_view topic) const;
 
   std::string source_;
   std::string target_;

@@ -25,15 +25,16 @@ void SyncWriter::write(const TopicPartition& partition, const std::optional<Offs
   };
   const KeyAndValue sync = encode(OffsetSync{partition, *run});
   const std::string length = std::to_string(run->length);
-  const std::array<records::Header, 3> headers{{{kRunLengthHeader, as_bytes(length)},
+  const std::array<records::Header, 4> headers{{{kRunLengthHeader, as_bytes(length)},
                                                 {kTargetIdHeader, as_bytes(state.target_id)},
+                                                {kForeignHeader, as_bytes(state.foreign)},
                                                 {kReplacesHeader, std::nullopt}}};
   // Copying never waits for a sync.
   const auto taken = producer_.send_now({.topic = topic_,
                                          .partition = 0,
                                          .key = as_bytes(sync.key),
                                          .value = as_bytes(sync.value),
-                                         .headers = std::span(headers).first(run->replaces ? 3 : 2)},
+                                         .headers = std::span(headers).first(run->replaces ? 4 : 3)},
                                         on_done);
   if (taken && *taken) return;
   state.tracker.repeat_sync();

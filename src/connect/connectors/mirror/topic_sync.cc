@@ -15,8 +15,8 @@
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_acls_response.h>
 
+#include "connectors/mirror/copy_evidence.h"
 #include "connectors/mirror/mirror_clients.h"
-#include "connectors/mirror/topic_limits.h"
 
 namespace dohle::connect::mirror {
 namespace {
@@ -193,71 +193,121 @@ Task<Result<>> TopicSync::create_missing(Topics& topics) {
     if (outcome) outcome = made;
     entry = made ? std::next(entry) : topics.erase(entry);
   }
-  if (!config_.flag("sync.topic.configs.enabled")) co_return outcome;
-  Topics fresh = topics;
-  std::erase_if(fresh, [this](const auto& entry) { return widened_.contains(entry.second.target_id); });
-  if (fresh.empty()) co_return outcome;
-  // A failure does not delay copying: copy_configs() repeats this, and reports it.
-  static_cast<void>(co_await widen_copies(fresh));
-  for (const auto& [name, topic] : fresh) widened_.insert(topic.target_id);
+  if (const Result<> prepared = co_await prepare_copies(topics); outcome) outcome = prepared;
   co_return outcome;
 }
 
-Task<Result<std::map<std::string, PropertyMap>>> describe_effective_settings(client::Admin& admin, std::string cluster,
-                                                                             std::vector<std::string> names) {
+Task<Result<>> TopicSync::prepare_copies(Topics& topics) {
+  Topics fresh = topics;
+  std::erase_if(fresh, [this](const auto& entry) { return widened_.contains(entry.second.target_id); });
+  if (fresh.empty() || !config_.flag("sync.topic.configs.enabled")) co_return Result<>{};
+  // A failure, such as a missing ACL, does not delay copying: copy_configs() repeats this, and reports it.
+  const auto comparisons = co_await compare_settings(fresh);
+  if (comparisons) static_cast<void>(co_await widen_copies(*comparisons));
+  Result<> outcome;
+  for (const auto& [name, topic] : fresh) {
+    if (!comparisons || comparisons->contains(name)) {
+      widened_.insert(topic.target_id);
+      continue;
+    }
+    outcome = fail(Errc::kWouldBlock, fmt::format("The settings of {} are not known to every broker yet", name));
+    topics.erase(name);
+  }
+  co_return outcome;
+}
+
+Task<Result<std::map<std::string, EffectiveSettings>>> describe_effective_settings(client::Admin& admin,
+                                                                                   std::string cluster,
+                                                                                   std::vector<std::string> names) {
   protocol::DescribeConfigsRequest request;
   for (std::string& name : names) request.resources.push_back({kTopicResource, std::move(name), std::nullopt});
   const std::string action = "read the settings of topics on " + cluster;
   const auto replies = co_await admin.describe_configs(std::move(request));
   if (!replies) co_return failed_to(action, replies.error());
-  std::map<std::string, PropertyMap> topics;
+  std::map<std::string, EffectiveSettings> topics;
   for (const auto& reply : *replies) {
     DOHLE_CO_TRY(check_items(action, reply->results, ErrorCode::kUnknownTopicOrPartition));
     for (const auto& result : reply->results) {
+      if (result.error_code != 0) continue;
+      EffectiveSettings& settings = topics[result.resource_name.str()];
       for (const auto& config : result.configs) {
-        if (config.value) topics[result.resource_name.str()][config.name.str()] = config.value->str();
+        if (config.value) settings.values[config.name.str()] = config.value->str();
+        if (config.config_source == kSetOnTopic) settings.own.insert(config.name.str());
       }
     }
   }
   co_return topics;
 }
 
-Task<Result<std::string>> TopicSync::widen_copies(const Topics& topics) {
-  constexpr std::int8_t kSet = 0;
+Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(const Topics& topics) {
   std::vector<std::string> names;
   std::vector<std::string> remote_names;
   for (const auto& [name, topic] : topics) {
     names.push_back(name);
     remote_names.push_back(policy_.remote_topic(name));
   }
-  DOHLE_CO_ASSIGN(const auto sources, co_await describe_effective_settings(source_, policy_.source(), std::move(names)));
-  DOHLE_CO_ASSIGN(const auto copies, co_await describe_effective_settings(target_, policy_.target(), std::move(remote_names)));
-  protocol::IncrementalAlterConfigsRequest request;
-  std::string remaining;
+  DOHLE_CO_ASSIGN(const auto sources, co_await describe_effective_settings(source_, policy_.source(), names));
+  DOHLE_CO_ASSIGN(const auto copies, co_await describe_effective_settings(target_, policy_.target(), remote_names));
+  Comparisons comparisons;
   for (const auto& [name, source] : sources) {
     const auto copy = copies.find(policy_.remote_topic(name));
     if (copy == copies.end()) continue;
+    std::vector<Shortfall> shortfalls = find_shortfalls(copy->second.values, source.values);
+    // A mirror topic takes batches as they are.
+    if (config_.flag("offsets.preserved"))
+      std::erase_if(shortfalls, [](const Shortfall& one) { return one.effect != Shortfall::Effect::kDeletes; });
+    comparisons[name] = {copy->second, std::move(shortfalls)};
+  }
+  co_return comparisons;
+}
+
+bool TopicSync::may_correct(const Shortfall& shortfall, const EffectiveSettings& copy) const {
+  const bool keeps_all = config_.flag("keep.source.retention.enabled");
+  switch (shortfall.effect) {
+    case Shortfall::Effect::kRejects:
+      return policy_.copies_config(shortfall.key);
+    case Shortfall::Effect::kDeletes:
+      return keeps_all && policy_.copies_config(shortfall.key);
+    // These two are not copied by default, so a value on the copy is an operator's.
+    case Shortfall::Effect::kRejectsOld:
+      return !copy.own.contains(shortfall.key);
+    case Shortfall::Effect::kChangesTimestamps:
+      return keeps_all && !copy.own.contains(shortfall.key);
+  }
+  return false;
+}
+
+Task<Result<>> TopicSync::widen_copies(const Comparisons& comparisons) {
+  constexpr std::int8_t kSet = 0;
+  protocol::IncrementalAlterConfigsRequest request;
+  std::vector<std::string> remaining;
+  for (const auto& [name, comparison] : comparisons) {
+    const std::string remote = policy_.remote_topic(name);
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResource;
-    resource.resource_name = copy->first;
-    for (const auto& [key, value] : source) {
-      if (!is_topic_limit(key) || !copy->second.contains(key) || keeps_as_much(key, copy->second, source)) continue;
-      const bool deletes = deletes_records(key);
-      if (policy_.copies_config(key) && (!deletes || config_.flag("keep.source.retention.enabled"))) {
-        resource.configs.push_back({key, kSet, value});
-      } else if (deletes && remaining.empty()) {
-        remaining = fmt::format("The copy {} has {}={}, so it deletes records that its source keeps with {}={}",
-                                copy->first, key, copy->second.at(key), key, value);
+    resource.resource_name = remote;
+    for (const Shortfall& shortfall : comparison.shortfalls) {
+      const std::string text = fmt::format("The copy {} has {}", remote, shortfall.describe());
+      if (may_correct(shortfall, comparison.copy)) {
+        resource.configs.push_back({shortfall.key, kSet, shortfall.needed});
+        if (logged_exclusions_.emplace(name, text).second) log::warn("mirror", "{}; changing it", text);
+      } else if (shortfall.effect == Shortfall::Effect::kDeletes) {
+        remaining.push_back(text);
+      } else if (logged_exclusions_.emplace(name, text).second) {
+        // A record that is rejected is reported, and not lost.
+        log::warn("mirror", "{}", text);
       }
     }
     if (resource.configs.empty()) request.resources.pop_back();
   }
-  if (request.resources.empty()) co_return remaining;
-  const std::string action = "raise the retention or the limits of topics on " + policy_.target();
-  const auto replies = co_await target_.incremental_alter_configs(std::move(request));
-  if (!replies) co_return failed_to(action, replies.error());
-  for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
-  co_return remaining;
+  if (!request.resources.empty()) {
+    const std::string action = "raise the retention or the limits of topics on " + policy_.target();
+    const auto replies = co_await target_.incremental_alter_configs(std::move(request));
+    if (!replies) co_return failed_to(action, replies.error());
+    for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+  }
+  if (remaining.empty()) co_return Result<>{};
+  co_return fail(Errc::kWouldBlock, first_of(remaining, "settings"));
 }
 
 Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
@@ -269,8 +319,7 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
     names.push_back(name);
     remote_names.push_back(policy_.remote_topic(name));
   }
-  DOHLE_CO_ASSIGN(auto sources, co_await describe_effective_settings(source_, policy_.source(), names));
-  DOHLE_CO_ASSIGN(auto copies, co_await describe_effective_settings(target_, policy_.target(), remote_names));
+  DOHLE_CO_ASSIGN(Comparisons comparisons, co_await compare_settings(topics));
   DOHLE_CO_ASSIGN(TopicConfigs wanted, co_await describe_configs(source_, std::move(names)));
   DOHLE_CO_ASSIGN(const TopicConfigs present, co_await describe_configs(target_, std::move(remote_names)));
   protocol::IncrementalAlterConfigsRequest request;
@@ -285,7 +334,7 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
       const auto there = remote->second.find(key);
       // A limit that is wide enough is an operator's or widen_copies()'s, unless the source has just changed its own.
       if (there != remote->second.end() && is_topic_limit(key) && there->second != previous_source_[name][key] &&
-          keeps_as_much(key, copies[remote->first], sources[name])) {
+          std::ranges::count(comparisons[name].shortfalls, key, &Shortfall::key) == 0) {
         continue;
       }
       if (value && (there == remote->second.end() || there->second != value))
@@ -299,11 +348,10 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
     const auto replies = co_await target_.incremental_alter_configs(std::move(request));
     if (!replies) co_return failed_to(action, replies.error());
     for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+    DOHLE_CO_ASSIGN(comparisons, co_await compare_settings(topics));
   }
   previous_source_ = std::move(wanted);
-  DOHLE_CO_ASSIGN(std::string remaining, co_await widen_copies(topics));
-  if (!remaining.empty()) co_return fail(Errc::kWouldBlock, std::move(remaining));
-  co_return Result<>{};
+  co_return co_await widen_copies(comparisons);
 }
 
 Task<Result<>> TopicSync::copy_acls(const Topics& topics) {

@@ -14,6 +14,7 @@
 #include <connect/config.h>
 
 #include "connectors/mirror/replication_policy.h"
+#include "connectors/mirror/topic_limits.h"
 
 namespace dohle::connect::mirror {
 
@@ -21,8 +22,8 @@ namespace dohle::connect::mirror {
 [[nodiscard]] runtime::Task<Result<>> create_internal_topic(client::Admin& admin, std::string name,
                                                             std::int64_t replication_factor, PropertyMap configs = {});
 
-// All settings of these topics, as the brokers apply them. `cluster` is the name for errors.
-[[nodiscard]] runtime::Task<Result<std::map<std::string, PropertyMap>>> describe_effective_settings(
+// All settings of those of the topics that the broker knows. `cluster` is the name for errors.
+[[nodiscard]] runtime::Task<Result<std::map<std::string, EffectiveSettings>>> describe_effective_settings(
     client::Admin& admin, std::string cluster, std::vector<std::string> names);
 
 class TopicSync {
@@ -54,9 +55,19 @@ class TopicSync {
   // The settings that the policy copies. On the target, only those that a topic sets itself.
   [[nodiscard]] runtime::Task<Result<TopicConfigs>> describe_configs(client::Admin& admin,
                                                                      std::vector<std::string> names);
-  // Changes the copies that would reject or delete records which their sources keep. Returns a description of one that
-  // still would, or an empty text.
-  [[nodiscard]] runtime::Task<Result<std::string>> widen_copies(const Topics& topics);
+  struct Comparison {
+    EffectiveSettings copy;
+    std::vector<Shortfall> shortfalls;
+  };
+  using Comparisons = std::map<std::string, Comparison, std::less<>>;  // by the names of the source
+  // Leaves out topics that the brokers of either cluster do not know.
+  [[nodiscard]] runtime::Task<Result<Comparisons>> compare_settings(const Topics& topics);
+  [[nodiscard]] bool may_correct(const Shortfall& shortfall, const EffectiveSettings& copy) const;
+  // Changes the copies that would reject or delete records which their sources keep. The error names a copy that would
+  // still delete records.
+  [[nodiscard]] runtime::Task<Result<>> widen_copies(const Comparisons& comparisons);
+  // Before a copy gets its first record. Removes the topics whose settings are not known yet.
+  [[nodiscard]] runtime::Task<Result<>> prepare_copies(Topics& topics);
   void log_excluded(std::string_view topic, std::string_view key, std::string_view value);
   [[nodiscard]] runtime::Task<Result<>> create(const std::string& name, const Topic& topic);
   [[nodiscard]] runtime::Task<Result<>> add_partitions(const std::string& name, const Topic& topic);
@@ -65,9 +76,9 @@ class TopicSync {
   const ReplicationPolicy& policy_;
   client::Admin& source_;
   client::Admin& target_;
-  std::set<Uuid> widened_;       // IDs of the copies that were compared with their sources before copying
+  std::set<Uuid> widened_;        // IDs of the copies that were compared with their sources before copying
   TopicConfigs previous_source_;  // as of the last copy_configs()
-  std::set<std::pair<std::string, std::string>> logged_exclusions_;  // topics and keys
+  std::set<std::pair<std::string, std::string>> logged_exclusions_;  // topics, with keys or shortfalls
 };
 
 }  // namespace dohle::connect::mirror

@@ -1,5 +1,5 @@
-// MirrorVerifier: compares two clusters by reading both. It uses neither the positions nor the offset syncs of the
-// mirror that made the copy. docs/MIRRORING.md lists what it checks.
+// MirrorVerifier: compares two clusters by reading both. What a mirror has stored can add a finding, and never
+// removes one. docs/MIRRORING.md lists what it checks.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include <base/properties.h>
 #include <base/result.h>
+#include <client/admin.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 
@@ -23,6 +24,10 @@ struct VerifierOptions {
   bool requires_equal_offsets = false;
   // With equal offsets: records that only the target has are not a difference.
   bool allows_extra_records = false;
+  // Records at the start of a partition that are older than the source's retention.ms count as deleted there.
+  bool ignores_expired_records = false;
+  // The source has to stay unchanged for at least this long, also if the comparison is quicker.
+  std::int64_t min_quiet_ms = 0;
 };
 
 // Each entry of the lists is one sentence that names the topic, partition and offsets, or the group.
@@ -30,13 +35,16 @@ struct Verification {
   std::vector<std::string> differences;
   std::vector<std::string> unknowns;  // what could not be checked, and why
   std::vector<std::string> notes;     // harmless findings, such as repeated records
+  std::vector<std::string> warnings;  // of the mirror, about losses that have not been acknowledged
   std::int64_t partitions = 0;
   std::int64_t records = 0;  // of the source that were found on the target
   std::int64_t groups = 0;
   // The source's topics, end offsets and group offsets were the same before and after the comparison.
   bool is_source_unchanged = false;
 
-  [[nodiscard]] bool is_complete() const { return differences.empty() && unknowns.empty() && is_source_unchanged; }
+  [[nodiscard]] bool is_complete() const {
+    return differences.empty() && unknowns.empty() && warnings.empty() && is_source_unchanged;
+  }
 };
 
 // Lives on one shard, with its own connections. It writes to neither cluster.
@@ -57,5 +65,9 @@ class MirrorVerifier {
 
 // One full comparison, on the calling thread, which must not be a shard. Fails with kInvalidConfig.
 [[nodiscard]] Result<Verification> verify_mirror(VerifierOptions options);
+
+// Deletes the stored warnings about the topics that `flow` selects, and returns them. `flow` is as in VerifierOptions.
+[[nodiscard]] runtime::Task<Result<std::vector<std::string>>> acknowledge_mirror_warnings(client::Admin& target,
+                                                                                          PropertyMap flow);
 
 }  // namespace dohle::connect

@@ -34,6 +34,8 @@ struct WorkerOptions {
   std::function<runtime::Task<Result<>>(runtime::Shard&)> before_tasks = {};
   // On shard 0, once its connectors run. It has to end soon after the stop source is stopped.
   std::function<runtime::Task<runtime::Unit>(runtime::Shard&, runtime::StopSource&)> beside_tasks = {};
+  // If set, the worker ends with this error when another one replaces the settings of `connectors`. Needs on_progress.
+  std::string replaced_error = {};
 };
 
 // Until a signal ends it. Returns the exit code; says on standard error what keeps it from starting.

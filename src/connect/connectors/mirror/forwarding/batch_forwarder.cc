@@ -309,6 +309,7 @@ void BatchForwarder::recover(Lane& lane, const client::KafkaError& error) {
     for (Pending& pending : lane.pending) {
       const bool was_sent = !pending.batch.parts.empty() && (pending.is_numbered || lane.keeps_offsets());
       if (was_sent) pending.response.reset();
+      pending.batch.may_be_repeated |= was_sent && !config_.enable_idempotence;
     }
     lane.sent = 0;
     lane.has_failed = false;

@@ -31,6 +31,7 @@ struct OutgoingBatch {
   std::vector<CopiedRange> ranges;  // of its records, unless offsets are kept
   client::ConsumerPosition end;     // on the source, after it
   bool moves_log_start = false;     // a gap up to the source's log start offset
+  bool may_be_repeated = false;     // it was sent again without idempotence
 };
 
 struct PackLimits {

@@ -143,6 +143,9 @@ runtime::Task<client::PerPartition<ResumePoint>> find_resume_points(client::Admi
   for (const auto& [partition, original] : originals) {
     const auto same = compare_tails(partition, original, copies.at(partition), partitions.at(partition));
     if (!same) points[partition] = std::unexpected(same.error());
+    if (same) {
+      points[partition]->has_own_records = !partitions.at(partition) && copies.at(partition)->size() > original->size();
+    }
   }
   co_return points;
 }

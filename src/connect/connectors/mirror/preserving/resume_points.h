@@ -12,6 +12,7 @@ struct ResumePoint {
   std::int64_t offset = 0;
   std::int32_t leader_epoch = -1;  // of the source's leader
   bool is_copy_empty = false;
+  bool has_own_records = false;  // among its last ones, as after a fail-over
 };
 
 // `partitions` says for each whether its copy is compacted. A failure's message is a sentence about that partition.

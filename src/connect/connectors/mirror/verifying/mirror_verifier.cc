@@ -1,61 +1,45 @@
 #include <connect/mirror_verifier.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include <client/share_admin.h>
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <runtime/live/guest_shard.h>
 #include <runtime/start_all.h>
+#include <runtime/sync.h>
 
+#include "connectors/mirror/group_offsets.h"
 #include "connectors/mirror/mirror_clients.h"
-#include "connectors/mirror/mirror_records.h"
 #include "connectors/mirror/mirror_settings.h"
-#include "connectors/mirror/partition_comparison.h"
-#include "connectors/mirror/topic_limits.h"
 #include "connectors/mirror/topic_sync.h"
+#include "connectors/mirror/verifying/mirror_history.h"
+#include "connectors/mirror/verifying/partition_comparison.h"
 
 namespace dohle::connect::mirror {
 namespace {
 
 using runtime::Task;
 
-struct GroupOffsets {
-  bool is_share_group = false;
+struct GroupState {
+  GroupKind kind = GroupKind::kConsumer;
   std::map<TopicPartition, std::pair<std::int64_t, std::int32_t>> offsets;  // with their leader epochs
-  friend bool operator==(const GroupOffsets&, const GroupOffsets&) = default;
+  friend bool operator==(const GroupState&, const GroupState&) = default;
 };
 
 // The selected topics and groups of one cluster.
 struct ClusterState {
-  std::map<std::string, GroupOffsets> groups;
-  std::map<std::string, PropertyMap> settings;
+  std::map<std::string, GroupState> groups;
+  std::map<std::string, EffectiveSettings> settings;
   std::map<TopicPartition, LogState> logs;
   std::vector<std::string> unknowns;
 };
 
 std::string partition_name(const TopicPartition& key) { return fmt::format("{}-{}", key.topic, key.partition); }
-
-Task<client::Answer<GroupOffsets>> read_group(client::Admin& admin, std::string name, bool is_share_group) {
-  GroupOffsets group{.is_share_group = is_share_group, .offsets = {}};
-  if (is_share_group) {
-    DOHLE_CO_ASSIGN(const auto offsets, co_await client::list_share_group_offsets(admin, std::move(name)));
-    for (const auto& [key, offset] : offsets) {
-      if (!offset) co_return std::unexpected(offset.error());
-      if (offset->start_offset >= 0) group.offsets[key] = {offset->start_offset, -1};
-    }
-    co_return group;
-  }
-  DOHLE_CO_ASSIGN(const auto offsets, co_await admin.list_group_offsets(std::move(name), std::nullopt));
-  for (const auto& [key, offset] : offsets) {
-    if (!offset) co_return std::unexpected(offset.error());
-    if (offset->offset >= 0) group.offsets[key] = {offset->offset, offset->leader_epoch};
-  }
-  co_return group;
-}
 
 class ClusterVerifier final : public MirrorVerifier {
  public:
@@ -64,7 +48,8 @@ class ClusterVerifier final : public MirrorVerifier {
       : options_(std::move(options)),
         policy_(std::move(policy)),
         source_cluster_(shard, std::move(source)),
-        target_cluster_(shard, std::move(target)) {}
+        target_cluster_(shard, std::move(target)),
+        clock_(shard.clock()) {}
 
   Task<Verification> verify() override;
   void cancel() override {
@@ -81,10 +66,15 @@ class ClusterVerifier final : public MirrorVerifier {
   Task<Result<std::vector<std::string>>> list_topics();
   Task<void> read_groups(client::Admin& admin, ClusterState& state);
   Task<Result<>> read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state);
+  Task<Result<>> skip_expired_records();
+  void note_omitted_topics();
   void compare_settings();
   Task<runtime::Unit> compare_partitions(std::vector<TopicPartition>& queue);
   Task<client::Answer<>> compare_position(const std::string& group, const TopicPartition& key);
-  Task<client::Answer<>> find_deleted_groups();
+  Task<runtime::Unit> compare_positions(std::vector<std::string>& queue);
+  void find_deleted_groups();
+  void find_past_losses();
+  Task<Result<>> look_for_changes(std::vector<std::string> copies);
   [[nodiscard]] TopicPartition copy_of(const TopicPartition& key) const {
     return {policy_.remote_topic(key.topic), key.partition};
   }
@@ -96,14 +86,15 @@ class ClusterVerifier final : public MirrorVerifier {
   ReplicationPolicy policy_;
   client::Cluster source_cluster_;
   client::Cluster target_cluster_;
+  runtime::Clock& clock_;
   client::Admin source_admin_{source_cluster_};
   client::Admin target_admin_{target_cluster_};
   std::map<TopicPartition, PartitionComparison> comparisons_;
-  std::map<std::string, std::int64_t> checkpoint_positions_;        // by topic
-  std::set<std::pair<std::string, TopicPartition>> copied_groups_;  // according to those checkpoints
+  MirrorHistory history_{target_admin_, policy_};
   // Of the running verify().
   ClusterState source_;
   ClusterState target_;
+  std::map<TopicPartition, std::int64_t> unexpired_starts_;
   std::set<TopicPartition> equal_partitions_;
   Verification result_;
 };
@@ -118,32 +109,32 @@ Task<Result<std::vector<std::string>>> ClusterVerifier::list_topics() {
   co_return names;
 }
 
+void ClusterVerifier::note_omitted_topics() {
+  const auto is_on_target = [this](std::string_view name) { return target_cluster_.metadata().topic(name) != nullptr; };
+  for (const auto& [name, topic] : source_cluster_.metadata().topics) {
+    const auto omission = policy_.omission(name, is_on_target);
+    if (omission) (omission->is_internal ? result_.notes : result_.unknowns).push_back(omission->text);
+  }
+}
+
 Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& state) {
-  // No broker lists the groups of a partition that has no leader.
-  if (const client::TopicInfo* topic = admin.cluster().metadata().topic("__consumer_offsets");
-      topic != nullptr && std::ranges::count(topic->partitions, client::kNoNode, &client::PartitionInfo::leader) > 0) {
-    state.unknowns.push_back(fmt::format("A group coordinator of {} is not available", side_of(admin)));
-  }
-  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
-    if (!reply || reply->body.error_code != 0) {
-      const auto error = reply ? client::failure(reply->body.error_code).error() : reply.error();
-      state.unknowns.push_back(fmt::format("Failed to list the groups of {}: {}", side_of(admin), error.message));
-      continue;
+  const bool is_source = &admin == &source_admin_;
+  const GroupListing listing = co_await list_selected_groups(admin, policy_, side_of(admin));
+  const GroupOffsets read = co_await read_group_offsets(admin, listing.groups, true);
+  state.unknowns = listing.problems;
+  if (!read.errors.empty())
+    state.unknowns.push_back(describe_group_errors("read the offsets", side_of(admin), read.errors));
+  std::vector<std::string> names;
+  for (const auto& [name, offsets] : read.offsets) {
+    names.push_back(name);
+    GroupState group{listing.groups.at(name), {}};
+    for (const auto& [key, commit] : offsets) {
+      if (!is_source || policy_.copies_topic(key.topic)) group.offsets[key] = {commit.offset, commit.leader_epoch};
     }
-    for (const auto& listed : reply->body.groups) {
-      const std::string name = listed.group_id.str();
-      if (!policy_.copies_group(name)) continue;
-      auto group = co_await read_group(admin, name, listed.group_type.get() == "share");
-      if (!group) {
-        state.unknowns.push_back(
-            fmt::format("Failed to read the group {} on {}: {}", name, side_of(admin), group.error().message));
-        break;
-      }
-      if (&admin == &source_admin_)
-        std::erase_if(group->offsets, [this](const auto& entry) { return !policy_.copies_topic(entry.first.topic); });
-      if (!group->offsets.empty()) state.groups[name] = std::move(*group);
-    }
+    if (!group.offsets.empty()) state.groups[name] = std::move(group);
   }
+  if (const auto pattern = policy_.unmatched_group_pattern(names); pattern && is_source)
+    state.unknowns.push_back(*pattern + " matches no group of the source");
 }
 
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
@@ -161,7 +152,7 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
       state.logs[{name, partition.index}] = {
           .topic_id = topic->id,
           .leader_epoch = partition.leader_epoch,
-          .is_compacted = state.settings[name]["cleanup.policy"].contains("compact")};
+          .is_compacted = state.settings[name].values["cleanup.policy"].contains("compact")};
     }
   }
   const auto starts = co_await admin.list_offsets(wanted);
@@ -183,14 +174,34 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
   co_return Result<>{};
 }
 
+// Each cluster deletes whole segments, so the target may delete an expired record some time before the source does.
+Task<Result<>> ClusterVerifier::skip_expired_records() {
+  std::map<TopicPartition, std::int64_t> wanted;
+  for (const auto& [key, log] : source_.logs) {
+    PropertyMap& settings = source_.settings.at(key.topic).values;
+    const std::int64_t retention_ms = parse_number<std::int64_t>(settings["retention.ms"]).value_or(-1);
+    if (settings["cleanup.policy"] == "delete" && retention_ms >= 0 && retention_ms < clock_.wall_ms())
+      wanted[key] = clock_.wall_ms() - retention_ms;
+  }
+  for (const auto& [key, first] : co_await source_admin_.list_offsets(std::move(wanted))) {
+    if (!first) co_return failed_to(fmt::format("read {} on the source", partition_name(key)), first.error());
+    const LogState& log = source_.logs.at(key);
+    const std::int64_t start = unexpired_starts_[key] = first->offset < 0 ? log.end : std::min(first->offset, log.end);
+    if (start <= log.start) continue;
+    result_.notes.push_back(fmt::format("{}: offsets {} to {} have expired, and were not compared", partition_name(key),
+                                        log.start, start - 1));
+  }
+  co_return Result<>{};
+}
+
 void ClusterVerifier::compare_settings() {
   for (const auto& [name, source] : source_.settings) {
     const auto copy = target_.settings.find(policy_.remote_topic(name));
     if (copy == target_.settings.end()) continue;
-    for (const auto& [key, value] : source) {
-      if (!deletes_records(key) || keeps_as_much(key, copy->second, source)) continue;
-      result_.differences.push_back(fmt::format("{}: the target's {}={} deletes records that the source's {} keeps",
-                                                name, key, copy->second[key], value));
+    for (const Shortfall& shortfall : find_shortfalls(copy->second.values, source.values)) {
+      // The other effects show in the records.
+      auto& texts = shortfall.effect == Shortfall::Effect::kDeletes ? result_.differences : result_.notes;
+      texts.push_back(fmt::format("{}: the target has {}", name, shortfall.describe()));
     }
   }
 }
@@ -210,7 +221,9 @@ Task<runtime::Unit> ClusterVerifier::compare_partitions(std::vector<TopicPartiti
                                                options_.requires_equal_offsets,
                                                options_.allows_extra_records};
     PartitionComparison& comparison = comparisons_.try_emplace(key, options).first->second;
-    const auto differences = co_await comparison.compare(source_.logs.at(key), copy->second);
+    LogState original = source_.logs.at(key);
+    if (unexpired_starts_.contains(key)) original.start = std::max(original.start, unexpired_starts_.at(key));
+    const auto differences = co_await comparison.compare(original, copy->second);
     if (!differences) {
       result_.unknowns.push_back(fmt::format("Failed to compare {}: {}", name, differences.error().message));
       continue;
@@ -227,13 +240,13 @@ Task<runtime::Unit> ClusterVerifier::compare_partitions(std::vector<TopicPartiti
 }
 
 Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& group, const TopicPartition& key) {
-  const GroupOffsets& original = source_.groups.at(group);
+  const GroupState& original = source_.groups.at(group);
   const auto report = [&](std::string_view text) {
     result_.differences.push_back(fmt::format("group {}, {}: {}", group, partition_name(key), text));
   };
   auto [committed, epoch] = original.offsets.at(key);
   const auto copy = target_.groups.find(group);
-  if (copy == target_.groups.end() || copy->second.is_share_group != original.is_share_group ||
+  if (copy == target_.groups.end() || copy->second.kind != original.kind ||
       !copy->second.offsets.contains(copy_of(key))) {
     if (target_.unknowns.empty())
       report(fmt::format("it has offset {} on the source, and none on the target", committed));
@@ -258,95 +271,115 @@ Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& grou
   co_return client::Answer<>{};
 }
 
-// Checkpoints tell a group that a mirror has copied from one that began on the target.
-Task<client::Answer<>> ClusterVerifier::find_deleted_groups() {
-  std::vector<std::string> topics;
-  for (const auto& [name, topic] : target_cluster_.metadata().topics) {
-    if (name.ends_with(".checkpoints.internal")) topics.push_back(name);
-  }
-  if (target_cluster_.metadata().topic(policy_.checkpoints_topic()) != nullptr) topics = {policy_.checkpoints_topic()};
-  for (const std::string& topic : topics) {
-    std::map<TopicPartition, std::int64_t> wanted{{{topic, 0}, client::kEarliestTimestamp}};
-    const auto starts = co_await target_admin_.list_offsets(wanted);
-    wanted.begin()->second = client::kLatestTimestamp;
-    const auto ends = co_await target_admin_.list_offsets(wanted, client::IsolationLevel::kReadCommitted);
-    DOHLE_CO_ASSIGN(const auto start, client::Answer<client::ListedOffset>(starts.begin()->second));
-    DOHLE_CO_ASSIGN(const auto end, client::Answer<client::ListedOffset>(ends.begin()->second));
-    std::int64_t& position = checkpoint_positions_[topic];
-    RecordReader reader(target_cluster_, {topic, 0}, std::max(position, start.offset), end.offset);
-    reader.on_record([this](const client::ConsumerRecord& record) {
-      const auto checkpoint =
-          decode_checkpoint(as_text(record.key.value_or(Bytes{})), as_text(record.value.value_or(Bytes{})));
-      if (checkpoint) copied_groups_.emplace(checkpoint->group, checkpoint->partition);
-    });
-    for (bool has_more = true; has_more;) {
-      DOHLE_CO_ASSIGN(const auto records, co_await reader.take(4'096));
-      has_more = !records.empty();
-    }
-    position = end.offset;
-  }
-  std::map<TopicPartition, TopicPartition> origins;
-  for (const auto& [key, log] : source_.logs) origins[copy_of(key)] = key;
-  for (const auto& [group, copy] : copied_groups_) {
-    const auto there = target_.groups.find(group);
-    if (!origins.contains(copy) || there == target_.groups.end() || !there->second.offsets.contains(copy)) continue;
-    const auto here = source_.groups.find(group);
-    if (here != source_.groups.end() && here->second.offsets.contains(origins.at(copy))) continue;
-    result_.differences.push_back(
-        fmt::format("group {}, {}: the source has deleted its offset, but the target still has {}", group,
-                    partition_name(origins.at(copy)), there->second.offsets.at(copy).first));
-  }
-  co_return client::Answer<>{};
-}
-
-// The target is read first, so that it has nothing that is newer than what is read of the source.
-Task<Result<>> ClusterVerifier::compare_clusters() {
-  constexpr int kConcurrentPartitions = 8;
-  DOHLE_CO_ASSIGN(const std::vector<std::string> topics, co_await list_topics());
-  if (const auto pattern = policy_.unmatched_topic_pattern(topics))
-    result_.unknowns.push_back(*pattern + " matches no topic of the source");
-  if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
-    co_return failed_to("reach the target", listed.error());
-  std::vector<std::string> copies;
-  copies.reserve(topics.size());
-  for (const std::string& name : topics) copies.push_back(policy_.remote_topic(name));
-  co_await read_groups(target_admin_, target_);
-  co_await read_groups(source_admin_, source_);
-  DOHLE_CO_TRY(co_await read_logs(target_admin_, std::move(copies), target_));
-  DOHLE_CO_TRY(co_await read_logs(source_admin_, topics, source_));
-  compare_settings();
-
-  std::erase_if(comparisons_, [this](const auto& entry) { return !source_.logs.contains(entry.first); });
-  std::vector<TopicPartition> queue;
-  queue.reserve(source_.logs.size());
-  for (const auto& [key, log] : source_.logs) queue.push_back(key);
-  std::vector<Task<runtime::Unit>> workers;
-  workers.reserve(kConcurrentPartitions);
-  for (int count = 0; count < kConcurrentPartitions; ++count) workers.push_back(compare_partitions(queue));
-  static_cast<void>(co_await runtime::start_all(std::move(workers)));
-
-  for (const auto& [name, group] : source_.groups) {
-    for (const auto& [key, offset] : group.offsets) {
+Task<runtime::Unit> ClusterVerifier::compare_positions(std::vector<std::string>& queue) {
+  while (!queue.empty()) {
+    const std::string name = std::move(queue.back());
+    queue.pop_back();
+    for (const auto& [key, offset] : source_.groups.at(name).offsets) {
       if (!equal_partitions_.contains(key)) continue;
       if (const auto compared = co_await compare_position(name, key); !compared)
         result_.unknowns.push_back(fmt::format("Failed to compare the group {}: {}", name, compared.error().message));
     }
   }
-  if (source_.unknowns.empty()) {
-    if (const auto found = co_await find_deleted_groups(); !found)
-      co_return failed_to("read the checkpoints on the target", found.error());
-  }
+  co_return runtime::Unit{};
+}
 
-  ClusterState after;
-  DOHLE_CO_ASSIGN(std::vector<std::string> topics_after, co_await list_topics());
-  co_await read_groups(source_admin_, after);
-  DOHLE_CO_TRY(co_await read_logs(source_admin_, std::move(topics_after), after));
-  result_.is_source_unchanged = after.groups == source_.groups && after.logs == source_.logs && after.unknowns.empty();
+// Checkpoints tell a consumer group that a mirror has copied from one that began on the target. Share groups have none.
+void ClusterVerifier::find_deleted_groups() {
+  std::map<TopicPartition, TopicPartition> origins;
+  for (const auto& [key, log] : source_.logs) origins[copy_of(key)] = key;
+  for (const auto& [name, group] : target_.groups) {
+    const auto original = source_.groups.find(name);
+    for (const auto& [copy, commit] : group.offsets) {
+      const bool was_copied = group.kind == GroupKind::kShare ? options_.requires_equal_offsets
+                                                              : history_.copied_groups().contains({name, copy});
+      if (!was_copied || !origins.contains(copy)) continue;
+      if (original != source_.groups.end() && original->second.offsets.contains(origins.at(copy))) continue;
+      result_.differences.push_back(
+          fmt::format("group {}, {}: the source has deleted its offset, but the target still has {}", name,
+                      partition_name(origins.at(copy)), commit.first));
+    }
+  }
+}
+
+// Records that are on neither cluster.
+void ClusterVerifier::find_past_losses() {
+  for (const auto& [warning, location] : history_.warnings()) result_.warnings.push_back(warning.text);
+  for (const auto& [key, position] : history_.positions()) {
+    const auto log = source_.logs.find(key);
+    if (log == source_.logs.end() || log->second.topic_id != position.source_id) continue;
+    if (position.next < 0 || position.next >= log->second.start) continue;
+    result_.unknowns.push_back(
+        fmt::format("{}: the mirror's stored position is {}, and the source has deleted the offsets before {}",
+                    partition_name(key), position.next, log->second.start));
+  }
+}
+
+// The comparison may have taken hours.
+Task<Result<>> ClusterVerifier::look_for_changes(std::vector<std::string> copies) {
+  ClusterState source;
+  ClusterState target;
+  if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
+    co_return failed_to("reach the target", listed.error());
+  DOHLE_CO_TRY(co_await read_logs(target_admin_, std::move(copies), target));
+  for (const auto& [key, before] : target_.logs) {
+    LogState now = target.logs[key];
+    now.end = std::min(now.end, before.end);
+    if (now != before) result_.unknowns.push_back(partition_name(key) + " changed on the target during the comparison");
+  }
+  DOHLE_CO_ASSIGN(std::vector<std::string> topics, co_await list_topics());
+  co_await read_groups(source_admin_, source);
+  DOHLE_CO_TRY(co_await read_logs(source_admin_, std::move(topics), source));
+  result_.is_source_unchanged =
+      source.groups == source_.groups && source.logs == source_.logs && source.unknowns.empty();
   co_return Result<>{};
+}
+
+// The target is read first, so that it has nothing that is newer than what is read of the source.
+Task<Result<>> ClusterVerifier::compare_clusters() {
+  constexpr std::size_t kConcurrentComparisons = 8;
+  DOHLE_CO_ASSIGN(const std::vector<std::string> topics, co_await list_topics());
+  if (const auto pattern = policy_.unmatched_topic_pattern(topics))
+    result_.unknowns.push_back(*pattern + " matches no topic of the source");
+  if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
+    co_return failed_to("reach the target", listed.error());
+  note_omitted_topics();
+  std::vector<std::string> copies;
+  copies.reserve(topics.size());
+  for (const std::string& name : topics) copies.push_back(policy_.remote_topic(name));
+  co_await read_groups(target_admin_, target_);
+  co_await read_groups(source_admin_, source_);
+  DOHLE_CO_TRY(co_await read_logs(target_admin_, copies, target_));
+  DOHLE_CO_TRY(co_await read_logs(source_admin_, topics, source_));
+  const std::int64_t quiet_until_ms = clock_.now().ms() + options_.min_quiet_ms;
+  if (options_.ignores_expired_records) DOHLE_CO_TRY(co_await skip_expired_records());
+  compare_settings();
+
+  std::erase_if(comparisons_, [this](const auto& entry) { return !source_.logs.contains(entry.first); });
+  std::vector<TopicPartition> partitions;
+  partitions.reserve(source_.logs.size());
+  for (const auto& [key, log] : source_.logs) partitions.push_back(key);
+  std::vector<Task<runtime::Unit>> workers;
+  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_partitions(partitions));
+  static_cast<void>(co_await runtime::start_all(std::exchange(workers, {})));
+  std::vector<std::string> groups;
+  groups.reserve(source_.groups.size());
+  for (const auto& [name, group] : source_.groups) groups.push_back(name);
+  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_positions(groups));
+  static_cast<void>(co_await runtime::start_all(std::move(workers)));
+
+  if (const auto read = co_await history_.catch_up(); !read)
+    co_return failed_to("read the mirror's topics on the target", read.error());
+  if (source_.unknowns.empty()) find_deleted_groups();
+  find_past_losses();
+  const std::int64_t wait_ms = quiet_until_ms - clock_.now().ms();
+  if (wait_ms > 0 && result_.differences.empty()) co_await runtime::sleep_for(std::chrono::milliseconds(wait_ms));
+  co_return co_await look_for_changes(std::move(copies));
 }
 
 Task<Verification> ClusterVerifier::verify() {
   source_ = target_ = {};
+  unexpired_starts_.clear();
   equal_partitions_.clear();
   result_ = {};
   if (const auto compared = co_await compare_clusters(); !compared)

@@ -1,4 +1,4 @@
-#include "connectors/mirror/partition_comparison.h"
+#include "connectors/mirror/verifying/partition_comparison.h"
 
 #include <algorithm>
 #include <map>

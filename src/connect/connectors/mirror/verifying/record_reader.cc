@@ -1,4 +1,4 @@
-#include "connectors/mirror/record_reader.h"
+#include "connectors/mirror/verifying/record_reader.h"
 
 #include <algorithm>
 #include <optional>
@@ -44,8 +44,10 @@ runtime::Task<client::Answer<>> RecordReader::fetch() {
   if (info == nullptr || info->leader == client::kNoNode)
     co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
   protocol::FetchRequest request;
-  request.max_wait_ms = request.min_bytes = 0;
-  request.isolation_level = static_cast<std::int8_t>(client::IsolationLevel::kReadCommitted);
+  // The records exist, but a broker may have to read them from remote storage.
+  request.max_wait_ms = 2'000;
+  request.min_bytes = 1;
+  request.isolation_level = static_cast<std::int8_t>(isolation_);
   request.topics.emplace_back().topic = partition_.topic;
   auto& asked = request.topics.back().partitions.emplace_back();
   asked.partition = partition_.partition;
@@ -68,7 +70,7 @@ runtime::Task<client::Answer<>> RecordReader::fetch() {
   }
   look_for_gaps(batches);
   fetched_ = std::make_unique<client::FetchedRecords>(partition_, reply->frame, batches, position_, std::move(aborted),
-                                                      client::IsolationLevel::kReadCommitted, true);
+                                                      isolation_, true);
   co_return client::Answer<>{};
 }
 
@@ -76,7 +78,7 @@ runtime::Task<client::Answer<>> RecordReader::fill() {
   constexpr std::size_t kChunkRecords = 2'048;
   while (needs_fill()) {
     const bool fetches = !fetched_ || fetched_->exhausted();
-    if (fetches) DOHLE_CO_TRY(co_await cluster_.retry(2'000, [this] { return fetch(); }));
+    if (fetches) DOHLE_CO_TRY(co_await cluster_.retry(5'000, [this] { return fetch(); }));
     client::ConsumerRecords chunk;
     DOHLE_CO_TRY(fetched_->take(kChunkRecords, chunk));
     if (fetches && fetched_->position() <= position_)

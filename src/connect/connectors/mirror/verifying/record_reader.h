@@ -1,4 +1,4 @@
-// RecordReader: reads the committed records in an offset range of one partition, without a consumer or a group.
+// RecordReader: reads the records in an offset range of one partition, without a consumer or a group.
 #pragma once
 
 #include <cstddef>
@@ -31,8 +31,9 @@ struct Fingerprint {
 class RecordReader {
  public:
   // Reads the offsets [from, end). `cluster` outlives the reader.
-  RecordReader(client::Cluster& cluster, TopicPartition partition, std::int64_t from, std::int64_t end)
-      : cluster_(cluster), partition_(std::move(partition)), position_(from), end_(end) {}
+  RecordReader(client::Cluster& cluster, TopicPartition partition, std::int64_t from, std::int64_t end,
+               client::IsolationLevel isolation = client::IsolationLevel::kReadCommitted)
+      : cluster_(cluster), partition_(std::move(partition)), position_(from), end_(end), isolation_(isolation) {}
 
   [[nodiscard]] bool needs_fill() const { return taken_ == records_.size() && position_ < end_; }
   // Fetches until there is a record, or the range ends.
@@ -55,6 +56,7 @@ class RecordReader {
   TopicPartition partition_;
   std::int64_t position_;
   std::int64_t end_;
+  client::IsolationLevel isolation_;
   std::unique_ptr<client::FetchedRecords> fetched_;
   std::vector<Fingerprint> records_;
   std::function<void(const client::ConsumerRecord&)> visit_;

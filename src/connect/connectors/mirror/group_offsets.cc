@@ -1,0 +1,140 @@
+#include "connectors/mirror/group_offsets.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include <client/share_admin.h>
+#include <fmt/format.h>
+#include <runtime/start_all.h>
+
+#include "connectors/mirror/copy_evidence.h"
+
+namespace dohle::connect::mirror {
+namespace {
+
+constexpr std::string_view kGroupOffsetsTopic = "__consumer_offsets";
+
+// Kafka's choice, by String.hashCode(). For a name that is not ASCII it differs, which costs only the isolation.
+std::size_t offsets_partition_of(std::string_view group, std::size_t partitions) {
+  std::uint32_t hash = 0;
+  for (const char byte : group) hash = hash * 31 + static_cast<unsigned char>(byte);
+  const std::uint32_t magnitude = hash >> 31U == 0 ? hash : 0 - hash;
+  return (magnitude & 0x7fff'ffffU) % partitions;
+}
+
+runtime::Task<runtime::Unit> visit_in_turn(
+    std::vector<std::string> groups, const std::function<runtime::Task<client::Answer<>>(const std::string&)>& visit,
+    GroupErrors& errors) {
+  client::Answer<> outcome;
+  for (const std::string& group : groups) {
+    if (outcome || !outcome.error().is_retriable()) outcome = co_await visit(group);
+    if (!outcome) errors.emplace(group, outcome.error());
+  }
+  co_return runtime::Unit{};
+}
+
+runtime::Task<client::Answer<client::Offsets>> read_share_group(client::Admin& admin, std::string name) {
+  client::Offsets starts;
+  DOHLE_CO_ASSIGN(const auto listed, co_await client::list_share_group_offsets(admin, std::move(name)));
+  for (const auto& [key, offset] : listed) {
+    if (!offset) co_return std::unexpected(offset.error());
+    if (offset->start_offset >= 0) starts[key].offset = offset->start_offset;
+  }
+  co_return starts;
+}
+
+runtime::Task<client::Answer<client::Offsets>> read_consumer_group(client::Admin& admin, std::string name,
+                                                                   bool require_stable) {
+  client::Offsets commits;
+  DOHLE_CO_ASSIGN(const auto listed, co_await admin.list_group_offsets(std::move(name), std::nullopt, require_stable));
+  for (const auto& [key, offset] : listed) {
+    if (offset && offset->offset >= 0) commits[key] = *offset;
+    if (offset) continue;
+    // Not retriable, since it says nothing about the coordinator's other groups.
+    co_return client::failure(protocol::ErrorCode::kUnknownServerError, offset.error().message);
+  }
+  co_return commits;
+}
+
+runtime::Task<client::Answer<>> read_group_into(client::Admin& admin, std::string name, GroupKind kind,
+                                                bool require_stable, GroupOffsets& result) {
+  auto offsets = co_await (kind == GroupKind::kShare ? read_share_group(admin, name)
+                                                     : read_consumer_group(admin, name, require_stable));
+  if (!offsets && offsets.error().code != protocol::ErrorCode::kGroupIdNotFound) {
+    co_return std::unexpected(offsets.error());
+  }
+  result.offsets[name] = std::move(offsets).value_or(client::Offsets{});
+  co_return client::Answer<>{};
+}
+
+}  // namespace
+
+runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const ReplicationPolicy& policy,
+                                                 std::string cluster) {
+  GroupListing listing;
+  // No broker lists the groups of a partition that has no leader.
+  const client::TopicInfo* topic = admin.cluster().metadata().topic(kGroupOffsetsTopic);
+  if (topic != nullptr && std::ranges::count(topic->partitions, client::kNoNode, &client::PartitionInfo::leader) > 0) {
+    listing.problems.push_back(fmt::format("A group coordinator of {} is not available", cluster));
+  }
+  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
+    if (!reply || reply->body.error_code != 0) {
+      const client::KafkaError error = reply ? client::failure(reply->body.error_code).error() : reply.error();
+      listing.problems.push_back(
+          fmt::format("Failed to list the groups of broker {} of {}: {}", broker, cluster, error.message));
+      continue;
+    }
+    for (const auto& group : reply->body.groups) {
+      const Result<bool> is_selected = policy.selects_group(group.group_id.get());
+      if (!is_selected) listing.problems.push_back(is_selected.error().message);
+      if (!is_selected.value_or(false)) continue;
+      const bool is_share_group = group.group_type.get() == "share";
+      listing.groups[group.group_id.str()] = is_share_group ? GroupKind::kShare : GroupKind::kConsumer;
+    }
+  }
+  co_return listing;
+}
+
+runtime::Task<GroupErrors> for_each_group(client::Admin& admin, std::vector<std::string> groups,
+                                          std::function<runtime::Task<client::Answer<>>(const std::string&)> visit) {
+  constexpr std::size_t kDefaultPartitions = 50;
+  const client::TopicInfo* topic = admin.cluster().metadata().topic(kGroupOffsetsTopic);
+  const bool is_visible = topic != nullptr && !topic->partitions.empty();
+  const std::size_t partitions = is_visible ? topic->partitions.size() : kDefaultPartitions;
+  std::map<std::size_t, std::vector<std::string>> by_partition;
+  for (std::string& group : groups) {
+    const std::size_t partition = offsets_partition_of(group, partitions);
+    by_partition[partition].push_back(std::move(group));
+  }
+  GroupErrors errors;
+  std::vector<runtime::Task<runtime::Unit>> visits;
+  visits.reserve(by_partition.size());
+  for (auto& [partition, names] : by_partition) visits.push_back(visit_in_turn(std::move(names), visit, errors));
+  static_cast<void>(co_await runtime::start_all(std::move(visits)));
+  co_return errors;
+}
+
+runtime::Task<GroupOffsets> read_group_offsets(client::Admin& admin, Groups groups, bool require_stable) {
+  GroupOffsets result;
+  std::vector<std::string> names;
+  names.reserve(groups.size());
+  for (const auto& [name, kind] : groups) names.push_back(name);
+  const auto read = [&](const std::string& name) {
+    return read_group_into(admin, name, groups.at(name), require_stable, result);
+  };
+  result.errors = co_await for_each_group(admin, std::move(names), read);
+  co_return result;
+}
+
+std::string describe_group_errors(std::string_view action, std::string_view cluster, const GroupErrors& errors) {
+  if (errors.empty()) return "";
+  std::vector<std::string> names;
+  names.reserve(errors.size());
+  for (const auto& [name, error] : errors) names.push_back(name);
+  return fmt::format("Failed to {} of the group{} {} on {}: {}", action, names.size() > 1 ? "s" : "",
+                     abbreviated_list(names), cluster, errors.begin()->second.message);
+}
+
+}  // namespace dohle::connect::mirror

@@ -1,0 +1,53 @@
+// MirrorHistory: what mirrors have stored on the target, and what the clusters' present records cannot show.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <client/admin.h>
+#include <client/fetched_records.h>
+
+#include "connectors/mirror/mirror_records.h"
+#include "connectors/mirror/replication_policy.h"
+
+namespace dohle::connect::mirror {
+
+class MirrorHistory {
+ public:
+  // Where a warning is stored.
+  struct Location {
+    TopicPartition partition;
+    std::string key;
+  };
+
+  // Both outlive this object.
+  MirrorHistory(client::Admin& target, const ReplicationPolicy& policy) : target_(target), policy_(policy) {}
+
+  // Reads what is new in the offsets and checkpoints topics. The admin has the metadata of all topics.
+  [[nodiscard]] runtime::Task<client::Answer<>> catch_up();
+
+  // Those of selected topics that have not been acknowledged.
+  [[nodiscard]] const std::map<StoredWarning, Location>& warnings() const { return warnings_; }
+  // By the partitions of the source.
+  [[nodiscard]] const std::map<TopicPartition, SourcePosition>& positions() const { return positions_; }
+  // The groups that have had a checkpoint, with its partition on the target.
+  [[nodiscard]] const std::set<std::pair<std::string, TopicPartition>>& copied_groups() const { return copied_groups_; }
+
+ private:
+  using Visitor = std::function<void(const client::ConsumerRecord&)>;
+  [[nodiscard]] runtime::Task<client::Answer<>> read_new(std::string topic, Visitor visit);
+  void take_offset(const client::ConsumerRecord& record);
+
+  client::Admin& target_;
+  const ReplicationPolicy& policy_;
+  std::map<std::pair<Uuid, TopicPartition>, std::int64_t> read_ends_;
+  std::map<StoredWarning, Location> warnings_;
+  std::map<TopicPartition, SourcePosition> positions_;
+  std::set<std::pair<std::string, TopicPartition>> copied_groups_;
+};
+
+}  // namespace dohle::connect::mirror
