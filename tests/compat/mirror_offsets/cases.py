@@ -103,10 +103,11 @@ def share_groups_and_acls_are_copied():
     grant = ('acls', '--add', '--allow-principal', 'User:app', '--operation', 'Read', '--resource-pattern-type', 'prefixed')
     a.tool(*grant, '--topic', 'ord', '--group', 'sho')
     a.tool(*grant, '--topic', 'o')
-    with mirror('orders'):
+    with mirror('orders') as run:
         eventually(lambda: is_copied('orders') and share_starts(b, 'workers') == share_starts(a, 'workers') != [])
         patterns = ('name=ord, patternType=PREFIXED', 'name=sho, patternType=PREFIXED', 'name=orders, patternType=LITERAL')
         eventually(lambda: all(pattern in b.tool('acls', '--list') for pattern in patterns))
+        run.wait_for('it is safe to switch')
     assert 'name=o,' not in b.tool('acls', '--list'), 'it would open the topic "other"'
     a.tool('share-groups', '--delete', '--group', 'workers')
 
@@ -169,7 +170,8 @@ def after_a_fail_over_it_mirrors_back_and_loses_nothing():
     total = sum(map(len, b.records('orders').values()))
     assert len(b.tool('console-share-consumer', '--group', 'across', '--topic', 'orders', '--max-messages', total, '--timeout-ms', 60000).splitlines()) == total
     expected = {partition: records + new[partition] for partition, records in a.records('orders').items()}
-    with mirror('orders', '--allow-reverse', source=b, target=a):
+    with mirror('orders', '--allow-reverse', source=b, target=a) as run:
+        is_logged(run, 'on the target that the source lacks')
         eventually(lambda: offsets(a, 'orders') == offsets(b, 'orders'))
     assert a.records('orders') == expected and 'olicy violation' in rejection(a, 'orders')
 

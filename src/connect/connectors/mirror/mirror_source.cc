@@ -10,9 +10,9 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "connectors/mirror/foreign_records.h"
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_source_task.h"
-#include "connectors/mirror/verifying/foreign_records.h"
 
 namespace dohle::connect::mirror {
 namespace {
@@ -574,13 +574,13 @@ SourceHealth MirrorSourceTask::health() const {
     if (forwarder_) health.trouble += ": " + forwarder_->stall(kStallMs).value_or("");
   }
   if (health.trouble.empty() && mark_attempts_ > 1)
-    health.trouble = "The mirror's offsets topic has not stored a warning or the result of the duplicate check";
+    health.trouble = "The mirror's offsets topic has not stored the result of the duplicate check, or a warning";
   if (!health.lag) return health;
   if (health.trouble.empty() && now_ms() - measured_ms_ > kStallMs)
     health.trouble = "The lag is out of date, because a cluster has not responded";
   *health.lag += static_cast<std::int64_t>(fetched_.size() - taken_);
   if (forwarder_) {
-    if (!forwarder_->is_idle()) health.lag = std::max<std::int64_t>(*health.lag, 1);
+    if (!forwarder_->is_idle() || !batches_.empty()) health.lag = std::max<std::int64_t>(*health.lag, 1);
     return health;
   }
   for (const PollInFlight& poll : in_flight_) *health.lag += std::ssize(poll.records);

@@ -10,7 +10,7 @@
 
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
-#include "connectors/mirror/verifying/record_reader.h"
+#include "connectors/mirror/record_reader.h"
 
 namespace dohle::connect::mirror {
 

@@ -13,7 +13,7 @@
 
 #include <base/hash_map.h>
 
-#include "connectors/mirror/verifying/record_reader.h"
+#include "connectors/mirror/record_reader.h"
 
 namespace dohle::connect::mirror {
 

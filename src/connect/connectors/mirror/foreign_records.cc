@@ -1,8 +1,8 @@
-#include "connectors/mirror/verifying/foreign_records.h"
+#include "connectors/mirror/foreign_records.h"
 
 #include <optional>
 
-#include "connectors/mirror/verifying/record_reader.h"
+#include "connectors/mirror/record_reader.h"
 
 namespace dohle::connect::mirror {
 

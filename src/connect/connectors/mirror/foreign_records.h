@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include <client/cluster.h>
+#include <client/admin.h>
 
 #include "connectors/mirror/offset_map.h"
 

@@ -1,4 +1,4 @@
-#include "connectors/mirror/verifying/record_reader.h"
+#include "connectors/mirror/record_reader.h"
 
 #include <algorithm>
 #include <optional>

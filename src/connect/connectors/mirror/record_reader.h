@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include <client/cluster.h>
+#include <client/admin.h>
 #include <client/fetched_records.h>
 
 namespace dohle::connect::mirror {
