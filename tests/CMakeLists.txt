@@ -60,8 +60,9 @@ endif()
 file(GLOB simulator CONFIGURE_DEPENDS scenarios/simulator/*.cc)
 add_executable(dohle_simulator ${simulator})
 set_target_properties(dohle_simulator PROPERTIES OUTPUT_NAME dohle_sim RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-target_link_libraries(dohle_simulator PRIVATE dohle_sim dohle_broker dohle_client dohle_streams)
-set_source_files_properties(scenarios/simulator/streams_client.cc PROPERTIES COMPILE_DEFINITIONS DOHLE_LIBRARY_SOURCE
+target_link_libraries(dohle_simulator PRIVATE dohle_sim dohle_broker dohle_client dohle_streams_testing)
+file(GLOB simulated_streams CONFIGURE_DEPENDS scenarios/simulator/streams_*.cc)
+set_source_files_properties(${simulated_streams} PROPERTIES COMPILE_DEFINITIONS DOHLE_LIBRARY_SOURCE
                             COMPILE_OPTIONS -iquote${PROJECT_SOURCE_DIR}/src/streams)
 dohle_batch(dohle_simulator)
 # The lint allows it to read files, and no other source of the simulator.
@@ -70,7 +71,7 @@ set_source_files_properties(scenarios/simulator/main.cc PROPERTIES SKIP_UNITY_BU
 if(NOT DOHLE_SANITIZE)
   add_executable(dohle_planted $<TARGET_OBJECTS:dohle_simulator>)
   set_target_properties(dohle_planted PROPERTIES OUTPUT_NAME dohle_sim_planted RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} LINKER_LANGUAGE CXX)
-  target_link_libraries(dohle_planted PRIVATE dohle_sim dohle_broker dohle_client dohle_streams)
+  target_link_libraries(dohle_planted PRIVATE dohle_sim dohle_broker dohle_client dohle_streams_testing)
 endif()
 add_test(NAME checkers COMMAND ${Python3_EXECUTABLE} -m unittest tests.scenarios.checkers.self_test tests.scenarios.swarm.self_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(checkers PROPERTIES TIMEOUT 60 LABELS unit)

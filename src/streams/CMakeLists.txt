@@ -7,6 +7,7 @@ dohle_optimize_for_size(core/topology*.cc core/task_config.cc dsl/build_*.cc)
 
 if(DOHLE_TESTS)
   target_include_directories(dohle_streams_testing PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_link_libraries(streams_test PRIVATE dohle_client_testing)
   add_executable(streams_cases ${PROJECT_SOURCE_DIR}/tests/compat/streams_differential/main.cc)
   target_compile_definitions(streams_cases PRIVATE DOHLE_LIBRARY_SOURCE)
   target_link_libraries(streams_cases PRIVATE dohle_streams_testing)

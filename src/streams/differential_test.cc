@@ -39,6 +39,24 @@ TEST(Differential, CachesAndRestartsDoNotChangeFinalTables) {
   EXPECT_GT(rows, 2000);
 }
 
+// With late records, too. A store without a changelog loses its state, and wall-clock punctuation starts again.
+TEST(Differential, RestartsDoNotChangeAnyOutput) {
+  std::size_t rows = 0;
+  for (int seed = 1; seed <= 300; ++seed) {
+    Case lines = case_of(seed, CaseKind::kAny);
+    lines[0].options["interval"] = "0";
+    std::erase_if(lines, [](const CaseLine& line) { return line.word == "tick"; });
+    for (CaseLine& line : lines) line.options.erase("unlogged");
+    const auto expected = final_tables(lines, {.keeps_updates = true});
+    if (!expected) continue;
+    rows += expected->size();
+    const auto actual = final_tables(lines, {.restart_every = 1 + seed % 7, .keeps_updates = true});
+    ASSERT_TRUE(actual) << actual.error().message;
+    ASSERT_EQ(*actual, *expected) << generate_case(seed, CaseKind::kAny);
+  }
+  EXPECT_GT(rows, 2000);
+}
+
 TEST(Differential, OptimizationsAndRestartsDoNotChangeFinalTables) {
   int changed = 0;
   for (int seed = 1; seed <= 100; ++seed) {

@@ -84,7 +84,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 2, size - 2);
   const std::string_view value = bytes.substr(data[1]);
   const detail::CommitMetadata metadata = detail::CommitMetadata::decode(value);
-  DOHLE_CHECK(detail::CommitMetadata::decode(metadata.encode()) == metadata);
+  const std::string encoded = metadata.encode();
+  DOHLE_CHECK(encoded.size() <= detail::CommitMetadata::kMaxBytes);
+  DOHLE_CHECK(value.size() > detail::CommitMetadata::kMaxBytes || detail::CommitMetadata::decode(encoded) == metadata);
   detail::run_with(data[0], bytes.substr(0, data[1]), value.empty() ? dohle::v1::Bytes() : value);
   return 0;
 }

@@ -145,7 +145,7 @@ def judge(program, scenario, seed, without=(), mutant=None):
     for name in scenario.checks:
         outcome.violations += [f'{name}: {sentence}' for sentence in CHECKERS[name].check(view(name))]
     outcome.acknowledged = sum(1 for event in history.of('ack') if event['acks'] != 0) + len(history.of('committed')) + len(history.of('trimmed'))
-    outcome.acknowledged += len(history.of('written', 'copied', 'acknowledged'))
+    outcome.acknowledged += len(history.of('written', 'copied', 'acknowledged', 'fed'))
     outcome.acknowledged += sum(1 for event in history.of('ret') if event['out'] != 'unknown')
     outcome.faults = collections.Counter(event['k'] for event in history.of('fault'))
     outcome.seconds = max((event['t'] for event in history.events), default=0) / 1e6

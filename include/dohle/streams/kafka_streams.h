@@ -143,7 +143,8 @@ class KafkaStreams {
   //
   // - kRebalanceInProgress: a selected partition is being restored; or the state is not kRunning, and the options set
   //   neither `partition` nor `stale_stores`.
-  // - kNotLeaderOrFollower: no selected partition is on this instance.
+  // - kNotLeaderOrFollower: no selected partition is on this instance; or the key of get() or fetch() was not found,
+  //   and may belong to another instance.
   // - kInvalidRequest: the topology has no such store, or its kind or types differ from those of the call.
   // - kInvalidRecord: a serde failed, or `visit` threw a std::exception.
 
@@ -157,14 +158,17 @@ class KafkaStreams {
       visit(handle);
     });
   }
-  // The value of `key` in a key-value store, or nothing if no selected partition has it. A key that belongs to another
-  // instance also gives nothing, unless `options.partition` names its partition; see query_metadata_for_key().
+  // The value of `key` in a key-value store, or nothing if the key's partition was read and does not have it. That is
+  // `options.partition`, or else the one of Java's default partitioner, if the keys stored there follow it.
   template <typename K, typename V>
   [[nodiscard]] Result<std::optional<V>> get(std::string_view store, const K& key,
                                              const QueryOptions& options = {}) const {
     std::optional<V> value;
-    const Result<> read = query<KeyValueStore<K, V>>(
-        store, [&](const auto& partition) { value = value ? std::move(value) : partition.get(key); }, options);
+    const auto find = [&](std::shared_ptr<detail::RawStore> partition) {
+      if (!value) value = KeyValueStore<K, V>(std::move(partition)).get(key);
+      return value.has_value();
+    };
+    const Result<> read = query_key(store, KeyValueStore<K, V>::kSignature, options, &key, find);
     if (!read) return read.error();
     return value;
   }
@@ -183,8 +187,15 @@ class KafkaStreams {
   [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> fetch(std::string_view store, const K& key, std::int64_t from_ms,
                                                             std::int64_t to_ms,
                                                             const QueryOptions& options = {}) const {
-    return collect<WindowStore<K, V>>(store, options,
-                                      [&](const auto& partition) { return partition.fetch(key, from_ms, to_ms); });
+    std::vector<StoreEntry<K, V>> entries;
+    const auto find = [&](std::shared_ptr<detail::RawStore> partition) {
+      const WindowStore<K, V> windows(std::move(partition));
+      for (StoreEntry<K, V>& entry : windows.fetch(key, from_ms, to_ms)) entries.push_back(std::move(entry));
+      return !entries.empty();
+    };
+    const Result<> read = query_key(store, WindowStore<K, V>::kSignature, options, &key, find);
+    if (!read) return read.error();
+    return entries;
   }
   // The instances that hold `key`, if the store's input is partitioned by the hash of the serialized key. It uses the
   // last assignment that this instance received, and sends no request. All instances must set `application.server`.
@@ -202,6 +213,9 @@ class KafkaStreams {
   explicit KafkaStreams(std::unique_ptr<detail::KafkaStreamsCore> core);
   Result<> query_raw(std::string_view store, const detail::StoreSignature& type, const QueryOptions& options,
                      const std::function<void(std::shared_ptr<detail::RawStore>)>& visit) const;
+  // `find` returns whether the key has been found.
+  Result<> query_key(std::string_view store, const detail::StoreSignature& type, const QueryOptions& options,
+                     const void* key, const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const;
   Result<KeyQueryMetadata> locate(std::string_view store, const std::type_info& type, const void* key) const;
 
   template <typename Store, typename Scan, typename Entry = StoreEntry<typename Store::Key, typename Store::Value>>

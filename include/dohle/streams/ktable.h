@@ -38,8 +38,8 @@ template <typename K>
 
 }  // namespace detail
 
-// A table that every instance holds in full, for joins with a KStream. It covers the partitions that its topic had when
-// the instance started. It is loaded before processing starts, and then updated by a separate thread, without regard to
+// A table that every instance holds in full, for joins with a KStream. It also covers partitions that are added to its
+// topic later. It is loaded before processing starts, and then updated by a separate thread, without regard to
 // the timestamps of the streams. A cheap handle, valid as long as its StreamsBuilder.
 template <typename K, typename V>
 class GlobalKTable {

@@ -197,7 +197,7 @@ class Topology {
   void connect_processor_and_state_stores(const std::string& processor, std::initializer_list<std::string> stores);
 
   // Adds a key-value store that every instance fills from `topic`, through the Processor that `supplier` returns. That
-  // processor runs on a separate thread, and reads the partitions that the topic had when the instance started. It is
+  // processor runs on a separate thread, and reads all partitions of the topic, also those that are added later. It is
   // also run to rebuild the store, which has neither a cache nor a changelog. All other processors can read the store
   // without being connected, and start only when it is loaded.
   template <typename Supplier, typename P = detail::Supplied<Supplier>>

@@ -1,7 +1,7 @@
 // The kinds of windows, and when their results are emitted. Windows follow the records' timestamps, not the clock.
 // A window accepts records until stream time has passed its end by the grace period. A record whose windows have all
-// closed is late, and an aggregation drops it. Stream time is the highest timestamp that the operator has seen since
-// its task started, over all keys. Without new records it stands still, unless `stream.time.idle.ms` is set.
+// closed is late, and an aggregation drops it. Stream time is the highest timestamp that the operator has seen, over
+// all keys and restarts. Without new records it stands still, unless `stream.time.idle.ms` is set.
 //
 // The functions here check nothing. Invalid lengths, such as a negative grace period, make the topology that uses them
 // invalid.

@@ -114,7 +114,9 @@ class Consumer::Impl {
   Task<Answer<>> find_topics();
   void auto_commit_now_and_then();
   Task<void> auto_commit();
-  Task<Answer<>> commit_once(const Offsets& offsets);
+  Task<Answer<>> commit_once(Offsets offsets);
+  Task<Answer<bool>> prepare_commit(std::int32_t coordinator, Offsets& offsets);
+  Task<Answer<>> refresh_topics_of(const Offsets& offsets);
 
   Cluster& cluster_;
   ConsumerConfig config_;
@@ -531,10 +533,38 @@ Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) 
   co_return co_await cluster_.retry(timeout_ms, [&] { return commit_once(offsets); });
 }
 
-Task<Answer<>> Consumer::Impl::commit_once(const Offsets& offsets) {
+Task<Answer<>> Consumer::Impl::refresh_topics_of(const Offsets& offsets) {
+  std::vector<std::string> topics;
+  for (const auto& [partition, offset] : offsets) {
+    if (topics.empty() || topics.back() != partition.topic) topics.push_back(partition.topic);
+  }
+  co_return co_await cluster_.refresh_metadata(std::move(topics));
+}
+
+// Keeps the offsets of a deleted topic away from a new one of that name. Returns whether they can be committed by topic
+// id, which lets the coordinator check. Otherwise the metadata has to show it, which no fetch refreshes while paused.
+Task<Answer<bool>> Consumer::Impl::prepare_commit(std::int32_t coordinator, Offsets& offsets) {
+  const auto range = co_await cluster_.versions(coordinator, protocol::OffsetCommitRequest::kApiKey);
+  if (!range) {
+    cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
+    co_return std::unexpected(range.error());
+  }
+  const auto has_id = [this](const auto& entry) { return !fetcher_.topic_id(entry.first).is_zero(); };
+  const bool by_id = *range && (*range)->max > kLastOffsetCommitByName && std::ranges::all_of(offsets, has_id);
+  if (!by_id && std::ranges::any_of(fetcher_.paused(), [&](const auto& paused) { return offsets.contains(paused); })) {
+    if (const auto fresh = co_await refresh_topics_of(offsets); !fresh) co_return std::unexpected(fresh.error());
+  }
+  fetcher_.remove_obsolete(offsets);
+  co_return by_id;
+}
+
+Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   if (offsets.empty()) co_return Answer<>{};
   const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id);
   if (!coordinator) co_return std::unexpected(coordinator.error());
+  const auto by_id = co_await prepare_commit(*coordinator, offsets);
+  if (!by_id) co_return std::unexpected(by_id.error());
+  if (offsets.empty()) co_return Answer<>{};
   protocol::OffsetCommitRequest request;
   request.group_id = Text(*config_.group_id);
   // Who only assigns commits as nobody's member; who was put out of the group must not look like that.
@@ -550,6 +580,7 @@ Task<Answer<>> Consumer::Impl::commit_once(const Offsets& offsets) {
   for (const auto& [partition, offset] : offsets) {
     if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
       request.topics.emplace_back().name = Text(partition.topic);
+      request.topics.back().topic_id = fetcher_.topic_id(partition);
     }
     auto& committed = request.topics.back().partitions.emplace_back();
     committed.partition_index = partition.partition;
@@ -558,7 +589,8 @@ Task<Answer<>> Consumer::Impl::commit_once(const Offsets& offsets) {
     committed.committed_metadata = Text(offset.metadata);
   }
   const runtime::MonotonicTime sent = cluster_.now();
-  CallOptions options{.max_version = kLastOffsetCommitByName};
+  CallOptions options;
+  if (!*by_id) options.max_version = kLastOffsetCommitByName;
   if (member_) options.min_version = kFirstOffsetCommitByEpoch;
   const auto reply = co_await cluster_.send(*coordinator, std::move(request), options);
   if (reply) commit_ms_.add(std::chrono::duration<double, std::milli>(cluster_.now() - sent).count());
@@ -574,6 +606,7 @@ Task<Answer<>> Consumer::Impl::commit_once(const Offsets& offsets) {
           code == ErrorCode::kRequestTimedOut) {
         cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
       }
+      if (code == ErrorCode::kUnknownTopicId) (void)co_await refresh_topics_of(offsets);
       if (subscribed_) note_error(code);
       // The member is one still; a heartbeat is about to bring the epoch that it has by now.
       if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {

@@ -58,7 +58,10 @@ std::vector<TopicPartition> Fetcher::partitions() const {
 void Fetcher::seek(const TopicPartition& partition, std::int64_t offset) {
   const auto found = states_.find(partition);
   if (found == states_.end()) return;
+  notice_topic_id(partition, found->second);
   found->second.position = ConsumerPosition{offset, -1};
+  found->second.is_from_commit = false;
+  found->second.obsolete_end = 0;
   found->second.unvalidated = false;
   found->second.reset_to.reset();
   found->second.fetched.reset();
@@ -69,6 +72,7 @@ void Fetcher::seek_by(const TopicPartition& partition, std::int64_t timestamp) {
   const auto found = states_.find(partition);
   if (found == states_.end()) return;
   found->second.position.reset();
+  found->second.is_from_commit = false;
   found->second.unvalidated = false;
   found->second.reset_to = timestamp;
   found->second.fetched.reset();
@@ -107,6 +111,22 @@ std::optional<std::int64_t> Fetcher::lag(const TopicPartition& partition) const 
   const auto found = states_.find(partition);
   if (found == states_.end() || !found->second.end_offset || !found->second.position) return std::nullopt;
   return *found->second.end_offset - found->second.position->offset;
+}
+
+Uuid Fetcher::topic_id(const TopicPartition& partition) const {
+  const auto found = states_.find(partition);
+  return found == states_.end() ? Uuid{} : found->second.topic_id;
+}
+
+void Fetcher::remove_obsolete(Offsets& offsets) {
+  notice_leaders();
+  std::erase_if(offsets, [this](const auto& entry) {
+    const auto found = states_.find(entry.first);
+    if (found == states_.end()) return false;
+    const State& state = found->second;
+    const std::int64_t offset = entry.second.offset;
+    return offset > (state.position ? state.position->offset : 0) && offset <= state.obsolete_end;
+  });
 }
 
 void Fetcher::request_end_offset(const TopicPartition& partition) {
@@ -268,6 +288,7 @@ Task<void> Fetcher::fetch(std::int32_t node, std::vector<Asked> asked, bool wait
 }
 
 void Fetcher::take_answers(const std::vector<Asked>& asked, const Reply<protocol::FetchResponse>& reply) {
+  notice_leaders();
   cluster_.learn_nodes(reply->node_endpoints);
   for (const auto& topic : reply->responses) {
     const TopicInfo* known = topic.topic_id == Uuid{} ? nullptr : cluster_.metadata().topic(topic.topic_id);
@@ -293,6 +314,7 @@ void Fetcher::take_answer(const Asked& asked, const Slice& frame,
     take_fetch_error(state, asked, code);
     return;
   }
+  state.is_from_commit = false;
   if (answer.preferred_read_replica != kNoNode) {
     state.read_replica = answer.preferred_read_replica;
     state.read_replica_until = cluster_.now() + std::chrono::milliseconds(cluster_.config().metadata_max_age_ms);

@@ -54,6 +54,10 @@ class Fetcher {
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   [[nodiscard]] std::optional<ConsumerPosition> position(const TopicPartition& partition) const;
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
+  // The id of the topic that the position belongs to; zero if it is not known.
+  [[nodiscard]] Uuid topic_id(const TopicPartition& partition) const;
+  // Removes the offsets that were read from a topic before it was re-created.
+  void remove_obsolete(Offsets& offsets);
   // Makes work() ask the leader for the end offset, if it is unknown and fetching will not provide it.
   void request_end_offset(const TopicPartition& partition);
 
@@ -79,6 +83,9 @@ class Fetcher {
  private:
   struct State {
     std::optional<ConsumerPosition> position;
+    Uuid topic_id;
+    bool is_from_commit = false;           // the position is a committed offset that no fetch has confirmed yet
+    std::int64_t obsolete_end = 0;         // the last position before the topic was re-created
     std::optional<std::int64_t> reset_to;  // a timestamp, or kByPolicy
     std::int32_t leader_epoch = -1;        // the leader's that is known
     bool unvalidated = false;              // the position was reached under another leader, whose log may differ
@@ -126,6 +133,7 @@ class Fetcher {
 
   // Where to begin: fetcher_positions.cc.
   void notice_leaders();
+  void notice_topic_id(const TopicPartition& partition, State& state);
   void find_positions();
   [[nodiscard]] bool begin_by_policy(const TopicPartition& partition, State& state);
   [[nodiscard]] std::int64_t timestamp_of(std::int64_t reset_to) const;

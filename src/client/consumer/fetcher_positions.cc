@@ -35,6 +35,7 @@ void Fetcher::notice_leaders() {
   seen_metadata_ = metadata.updates;
   if (!knows_topics()) wants_refresh_ = true;
   for (auto& [partition, state] : states_) {
+    notice_topic_id(partition, state);
     const PartitionInfo* info = metadata.partition(partition.topic, partition.partition);
     if (info == nullptr || info->leader == kNoNode || info->leader_epoch == state.leader_epoch) continue;
     outdate(state);  // the old leader need not be waited for
@@ -43,6 +44,33 @@ void Fetcher::notice_leaders() {
     state.not_before = {};
     state.unvalidated = info->leader_epoch >= 0 && state.position && state.position->leader_epoch >= 0;
   }
+}
+
+// A position means nothing in a topic that was deleted and created again. All records of the new topic are unread.
+void Fetcher::notice_topic_id(const TopicPartition& partition, State& state) {
+  const TopicInfo* topic = cluster_.metadata().topic(partition.topic);
+  if (topic == nullptr || topic->error != ErrorCode::kNone || topic->id.is_zero() || topic->id == state.topic_id) return;
+  if (std::exchange(state.topic_id, topic->id).is_zero()) return;
+  outdate(state);
+  state.fetched.reset();
+  state.end_offset.reset();
+  state.leader_epoch = -1;
+  state.unvalidated = false;
+  if (!state.position) return;
+  state.position->leader_epoch = -1;
+  state.obsolete_end = state.position->offset;
+  if (state.obsolete_end == 0) return;
+  state.position.reset();
+  // It may be the old metadata that was out of date, and not the committed offset, which is requested again.
+  if (std::exchange(state.is_from_commit, false)) return;
+  const std::string what = fmt::format("Topic {} was re-created, so position {} of partition {} is no longer valid",
+                                       partition.topic, state.obsolete_end, partition.partition);
+  if (config_.auto_offset_reset == OffsetReset::kNone) {
+    error_ = KafkaError{ErrorCode::kOffsetOutOfRange, what + ", and no reset policy is set"};
+    return;
+  }
+  log::warn("client", "{}; reading it from the beginning", what);
+  state.reset_to = kEarliestTimestamp;
 }
 
 void Fetcher::find_positions() {
@@ -86,6 +114,7 @@ void Fetcher::find_positions() {
 // False when auto.offset.reset leaves it to the caller.
 bool Fetcher::begin_by_policy(const TopicPartition& partition, State& state) {
   if (config_.auto_offset_reset == OffsetReset::kNone) {
+    if (error_) return false;  // it may say why there is no position
     error_ = KafkaError{
         ErrorCode::kOffsetOutOfRange,
         fmt::format("Undefined offset with no reset policy for partition {}-{}", partition.topic, partition.partition)};
@@ -125,6 +154,7 @@ Task<void> Fetcher::find_committed(std::vector<Asked> asked) {
     } else if (committed->second->offset >= 0) {
       state.position = ConsumerPosition{committed->second->offset, committed->second->leader_epoch};
       state.unvalidated = committed->second->leader_epoch >= 0;
+      state.is_from_commit = true;
     } else {
       (void)begin_by_policy(partition, state);
     }

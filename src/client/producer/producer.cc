@@ -181,6 +181,7 @@ Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeo
   return impl_->wait_for_room(record, timeout_ms);
 }
 void Producer::set_partitioner(Partitioner partitioner) { impl_->set_partitioner(std::move(partitioner)); }
+void Producer::set_send_condition(std::function<bool()> may_send) { impl_->set_send_condition(std::move(may_send)); }
 
 Task<Answer<RecordMetadata>> Producer::send_and_wait(ProducerRecord record) {
   runtime::Promise<Answer<RecordMetadata>> promise;

@@ -43,6 +43,7 @@ class Producer::Impl {
   runtime::Task<Answer<>> wait_to_send(ProducerRecord record, std::int64_t timeout_ms);
   runtime::Task<Answer<>> wait_for_room(ProducerRecord record, std::int64_t timeout_ms);
   void set_partitioner(Partitioner partitioner) { partitioner_ = std::move(partitioner); }
+  void set_send_condition(std::function<bool()> may_send) { may_send_ = std::move(may_send); }
   runtime::Task<void> flush();
   runtime::Task<void> close(std::int64_t timeout_ms);
   runtime::Task<Answer<>> init_transactions();
@@ -96,6 +97,7 @@ class Producer::Impl {
   bool adding_partitions_ = false;
   bool ending_ = false;
   Partitioner partitioner_;
+  std::function<bool()> may_send_ = [] { return true; };
   std::map<std::string, StickyPartitioner, std::less<>> sticky_;
   std::map<std::string, std::size_t, std::less<>> turns_;  // of round robin, by topic
   std::map<std::int32_t, std::int32_t> in_flight_;         // requests by node

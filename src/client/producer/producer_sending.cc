@@ -120,7 +120,8 @@ bool Producer::Impl::reach(std::int32_t node) {
 
 // Gives every node that has a place free what is due for it: one batch of each partition in a request.
 void Producer::Impl::dispatch() {
-  blocked_ = false;
+  blocked_ = !may_send_();
+  if (blocked_) return;
   std::map<std::int32_t, Parcel> parcels;
   for (const auto& partition : accumulator_.waiting()) {
     if (transactions_ && !transactions_->manager().is_added(partition)) {
@@ -191,7 +192,7 @@ Task<void> Producer::Impl::send_batches(std::int32_t node, std::vector<BatchPtr>
   const auto pass = gate_.enter();
   ++in_flight_[node];
   auto by_id = co_await uses_topic_ids(node);
-  if (!by_id) {
+  if (!by_id || !may_send_()) {
     for (auto& batch : batches) accumulator_.unsend(std::move(batch));
   } else {
     protocol::ProduceRequest request;

@@ -16,7 +16,6 @@ using runtime::Task;
 
 namespace {
 
-const Uuid kTopicId{7, 7};
 
 std::vector<std::string> values_of(const records::BatchView& batch) {
   std::vector<std::string> out;
@@ -127,7 +126,7 @@ protocol::MetadataResponse ScriptedCluster::metadata(const protocol::MetadataReq
       topic.error_code = number(ErrorCode::kUnknownTopicOrPartition);
       continue;
     }
-    topic.topic_id = kTopicId;
+    topic.topic_id = topic_id;
     for (std::size_t index = 0; index < partitions.size(); ++index) {
       auto& partition = topic.partitions.emplace_back();
       partition.partition_index = static_cast<std::int32_t>(index);
@@ -247,6 +246,7 @@ protocol::FetchResponse ScriptedCluster::fetch(std::int32_t broker, const protoc
       auto& answer = topic.partitions.emplace_back();
       answer.partition_index = wanted.partition;
       ErrorCode code = check_leader(broker, wanted.partition);
+      if (!asked.topic_id.is_zero() && asked.topic_id != topic_id) code = ErrorCode::kUnknownTopicId;
       if (code == ErrorCode::kNotLeaderOrFollower) {
         name_leader(wanted.partition, answer);
         name_nodes(response);

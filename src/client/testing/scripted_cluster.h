@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <base/buffer.h>
+#include <base/uuid.h>
 #include <client/client_config.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
@@ -71,6 +72,7 @@ class ScriptedCluster {
   // Appends a batch of these values, as no producer in particular.
   void add(std::int32_t partition, const std::vector<std::string>& values, std::int64_t timestamp_ms = 1000);
 
+  Uuid topic_id{7, 7};
   std::vector<Partition> partitions;
   std::size_t max_message_bytes = std::size_t{1} << 20U;
   std::function<bool()> lose_answer;            // of a produce request that was carried out

@@ -14,6 +14,7 @@
 
 #include "backend/byte_store.h"
 #include "backend/memory_budget.h"
+#include "core/operator_times.h"
 #include "core/record_collector.h"
 #include "core/task_config.h"
 #include "core/time_math.h"
@@ -98,7 +99,8 @@ class TaskContext {
   const RawRecord* record = &kNoRecord;  // as the current node received it
   std::int64_t now_ms = 0;
   std::int64_t stream_time_ms = kNoTimeMs;
-  std::map<std::string, std::int64_t> processor_times_ms;  // committed with the offsets
+  std::map<std::string, std::int64_t> processor_times_ms;  // committed with the offsets, under Java's names
+  OperatorTimes operator_times;
   std::int64_t cache_bytes = 0;
   bool is_running = false;  // all processors are initialized, and none is closed
   bool is_commit_needed = false;

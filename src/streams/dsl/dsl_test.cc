@@ -191,6 +191,41 @@ TEST_F(Dsl, ClosesWindowsWhenInputStops) {
   EXPECT_THAT(output(), IsEmpty());
 }
 
+TEST_F(Dsl, IdleTimeDoesNotOvertakeRecordsInABuffer) {
+  const auto joined = input_.left_join(
+      builder_.stream<Text, Text>("other"), [](const Text& left, Nullable<Text>) { return left; },
+      JoinWindows::of_time_difference_with_no_grace(Duration(5000)));
+  write_windows(joined.group_by_key().windowed_by(kTenMs).count().suppress(Suppressed::until_window_closes()));
+  start({{"stream.time.idle.ms", "100"}});
+  ASSERT_TRUE(pipe("k", "v", 100));
+  for (int second = 0; second < 10; ++second) ASSERT_TRUE(driver_->advance_wall_clock_time(Duration(1000)));
+  EXPECT_THAT(output(), ElementsAre("k@100=1"));
+}
+
+TEST_F(Dsl, AClosedWindowStaysClosedAfterARestart) {
+  write_windows(input_.group_by_key().windowed_by(kTenMs).count());
+  start();
+  ASSERT_TRUE(pipe("ahead", "v", 1'800'000));
+  ASSERT_TRUE(driver_->restart());
+  for (const int time_ms : {1, 2, 3}) ASSERT_TRUE(pipe("k", "v", time_ms));
+  EXPECT_THAT(output(), ElementsAre("ahead@1800000=1"));
+  EXPECT_EQ(driver_->dropped_records(), 3);
+}
+
+TEST_F(Dsl, ACogroupReportsRecordsOfExpiredWindowsAsLate) {
+  const auto add = [](const Text&, std::int64_t count) { return count + 1; };
+  write_windows(input_.group_by_key()
+                    .cogroup<std::int64_t>(add)
+                    .cogroup(builder_.stream<Text, Text>("other").group_by_key(), add)
+                    .windowed_by(kTenMs)
+                    .aggregate([] { return std::int64_t{0}; }));
+  start();
+  ASSERT_TRUE(pipe("ahead", "v", 1000, "other"));
+  for (const int time_ms : {1, 2}) ASSERT_TRUE(pipe("k", "v", time_ms));
+  EXPECT_THAT(output(), ElementsAre("ahead@1000=1"));
+  EXPECT_EQ(driver_->dropped_records(), 2);
+}
+
 TEST_F(Dsl, RestoresWaitingRecords) {
   const auto table = builder_.table<Text, Text>("table", {.name = "versions", .history_retention = Duration(100)});
   const auto concatenate = [](const Text& left, Nullable<Text> right) { return left + right.value_or("-"); };

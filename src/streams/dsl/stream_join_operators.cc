@@ -1,6 +1,7 @@
 // The join of two streams. Each side looks for matches in the other's window store, and is then written to its own.
 // Records that a left or outer join has not matched wait in a third store, under: time, 1 if left, key.
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -29,10 +30,12 @@ class JoinWindowWriter final : public Operator {
 
 // Shared by both sides.
 struct JoinClock {
-  std::int64_t stream_time_ms = kNoTimeMs;
-  std::int64_t check_from_ms = kNoTimeMs;  // the store is checked again when the window of this time closes
-  std::int64_t oldest_ms = 0;              // no unmatched record is older
-  std::int64_t next_emit_ms = 0;           // wall clock
+  std::int64_t& stream_time_ms;
+  std::int64_t& check_from_ms;    // the store is checked again when the window of this time closes
+  std::int64_t oldest_ms = 0;     // no unmatched record is older
+  std::int64_t next_emit_ms = 0;  // wall clock
+  std::array<std::int64_t, 2> idle_time_ms = {kNoTimeMs, kNoTimeMs};  // as each side has been told
+  bool is_emit_deferred = false;
 };
 
 class StreamJoin final : public Operator {
@@ -43,9 +46,8 @@ class StreamJoin final : public Operator {
     other_ = &node().store(side_.is_left ? side_.right_store : side_.left_store);
     if (!side_.unmatched_store.empty()) unmatched_ = &node().store(side_.unmatched_store);
     std::shared_ptr<void>& shared = node().resources().shared[side_.left_store];
-    if (!shared) shared = std::make_shared<JoinClock>();
+    if (!shared) shared = restore_clock();
     clock_ = static_cast<JoinClock*>(shared.get());
-    if (unmatched_ != nullptr && Cursor(*unmatched_, {}).next()) clock_->check_from_ms = 0;
   }
 
   void process_raw(const RawRecord& record) override {
@@ -72,11 +74,38 @@ class StreamJoin final : public Operator {
   }
 
   void advance_time(std::int64_t time_ms) override {
-    clock_->stream_time_ms = std::max(clock_->stream_time_ms, time_ms);
+    clock_->idle_time_ms[side_.is_left ? 1 : 0] = time_ms;
+    if (std::ranges::min(clock_->idle_time_ms) <= clock_->stream_time_ms) return;
+    clock_->stream_time_ms = std::ranges::min(clock_->idle_time_ms);
     emit_unmatched();
   }
 
+  void emit_deferred() override {
+    if (clock_->is_emit_deferred) emit_unmatched();
+  }
+
+  [[nodiscard]] std::int64_t held_time_ms() const override {
+    if (unmatched_ == nullptr) return kEndOfTimeMs;
+    const Scratch from;
+    append_number(*from, clock_->oldest_ms);
+    Cursor oldest(*unmatched_, {.from_key = *from});
+    return oldest.next() ? FieldReader(oldest.key()).number<std::int64_t>() : kEndOfTimeMs;
+  }
+
  private:
+  [[nodiscard]] std::shared_ptr<JoinClock> restore_clock() const {
+    const std::int64_t stored_ms =
+        std::max(node().store(side_.left_store).observed_ms(), node().store(side_.right_store).observed_ms());
+    std::int64_t& stream_time_ms = task().operator_times.claim(side_.left_store, stored_ms);
+    std::int64_t& check_from_ms = task().operator_times.claim(side_.left_store + " check", kNoTimeMs);
+    const bool has_unmatched = unmatched_ != nullptr && Cursor(*unmatched_, {}).next();
+    if (has_unmatched && check_from_ms == kNoTimeMs) check_from_ms = 0;
+    return std::make_shared<JoinClock>(
+        JoinClock{.stream_time_ms = stream_time_ms,
+                  .check_from_ms = check_from_ms,
+                  .is_emit_deferred = has_unmatched && task().config.join_emit_interval_ms > 0});
+  }
+
   [[nodiscard]] bool is_outer() const { return side_.is_left ? side_.join.kind != kInner : side_.join.kind == kOuter; }
   // How much later than a record of that side a match can be.
   [[nodiscard]] std::int64_t reach_ms(bool is_left) const {
@@ -127,7 +156,9 @@ class StreamJoin final : public Operator {
   // To emit at the same moments as Java, the next check waits for the last record that this one has looked at: the one
   // after both sides have shown an open window, or else the newest.
   void emit_unmatched() {
-    if (unmatched_ == nullptr || task().now_ms < clock_->next_emit_ms) return;
+    if (unmatched_ == nullptr) return;
+    clock_->is_emit_deferred = task().now_ms < clock_->next_emit_ms;
+    if (clock_->is_emit_deferred) return;
     clock_->next_emit_ms = add_ms(task().now_ms, task().config.join_emit_interval_ms);
     clock_->check_from_ms = kNoTimeMs;
     const Scratch from;
@@ -176,13 +207,16 @@ class StreamJoin final : public Operator {
 class SelfJoin final : public Operator {
  public:
   explicit SelfJoin(StreamJoinSide side) : side_(std::move(side)) {}
-  void init() override { store_ = &node().store(side_.left_store); }
+  void init() override {
+    store_ = &node().store(side_.left_store);
+    stream_time_ms_ = &task().operator_times.claim(side_.left_store, store_->observed_ms());
+  }
 
   void process_raw(const RawRecord& record) override {
     if (record.key == nullptr || record.value == nullptr) return count_dropped();
     const std::int64_t time_ms = record.timestamp_ms;
-    stream_time_ms_ = std::max(stream_time_ms_, time_ms);
-    bool owes_own_match = time_ms > add_ms(subtract_ms(stream_time_ms_, store_->definition().retention_ms), 1);
+    *stream_time_ms_ = std::max(*stream_time_ms_, time_ms);
+    bool owes_own_match = time_ms > add_ms(subtract_ms(*stream_time_ms_, store_->definition().retention_ms), 1);
     const Serialized key = key_in(*store_, record.key);
     for (const bool is_left : {true, false}) {
       const std::int64_t before_ms = (is_left ? side_.windows.max_before : side_.windows.max_after).count();
@@ -211,7 +245,7 @@ class SelfJoin final : public Operator {
 
   StreamJoinSide side_;
   StateStore* store_ = nullptr;
-  std::int64_t stream_time_ms_ = kNoTimeMs;
+  std::int64_t* stream_time_ms_ = nullptr;
 };
 
 }  // namespace

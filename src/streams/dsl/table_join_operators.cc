@@ -18,12 +18,14 @@ class StreamTableJoin final : public Operator {
     lookup_ = join_.table.open(node(), Reading::kLatest);
     if (join_.buffer_store.empty()) return;
     buffer_ = &node().store(join_.buffer_store);
+    std::int64_t newest_ms = kNoTimeMs;
     for (Cursor entry(*buffer_, {}); entry.next();) {
       const BufferKey key = parse(entry.key());
       oldest_ms_ = std::min(oldest_ms_, key.time_ms);
-      observed_ms_ = std::max(observed_ms_, key.time_ms);
+      newest_ms = std::max(newest_ms, key.time_ms);
       sequence_ = std::max(sequence_, key.sequence);
     }
+    observed_ms_ = &task().operator_times.claim(join_.buffer_store, newest_ms);
   }
 
   void process_raw(const RawRecord& record) override {
@@ -34,8 +36,9 @@ class StreamTableJoin final : public Operator {
   }
 
   void advance_time(std::int64_t time_ms) override {
-    observed_ms_ = std::max(observed_ms_, time_ms);
-    if (buffer_ == nullptr || oldest_ms_ > due_ms()) return;
+    if (buffer_ == nullptr) return;
+    *observed_ms_ = std::max(*observed_ms_, time_ms);
+    if (oldest_ms_ > due_ms()) return;
     const Scratch from;
     append_number(from->assign(1, '\0'), std::exchange(oldest_ms_, kEndOfTimeMs));
     for (Cursor entry(*buffer_, {.from_key = *from}); entry.next();) {
@@ -48,6 +51,8 @@ class StreamTableJoin final : public Operator {
       write_buffer(entry.key(), {});
     }
   }
+
+  [[nodiscard]] std::int64_t held_time_ms() const override { return oldest_ms_; }
 
  private:
   struct BufferKey {
@@ -62,7 +67,7 @@ class StreamTableJoin final : public Operator {
     return {fields.number<std::int64_t>(), fields.last_number<std::uint32_t>(), fields.rest()};
   }
 
-  [[nodiscard]] std::int64_t due_ms() const { return subtract_ms(observed_ms_, join_.grace_ms); }
+  [[nodiscard]] std::int64_t due_ms() const { return subtract_ms(*observed_ms_, join_.grace_ms); }
 
   // The changelog has wall-clock timestamps.
   void write_buffer(std::string_view key, Bytes value) {
@@ -112,7 +117,7 @@ class StreamTableJoin final : public Operator {
   LookupJoin join_;
   TableLookup lookup_;
   StateStore* buffer_ = nullptr;
-  std::int64_t observed_ms_ = kNoTimeMs;
+  std::int64_t* observed_ms_ = nullptr;    // only with a buffer
   std::int64_t oldest_ms_ = kEndOfTimeMs;  // in the buffer
   std::uint32_t sequence_ = 0;
 };

@@ -112,7 +112,10 @@ class Suppress final : public Operator {
  public:
   Suppress(std::string store, BufferConfig limits, std::int64_t wait_ms, const WindowedAccess* access)
       : store_name_(std::move(store)), limits_(std::move(limits)), wait_ms_(wait_ms), access_(access) {}
-  void init() override { buffer_ = &static_cast<SuppressionBuffer&>(node().store(store_name_)); }
+  void init() override {
+    buffer_ = &static_cast<SuppressionBuffer&>(node().store(store_name_));
+    observed_ms_ = &task().operator_times.claim(store_name_, kNoTimeMs);
+  }
 
   void process_raw(const RawRecord& update) override {
     const Serialized new_value = value_in(*buffer_, update.value);
@@ -133,9 +136,11 @@ class Suppress final : public Operator {
   }
 
   void advance_time(std::int64_t time_ms) override {
-    observed_ms_ = std::max(observed_ms_, time_ms);
-    while (buffer_->has_entry_until(subtract_ms(observed_ms_, wait_ms_))) emit_oldest();
+    *observed_ms_ = std::max(*observed_ms_, time_ms);
+    while (buffer_->has_entry_until(subtract_ms(*observed_ms_, wait_ms_))) emit_oldest();
   }
+
+  [[nodiscard]] std::int64_t held_time_ms() const override { return buffer_->oldest_timestamp_ms(); }
 
  private:
   [[nodiscard]] bool is_full() const {
@@ -164,7 +169,7 @@ class Suppress final : public Operator {
   std::int64_t wait_ms_;
   const WindowedAccess* access_;
   SuppressionBuffer* buffer_ = nullptr;
-  std::int64_t observed_ms_ = kNoTimeMs;
+  std::int64_t* observed_ms_ = nullptr;
 };
 
 }  // namespace

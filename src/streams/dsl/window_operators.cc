@@ -60,9 +60,30 @@ class WindowAggregate : public Operator {
 
   void init() override {
     writer_.open(node(), settings_.output, windows().access, !emits_on_close());
-    const auto emitted = task().processor_times_ms.find(settings_.output.store);
-    if (emitted != task().processor_times_ms.end()) emitted_close_ms_ = emitted->second;
-    store().retain_from(first_unemitted_ms());
+    const std::string& name = settings_.output.store;
+    const std::int64_t span_ms = windows().kind == Windowing::Kind::kSliding ? windows().size_ms : 0;
+    spare_retention_ms_ =
+        subtract_ms(store().definition().retention_ms, add_ms(add_ms(windows().size_ms, span_ms), windows().grace_ms));
+    std::int64_t known_ms = store().observed_ms();
+    if (emits_on_close()) {
+      const auto by_java = task().processor_times_ms.find(name);
+      const bool is_named = by_java != task().processor_times_ms.end();
+      emitted_close_ms_ = &task().operator_times.claim(name + " emitted", is_named ? by_java->second : kNoTimeMs);
+      if (*emitted_close_ms_ >= 0) known_ms = std::max(known_ms, add_ms(*emitted_close_ms_, close_delay_ms_));
+      is_emit_deferred_ = task().config.window_emit_interval_ms > 0;
+      store().retain_from(first_unemitted_ms());
+    }
+    observed_ms_ = &task().operator_times.claim(name, known_ms);
+  }
+
+  void emit_deferred() override {
+    if (is_emit_deferred_) emit_closed_windows();
+  }
+
+  [[nodiscard]] std::int64_t held_time_ms() const override {
+    if (!emits_on_close()) return kEndOfTimeMs;
+    Cursor next(store(), {.from_ms = first_unemitted_ms(), .by_time = true});
+    return next.next() ? next.window().start_ms : kEndOfTimeMs;
   }
 
   void advance_time(std::int64_t time_ms) override {
@@ -75,8 +96,11 @@ class WindowAggregate : public Operator {
   [[nodiscard]] const Windowing& windows() const { return settings_.windows; }
   [[nodiscard]] const TableWriter& writer() const { return writer_; }
   [[nodiscard]] StateStore& store() const { return *writer_.store(); }
-  [[nodiscard]] std::int64_t close_ms() const { return subtract_ms(observed_ms_, close_delay_ms_); }
-  void observe(std::int64_t time_ms) { observed_ms_ = std::max(observed_ms_, time_ms); }
+  [[nodiscard]] std::int64_t close_ms() const { return subtract_ms(*observed_ms_, close_delay_ms_); }
+  // A window that the store no longer retains is closed too. The store can be ahead if a cogroup shares it.
+  void observe(std::int64_t time_ms) {
+    *observed_ms_ = std::max({*observed_ms_, time_ms, subtract_ms(store().observed_ms(), spare_retention_ms_)});
+  }
 
   [[nodiscard]] bool can_aggregate(const RawRecord& record) const {
     return record.key != nullptr && (record.value != nullptr || takes_null_values(aggregation()));
@@ -104,7 +128,9 @@ class WindowAggregate : public Operator {
   }
 
   void emit_closed_windows() {
-    if (!emits_on_close() || task().now_ms < next_emit_ms_) return;
+    if (!emits_on_close()) return;
+    is_emit_deferred_ = task().now_ms < next_emit_ms_;
+    if (is_emit_deferred_) return;
     next_emit_ms_ = add_ms(task().now_ms, task().config.window_emit_interval_ms);
     const std::int64_t last_closed_ms = subtract_ms(close_ms(), closing_lag_ms_);
     if (last_closed_ms < first_unemitted_ms()) return;
@@ -115,23 +141,25 @@ class WindowAggregate : public Operator {
         writer_.forward_stored({{closed.key(), closed.window()}, closed.value(), {}}, closed.timestamp_ms());
       });
     }
-    task().processor_times_ms[settings_.output.store] = emitted_close_ms_ = close_ms();
+    task().processor_times_ms[settings_.output.store] = *emitted_close_ms_ = close_ms();
     store().retain_from(first_unemitted_ms());
   }
 
  private:
   [[nodiscard]] bool emits_on_close() const { return windows().emit == EmitStrategy::kOnWindowClose; }
   [[nodiscard]] std::int64_t first_unemitted_ms() const {
-    return std::max<std::int64_t>(0, add_ms(subtract_ms(emitted_close_ms_, closing_lag_ms_), 1));
+    return std::max<std::int64_t>(0, add_ms(subtract_ms(*emitted_close_ms_, closing_lag_ms_), 1));
   }
 
   WindowSettings settings_;
   TableWriter writer_;
   std::int64_t close_delay_ms_;
   std::int64_t closing_lag_ms_;
-  std::int64_t observed_ms_ = kNoTimeMs;
-  std::int64_t emitted_close_ms_ = kNoTimeMs;
-  std::int64_t next_emit_ms_ = 0;  // wall clock
+  std::int64_t spare_retention_ms_ = 0;  // beyond what open windows need
+  std::int64_t* observed_ms_ = nullptr;
+  std::int64_t* emitted_close_ms_ = nullptr;  // only if it emits on close
+  std::int64_t next_emit_ms_ = 0;             // wall clock
+  bool is_emit_deferred_ = false;
 };
 
 class TimeWindowAggregate final : public WindowAggregate {

@@ -45,6 +45,10 @@ class SharedStore final : public ByteStore {
 
 constexpr const char* kGlobalTask = "global";
 
+std::string offset_name_of(const Subtopology& subtopology, std::int32_t partition) {
+  return fmt::format("{}/{}", subtopology.stores.front(), partition);
+}
+
 }  // namespace
 
 // The global task's state, behind a lock for the stream threads.
@@ -103,7 +107,7 @@ runtime::Task<Result<>> GlobalThread::look_up() {
     fingerprint_ += fingerprint_of(instance_.plan->graph.stores().at(store)) + topic.id.to_string();
     for (const client::PartitionInfo& partition : topic.partitions) {
       partitions.push_back({topic.name, partition.index});
-      sources_[partitions.back()].offset_name = fmt::format("{}/{}", store, partition.index);
+      sources_[partitions.back()].offset_name = offset_name_of(subtopology, partition.index);
       sources_[partitions.back()].topic_id = topic.id;
     }
   }
@@ -157,13 +161,53 @@ runtime::Task<Result<>> GlobalThread::open() {
   co_return result ? start_task() : result;
 }
 
-Result<> GlobalThread::start_task() {
+void GlobalThread::assign_sources() {
   std::vector<Partition> partitions;
   partitions.reserve(sources_.size());
   for (const auto& [partition, source] : sources_) partitions.push_back(partition);
   consumer_.assign(std::move(partitions));
+}
+
+Result<> GlobalThread::start_task() {
+  assign_sources();
   for (const auto& [partition, source] : sources_) consumer_.seek(partition, source.next_offset);
   return task_->start(shard_.clock().wall_ms(), {});
+}
+
+// In the background, so that a broker that is slow to respond does not hold up the known partitions.
+runtime::Task<void> GlobalThread::watch_partitions() {
+  constexpr std::int64_t kMaxIntervalMs = 5000;
+  const auto pass = gate_.enter();
+  const std::chrono::milliseconds interval(
+      std::clamp<std::int64_t>(cluster_.config().metadata_max_age_ms, 100, kMaxIntervalMs));
+  client::Admin admin(cluster_);
+  while (co_await runtime::sleep_for(interval, &cluster_.stop())) {
+    for (const std::int32_t id : subtopologies_) {
+      const Subtopology& subtopology = instance_.plan->subtopologies[id];
+      if (!co_await require_topics(cluster_, subtopology.source_topics)) continue;
+      const client::TopicInfo& topic = *cluster_.metadata().topic(subtopology.source_topics.front());
+      const dohle::Uuid topic_id = topic.id;
+      std::vector<Partition> added;
+      for (const client::PartitionInfo& partition : topic.partitions) {
+        if (!sources_.contains({topic.name, partition.index})) added.push_back({topic.name, partition.index});
+      }
+      if (added.empty()) continue;
+      const auto ranges = co_await offset_ranges(admin, std::move(added));
+      if (!ranges) continue;
+      for (const auto& [partition, range] : *ranges) {
+        added_sources_[partition] = {offset_name_of(subtopology, partition.partition), topic_id, range, range.start};
+      }
+    }
+  }
+}
+
+void GlobalThread::add_new_partitions() {
+  for (const auto& [partition, source] : std::exchange(added_sources_, {})) {
+    if (!sources_.emplace(partition, source).second) continue;
+    log::info("streams", "Reading the new partition {} of global topic {}", partition.partition, partition.topic);
+    assign_sources();
+    consumer_.seek(partition, source.next_offset);
+  }
 }
 
 // The stream threads are reading the stores, so these cannot be rebuilt before a restart.
@@ -192,6 +236,7 @@ Result<> GlobalThread::commit() {
 }
 
 runtime::Task<Result<>> GlobalThread::step() {
+  add_new_partitions();
   auto polled = co_await consumer_.poll(std::clamp<std::int64_t>(instance_.config.poll_ms, 1, 100));
   if (const Result<> same = check_topics(); !same) co_return same;
   if (!polled && polled.error().code == protocol::ErrorCode::kOffsetOutOfRange) {
@@ -241,6 +286,7 @@ runtime::Task<Result<>> GlobalThread::recover(Error error) {
 runtime::Task<void> GlobalThread::run() {
   runtime::spawn(watch());
   Result<> result = co_await open();
+  if (result) runtime::spawn(watch_partitions());
   while (result && !instance_.is_closing) {
     result = co_await step();
     if (!result) result = co_await recover(result.error());

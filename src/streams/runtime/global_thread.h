@@ -39,8 +39,11 @@ class GlobalThread {
   runtime::Task<Result<>> open();
   [[nodiscard]] Result<> open_task();
   Result<> close_task(StateDirectory::Release how);
+  void assign_sources();
   [[nodiscard]] Result<> start_task();
   [[nodiscard]] Result<> check_topics() const;
+  runtime::Task<void> watch_partitions();
+  void add_new_partitions();
   runtime::Task<Result<>> step();
   runtime::Task<Result<>> recover(Error error);
   [[nodiscard]] Result<> commit();
@@ -53,6 +56,7 @@ class GlobalThread {
   std::vector<std::int32_t> subtopologies_;
   std::string fingerprint_;
   std::map<Partition, Source> sources_;
+  std::map<Partition, Source> added_sources_;  // not assigned yet
   std::shared_ptr<SharedState> state_;
   std::unique_ptr<Task> task_;
   std::int64_t checkpoint_at_ms_ = 0;

@@ -110,6 +110,21 @@ void GroupMember::rejoin() {
   send_now();
 }
 
+void GroupMember::resign() {
+  must_resign_ = true;
+  send_now();
+}
+
+void GroupMember::lose_membership() {
+  is_lost_ = true;
+  must_resign_ = false;
+  epoch_ = 0;
+  endpoint_epoch_ = -1;
+  lease_end_ms_ = 0;
+  target_.reset();
+  target_rows_ = owned_rows_ = {};
+}
+
 client::GroupMetadata GroupMember::metadata() const {
   return {instance_.plan->application_id, epoch_, member_id_, instance_id_};
 }
@@ -152,21 +167,31 @@ runtime::Task<void> GroupMember::run() {
   // Shortly after a change, more are likely: other members release tasks, or topics get created.
   constexpr std::int64_t kEagerForMs = 10'000;
   constexpr std::int64_t kEagerIntervalMs = 500;
+  // Members are not told the session timeout. Kafka recommends three intervals or more, and by default allows 45 s.
+  constexpr std::int64_t kLeaseIntervals = 2;
+  constexpr std::int64_t kMinLeaseMs = 2000;
   const auto pass = gate_.enter();
   client::Backoff backoff(cluster_.config().retry_backoff_ms, cluster_.config().retry_backoff_max_ms,
                           cluster_.shard().random());
   while (!is_closed_ && !error_) {
     is_due_ = false;
     std::int64_t wait_ms = interval_ms_;
-    if (!is_lost_) {
+    if (must_resign_) {
+      co_await leave(instance_id_ ? kStaticLeaveEpoch : kLeaveEpoch);
+      lose_membership();
+      wake_();
+    } else if (!is_lost_) {
+      const std::int64_t sent_ms = now_ms();
       const auto reply = co_await send(next_request(), 0);
       if (reply) {
         backoff.reset();
         handle_response(reply->body);
+        lease_end_ms_ = sent_ms + std::max(kLeaseIntervals * interval_ms_, kMinLeaseMs);
         if (may_have_missed_target_) co_await look_up_assignment();
         co_await update_ownership(reply->body);
         const bool is_eager = now_ms() - changed_at_ms_ < kEagerForMs;
-        wait_ms = is_eager ? std::min(interval_ms_, kEagerIntervalMs) : interval_ms_;
+        const std::int64_t interval_ms = is_eager ? std::min(interval_ms_, kEagerIntervalMs) : interval_ms_;
+        wait_ms = std::max<std::int64_t>(sent_ms + interval_ms - now_ms(), 1);
       } else if (!is_closed_) {
         handle_failure(reply.error());
         // Leaves on behalf of a crashed predecessor. The coordinator accepts that only from the same member id.
@@ -189,11 +214,7 @@ void GroupMember::handle_failure(const client::KafkaError& failure) {
   if (code == WireError::kFencedMemberEpoch || code == WireError::kUnknownMemberId ||
       (code == WireError::kGroupIdNotFound && epoch_ > 0)) {
     log::warn("streams", "Lost membership of group {}; closing tasks and joining again: {}", group, failure.message);
-    is_lost_ = true;
-    epoch_ = 0;
-    endpoint_epoch_ = -1;
-    target_.reset();
-    target_rows_ = owned_rows_ = {};
+    lose_membership();
   } else if (code == WireError::kUnreleasedInstanceId &&
              now_ms() - unreleased_since_ms_.value_or(now_ms()) <= instance_.config.task_timeout_ms) {
     if (unreleased_since_ms_) return;

@@ -1,5 +1,4 @@
-// A stream thread's membership in its streams group (KIP-1071). Heartbeats run in the background, on the thread's
-// shard.
+// A stream thread's membership in its streams group (KIP-1071). The thread uses it through a BackgroundMember.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +45,10 @@ class GroupMember {
   // The member has been fenced. It joins again when the thread has closed its tasks and calls rejoin().
   [[nodiscard]] bool is_lost() const { return is_lost_; }
   void rejoin();
+  // Leaves the group, after which is_lost() holds. The lease ends at once.
+  void resign();
+  // Until this monotonic time the coordinator cannot have expired the member's session. 0 if it is not a member.
+  [[nodiscard]] std::int64_t lease_end_ms() const { return must_resign_ ? 0 : lease_end_ms_; }
   // The application cannot run.
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
@@ -70,6 +73,7 @@ class GroupMember {
   runtime::Task<void> update_ownership(const Response& response);
   runtime::Task<void> look_up_assignment();
   runtime::Task<void> leave(std::int32_t epoch);
+  void lose_membership();
   void handle_failure(const client::KafkaError& failure);
   void handle_response(const Response& response);
   void handle_statuses(const std::vector<Response::Status>& statuses);
@@ -87,6 +91,7 @@ class GroupMember {
   std::int32_t endpoint_epoch_ = -1;
   std::int64_t interval_ms_ = 1000;
   std::int64_t changed_at_ms_ = 0;
+  std::int64_t lease_end_ms_ = 0;
   std::optional<std::int64_t> waiting_since_ms_;
   std::optional<std::int64_t> failing_since_ms_;
   std::optional<std::int64_t> unreleased_since_ms_;
@@ -97,6 +102,7 @@ class GroupMember {
   std::optional<Error> error_;
   bool is_waiting_ = false;
   bool is_lost_ = false;
+  bool must_resign_ = false;
   bool may_have_missed_target_ = false;
   bool is_due_ = false;
   bool is_closed_ = false;

@@ -15,6 +15,7 @@
 
 #include "rocksdb/rocksdb_state.h"
 #include "runtime/global_thread.h"
+#include "runtime/key_lookup.h"
 #include "runtime/stream_thread.h"
 
 namespace dohle::v1::streams {
@@ -38,6 +39,7 @@ class KafkaStreamsCore {
     const auto hold = monitor_.enter();
     if (!instance.start()) return Error{ErrorCode::kInvalidRequest, "An instance can be started only once"};
     const auto count = static_cast<std::size_t>(instance.live_threads());
+    heartbeats_ = std::make_unique<runtime::GuestShard>(runtime::GuestShard::Drive::kByOwnThread);
     for (std::size_t i = 0; i < count; ++i) threads_.push_back(std::make_unique<Thread>());
     has_threads_ = true;
     for (std::size_t i = 0; i < count; ++i) {
@@ -69,7 +71,7 @@ class KafkaStreamsCore {
       thread.global = std::make_unique<GlobalThread>(thread.guest.shard(), instance, index);
       co_await thread.global->run();
     } else {
-      thread.stream = std::make_unique<StreamThread>(thread.guest.shard(), instance, index);
+      thread.stream = std::make_unique<StreamThread>(thread.guest.shard(), heartbeats_->shard(), instance, index);
       co_await thread.stream->run();
     }
     thread.global.reset();
@@ -86,6 +88,7 @@ class KafkaStreamsCore {
   runtime::Monitor monitor_;
   std::atomic<bool> has_threads_ = false;
   std::vector<std::unique_ptr<Thread>> threads_;
+  std::unique_ptr<runtime::GuestShard> heartbeats_;  // stops first, since it posts to the threads
 };
 
 namespace {
@@ -104,10 +107,11 @@ struct StoreVisit {
   const StoreSignature& type;
   const QueryOptions& options;
   const std::function<void(std::shared_ptr<RawStore>)>& visit;
+  KeyLookup* lookup = nullptr;
   std::set<std::int32_t> visited = {};
   std::optional<Error> error = {};
 
-  void read(const Task* task, std::int32_t partition) {
+  void read(const Task* task, std::int32_t partition, std::int32_t partition_count) {
     if (task == nullptr) {
       error = {ErrorCode::kRebalanceInProgress, fmt::format("Store {} is being restored; try again", name)};
       return;
@@ -118,7 +122,9 @@ struct StoreVisit {
       return;
     }
     try {
-      if (visited.insert(partition).second) visit({std::shared_ptr<void>(), store});
+      if (!visited.insert(partition).second) return;
+      visit({std::shared_ptr<void>(), store});
+      if (lookup != nullptr) lookup->note_partition(*store, partition, partition_count);
     } catch (const TaskFailure& failure) {
       error = failure.error;
     } catch (const std::exception& failure) {
@@ -129,18 +135,41 @@ struct StoreVisit {
   }
 
   void run_on(const KafkaStreamsCore::Thread& thread) {
-    if (subtopology.is_global && thread.global) read(thread.global->task(), 0);
+    if (subtopology.is_global && thread.global) read(thread.global->task(), 0, 1);
     if (!thread.stream) return;
     for (const auto& [id, owned] : thread.stream->tasks()) {
       if (error || id.subtopology != subtopology.id || options.partition.value_or(id.partition) != id.partition)
         continue;
       const bool is_readable = options.stale_stores || owned->phase == OwnedTask::Phase::kRunning;
       if (owned->is_active || (options.stale_stores && owned->task)) {
-        read(is_readable ? owned->task.get() : nullptr, id.partition);
+        read(is_readable ? owned->task.get() : nullptr, id.partition, owned->task ? (*owned->offsets)->task_count : 0);
       }
     }
   }
 };
+
+Result<> run_query(const KafkaStreamsCore& core, std::string_view store, const StoreSignature& type,
+                   const QueryOptions& options, const std::function<void(std::shared_ptr<RawStore>)>& visit,
+                   KeyLookup* lookup) {
+  if (Result<> allowed = core.check_may_block(); !allowed) return allowed;
+  const auto subtopology = subtopology_of(*core.instance.plan, store);
+  if (!subtopology) return subtopology.error();
+  // A partition that is between two threads, or being started again, would look like a key that does not exist.
+  const auto is_settled = [&] {
+    return options.partition || options.stale_stores || core.instance.state() == State::kRunning;
+  };
+  const Error unsettled{ErrorCode::kRebalanceInProgress,
+                        fmt::format("The instance is {}", to_string(core.instance.state()))};
+  if (!is_settled()) return unsettled;
+  StoreVisit query{store, **subtopology, type, options, visit, lookup};
+  for (const auto& thread : core.threads()) {
+    thread->guest.run([&] { query.run_on(*thread); });
+    if (query.error) return *query.error;
+  }
+  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
+  if (!query.visited.empty()) return {};
+  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
+}
 
 }  // namespace
 }  // namespace detail
@@ -205,21 +234,18 @@ std::string KafkaStreams::prometheus_metrics() const { return core_->instance.pr
 Result<> KafkaStreams::query_raw(std::string_view store, const detail::StoreSignature& type,
                                  const QueryOptions& options,
                                  const std::function<void(std::shared_ptr<detail::RawStore>)>& visit) const {
-  if (Result<> allowed = core_->check_may_block(); !allowed) return allowed;
-  const auto subtopology = detail::subtopology_of(*core_->instance.plan, store);
-  if (!subtopology) return subtopology.error();
-  // A partition that is between two threads, or being started again, would look like a key that does not exist.
-  const auto is_settled = [&] { return options.partition || options.stale_stores || state() == State::kRunning; };
-  const Error unsettled{ErrorCode::kRebalanceInProgress, fmt::format("The instance is {}", to_string(state()))};
-  if (!is_settled()) return unsettled;
-  detail::StoreVisit query{store, **subtopology, type, options, visit};
-  for (const auto& thread : core_->threads()) {
-    thread->guest.run([&] { query.run_on(*thread); });
-    if (query.error) return *query.error;
-  }
-  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
-  if (!query.visited.empty()) return {};
-  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
+  return detail::run_query(*core_, store, type, options, visit, nullptr);
+}
+
+Result<> KafkaStreams::query_key(std::string_view store, const detail::StoreSignature& type,
+                                 const QueryOptions& options, const void* key,
+                                 const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const {
+  detail::KeyLookup lookup(key);
+  const auto visit = [&](std::shared_ptr<detail::RawStore> partition) {
+    if (find(std::move(partition))) lookup.note_found();
+  };
+  Result<> read = detail::run_query(*core_, store, type, options, visit, options.partition ? nullptr : &lookup);
+  return !read || options.partition ? read : lookup.verdict(store);
 }
 
 Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std::type_info& type,

@@ -9,6 +9,8 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "runtime/upstream_tasks.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 
@@ -18,24 +20,37 @@ client::ConsumerConfig input_config(client::ConsumerConfig config) {
   return config;
 }
 
+// A task becomes idle only after the tasks upstream have committed, so they must not wait much longer than it does.
+std::int64_t commit_interval_of(const Instance& instance) {
+  constexpr std::int64_t kMinIntervalMs = 500;
+  const std::int64_t idle_ms = instance.config.task.stream_time_idle_ms;
+  const auto has_upstream = [&](const Subtopology& one) { return !upstream_of(*instance.plan, one.id).empty(); };
+  if (idle_ms < 0 || std::ranges::none_of(instance.plan->subtopologies, has_upstream)) {
+    return instance.config.commit_interval_ms;
+  }
+  return std::min(instance.config.commit_interval_ms, std::max(idle_ms, kMinIntervalMs));
+}
+
 }  // namespace
 
-StreamThread::StreamThread(runtime::Shard& shard, Instance& instance, std::size_t index)
+StreamThread::StreamThread(runtime::Shard& shard, runtime::Shard& background, Instance& instance, std::size_t index)
     : shard_(shard),
       instance_(instance),
       config_(instance.config),
       index_(index),
+      commit_interval_ms_(commit_interval_of(instance)),
       admin_cluster_(shard, instance.client_config(config_.admin, index, "admin")),
       admin_(admin_cluster_),
       consumer_cluster_(shard, instance.client_config(config_.consumer.client, index, "consumer")),
       consumer_(consumer_cluster_, input_config(config_.consumer.own)),
-      member_(instance, index, admin_cluster_, [this] { consumer_.wakeup(); }),
+      member_(shard, background, instance, index, [this] { consumer_.wakeup(); }),
       changelogs_(shard, instance, index, [this] { consumer_.wakeup(); }),
       committed_at_ms_(now_ms()),
       checkpoint_at_ms_(now_ms()) {
+  output_context_.may_send = [this] { return member_.has_lease(); };
   for (const NodeDefinition& node : instance.plan->graph.nodes()) {
     if (node.sink.partitioner && !node.sink.topic.empty()) {
-      partitioned_topics_.insert(instance.plan->full_name(node.sink.topic));
+      output_context_.partitioned_topics.insert(instance.plan->full_name(node.sink.topic));
     }
   }
 }
@@ -44,6 +59,9 @@ runtime::Task<void> StreamThread::run() {
   runtime::spawn(watch());
   runtime::spawn(maintain());
   if (instance_.plan->graph.is_optimized()) runtime::spawn(follow_commits());
+  for (const Subtopology& subtopology : instance_.plan->subtopologies) {
+    if (config_.task.stream_time_idle_ms >= 0) runtime::spawn(follow_input_ends(subtopology.id));
+  }
   while (instance_.has_global_stores() && instance_.global_backend == nullptr && !instance_.is_closing) {
     co_await runtime::sleep_for(std::chrono::milliseconds(20));
   }
@@ -67,8 +85,10 @@ runtime::Task<Result<>> StreamThread::step() {
   if (result) result = advance_tasks();
   if (result) result = co_await poll();
   if (!result || !output_) co_return result;
-  if (!instance_.is_paused && !member_.is_lost()) result = process();
-  if (result && (output_->is_congested() || output_->error())) result = co_await output_->drain();
+  if (member_.is_lost()) co_return result;
+  output_->begin_slice(now_ms() < slow_until_ms_);
+  if (may_process()) result = process();
+  if (result && output_->is_congested()) result = co_await output_->drain();
   if (result && is_commit_due()) result = co_await commit();
   if (result) result = checkpoint();
   co_return result;
@@ -83,12 +103,11 @@ runtime::Task<Result<>> StreamThread::poll() {
     const Task& task = *input.first->task;
     const bool is_full = std::cmp_greater_equal(task.buffered_records(input.second), config_.buffered_records);
     is_full || instance_.is_paused ? consumer_.pause({partition}) : consumer_.resume({partition});
-    if (!instance_.is_paused) wait_ms = std::min(wait_ms, subtract_ms(task.next_punctuation_ms(), wall_ms));
-    if (task.is_commit_needed())
-      wait_ms = std::min(wait_ms, config_.commit_interval_ms - (now_ms() - committed_at_ms_));
+    if (may_process()) wait_ms = std::min(wait_ms, subtract_ms(task.next_punctuation_ms(), wall_ms));
+    if (task.is_commit_needed()) wait_ms = std::min(wait_ms, commit_interval_ms_ - (now_ms() - committed_at_ms_));
   }
   auto polled = co_await consumer_.poll(std::max<std::int64_t>(wait_ms, 1));
-  if (!polled && polled.error().code == protocol::ErrorCode::kOffsetOutOfRange) {
+  if (find_recreated_inputs() || (!polled && polled.error().code == protocol::ErrorCode::kOffsetOutOfRange)) {
     must_restart_tasks_ = true;  // which applies the reset policy
     co_return Result<>();
   }
@@ -106,7 +125,23 @@ runtime::Task<Result<>> StreamThread::poll() {
   co_return Result<>();
 }
 
-// Heartbeats and queries share the shard, so a task gets a slice of records that takes a few milliseconds.
+// A task's offsets belong to the topic ids that it started with. It commits those ids, so whoever runs it next finds
+// out.
+bool StreamThread::find_recreated_inputs() {
+  std::vector<std::string> topics;
+  for (const auto& [partition, input] : inputs_) {
+    const client::TopicInfo* topic = consumer_cluster_.metadata().topic(partition.topic);
+    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone) continue;
+    if (topic->id == (*input.first->offsets)->input_ids.at(partition.topic)) continue;
+    if (topic->partition(partition.partition) != nullptr) input.first->must_commit = true;
+    purgeable_.erase(partition);
+    topics.push_back(partition.topic);
+  }
+  for (const std::string& topic : topics) consumer_cluster_.forget_topic(topic);  // it may be the older of the two
+  return !topics.empty();
+}
+
+// Queries and the network share the shard, so a task gets a slice of records that takes a few milliseconds.
 Result<> StreamThread::process() {
   constexpr std::size_t kMaxSliceRecords = 2048;
   constexpr std::int64_t kSliceMs = 10;
@@ -117,6 +152,7 @@ Result<> StreamThread::process() {
     const std::int64_t wall_ms = shard_.clock().wall_ms();
     if (Result<> done = process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs); !done) return done;
     if (Result<> punctuated = owned->task->punctuate(wall_ms); !punctuated) return punctuated;
+    if (Result<> emitted = owned->task->emit_deferred(wall_ms); !emitted) return emitted;
   }
   if (const std::int64_t took_ms = now_ms() - began_ms; took_ms > kSliceMs) {
     slice_records_ = std::max<std::size_t>(slice_records_ * kSliceMs / took_ms, 1);
@@ -143,7 +179,7 @@ Result<> StreamThread::process_slice(Task& task, std::int64_t wall_ms, std::int6
 }
 
 bool StreamThread::is_commit_due() const {
-  if (now_ms() - committed_at_ms_ >= config_.commit_interval_ms) return true;
+  if (now_ms() - committed_at_ms_ >= commit_interval_ms_ || output_->wants_commit()) return true;
   return std::ranges::any_of(tasks_, [](const auto& entry) {
     const OwnedTask& owned = *entry.second;
     return owned.phase == Phase::kRunning &&
@@ -151,8 +187,37 @@ bool StreamThread::is_commit_due() const {
   });
 }
 
+// Flushing a cache calls the user's functions and writes, which a thread that may have lost its tasks must not do.
+runtime::Task<Result<>> StreamThread::confirm_ownership() {
+  constexpr std::chrono::milliseconds kInterval(10);
+  const auto has_work = [](const auto& entry) {
+    const OwnedTask& owned = *entry.second;
+    return owned.phase == Phase::kRunning && (owned.must_commit || owned.task->is_commit_needed());
+  };
+  if (std::ranges::none_of(tasks_, has_work)) co_return Result<>();
+  const std::int64_t deadline_ms = now_ms() + config_.admin.default_api_timeout_ms;
+  while (!member_.has_lease()) {
+    if (member_.is_lost())
+      co_return Error{ErrorCode::kUnknownMemberId, "The thread is no longer a member of the group"};
+    if (member_.error() || admin_cluster_.closed() || now_ms() >= deadline_ms) {
+      co_return Error{ErrorCode::kRequestTimedOut, "The group coordinator has not confirmed the thread's tasks"};
+    }
+    co_await runtime::sleep_for(kInterval);
+  }
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> StreamThread::commit_offsets(client::Offsets offsets) {
+  if (member_.is_lost()) co_return Error{ErrorCode::kUnknownMemberId, "The thread is no longer a member of the group"};
+  if (output_->is_transactional())
+    co_return co_await output_->commit_transaction(std::move(offsets), member_.metadata());
+  const auto committed = co_await member_.commit(std::move(offsets));
+  co_return committed ? Result<>() : to_error(committed.error());
+}
+
 // All running tasks commit together, since they share the transaction. Local state follows the brokers, never leads.
 runtime::Task<Result<>> StreamThread::commit() {
+  if (const Result<> confirmed = co_await confirm_ownership(); !confirmed) co_return confirmed;
   const std::int64_t began_ms = committed_at_ms_ = now_ms();
   std::vector<OwnedTask*> committing;
   client::Offsets offsets;
@@ -168,22 +233,16 @@ runtime::Task<Result<>> StreamThread::commit() {
   if (committing.empty()) co_return Result<>();
   if (const Result<> sent = co_await output_->flush(); !sent) co_return sent;
   for (OwnedTask* owned : committing) {
-    if (const Result<> same = output_->check_topic_ids((*owned->offsets)->changelog_ids); !same) co_return same;
+    TaskOutput& producer = output_->changelogs();
+    if (const Result<> same = producer.check_topic_ids((*owned->offsets)->changelog_ids); !same) co_return same;
     for (Changelog& changelog : owned->changelogs) {
-      changelog.next_offset = std::max(changelog.next_offset, output_->acknowledged_offset(changelog.partition));
+      changelog.next_offset = std::max(changelog.next_offset, producer.acknowledged_offset(changelog.partition));
       const auto consumed = offsets.find(changelog.partition);
       if (changelog.is_source() && consumed != offsets.end()) changelog.next_offset = consumed->second.offset;
     }
   }
   if (!offsets.empty() || output_->is_in_transaction()) {
-    if (member_.is_lost())
-      co_return Error{ErrorCode::kUnknownMemberId, "The thread is no longer a member of the group"};
-    if (config_.is_exactly_once) {
-      if (const Result<> done = co_await output_->commit_transaction(offsets, member_.metadata()); !done)
-        co_return done;
-    } else if (const auto done = co_await member_.commit(offsets); !done) {
-      co_return to_error(done.error());
-    }
+    if (const Result<> done = co_await commit_offsets(offsets); !done) co_return done;
     ++commits_;
     commit_time_ms_ += now_ms() - began_ms;
     failing_since_ms_.reset();
@@ -204,9 +263,9 @@ runtime::Task<Result<>> StreamThread::commit() {
 // Every error has the same remedy: drop what is not committed, and start the tasks again from the last commit.
 runtime::Task<void> StreamThread::recover(Error error) {
   // Closing the producer would drop the dead letter of the record that failed. A transaction is aborted anyway.
-  if (error.code == ErrorCode::kInvalidRecord && !config_.task.dead_letter_topic.empty() && output_ &&
-      !config_.is_exactly_once) {
-    if (const Result<> sent = co_await output_->flush(); !sent) log::warn("streams", "{}", sent.error().message);
+  if (error.code == ErrorCode::kInvalidRecord && !config_.task.dead_letter_topic.empty() && output_) {
+    const Result<> sent = co_await output_->flush_results();
+    if (!sent) log::warn("streams", "{}", sent.error().message);
   }
   const bool is_corrupt = std::ranges::any_of(
       tasks_, [](const auto& entry) { return entry.second->state && entry.second->state->is_corrupt(); });

@@ -10,17 +10,17 @@
 
 #include <client/consumer.h>
 
+#include "runtime/background_member.h"
 #include "runtime/changelog_reader.h"
-#include "runtime/group_member.h"
 #include "runtime/owned_task.h"
-#include "runtime/task_output.h"
+#include "runtime/thread_output.h"
 
 namespace dohle::v1::streams::detail {
 
 class StreamThread {
  public:
-  // On `shard`, as are all other calls.
-  StreamThread(runtime::Shard& shard, Instance& instance, std::size_t index);
+  // On `shard`, as are all other calls. Heartbeats are sent from `background`, which runs no function of the user.
+  StreamThread(runtime::Shard& shard, runtime::Shard& background, Instance& instance, std::size_t index);
   // Until the instance is closing. Must be awaited before destruction.
   [[nodiscard]] runtime::Task<void> run();
 
@@ -36,10 +36,14 @@ class StreamThread {
   // The main loop: stream_thread.cc.
   runtime::Task<Result<>> step();
   runtime::Task<Result<>> poll();
+  [[nodiscard]] bool find_recreated_inputs();
+  [[nodiscard]] bool may_process() const { return !instance_.is_paused && member_.has_lease(); }
   [[nodiscard]] Result<> process();
   [[nodiscard]] Result<> process_slice(Task& task, std::int64_t wall_ms, std::int64_t deadline_ms);
   [[nodiscard]] bool is_commit_due() const;
+  runtime::Task<Result<>> confirm_ownership();
   runtime::Task<Result<>> commit();
+  runtime::Task<Result<>> commit_offsets(client::Offsets offsets);
   runtime::Task<void> recover(Error error);
   runtime::Task<void> shut_down();
 
@@ -56,7 +60,7 @@ class StreamThread {
   runtime::Task<void> watch();
   runtime::Task<void> maintain();
   runtime::Task<void> follow_commits();
-  runtime::Task<void> follow_input_ends(std::shared_ptr<OwnedTask> owned);
+  runtime::Task<void> follow_input_ends(std::int32_t subtopology);
   [[nodiscard]] Result<> checkpoint();
   void publish_state();
   void publish_metrics();
@@ -65,17 +69,19 @@ class StreamThread {
   Instance& instance_;
   const StreamsConfig& config_;
   const std::size_t index_;
+  const std::int64_t commit_interval_ms_;
   client::Cluster admin_cluster_;
   client::Admin admin_;
   client::Cluster consumer_cluster_;
   client::Consumer consumer_;
-  GroupMember member_;
+  BackgroundMember member_;
   ChangelogReader changelogs_;
-  std::set<std::string> partitioned_topics_;
-  std::shared_ptr<TaskOutput> output_;
+  OutputContext output_context_;
+  std::shared_ptr<ThreadOutput> output_;
   std::map<TaskId, std::shared_ptr<OwnedTask>> tasks_;
   std::optional<Assignment> assignment_;  // what `tasks_` holds
   std::map<Partition, std::pair<OwnedTask*, std::size_t>> inputs_;
+  TopicIds first_input_ids_;
   std::map<Partition, std::int64_t> purgeable_;
 
   State state_ = State::kRebalancing;
@@ -84,6 +90,7 @@ class StreamThread {
   std::int64_t checkpoint_at_ms_;
   std::optional<std::int64_t> failing_since_ms_;
   std::int64_t failed_at_ms_ = 0;
+  std::int64_t slow_until_ms_ = 0;  // the thread has recently been blocked for much of a transaction's timeout
   bool has_more_work_ = false;
   bool must_restart_tasks_ = false;
   std::int64_t commits_ = 0;

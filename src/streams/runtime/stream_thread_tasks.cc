@@ -37,7 +37,7 @@ runtime::Task<Result<>> StreamThread::reconcile() {
   }
   // Before any offset is read, since it ends the transaction that this thread may have left open.
   if (!output_) {
-    output_ = std::make_shared<TaskOutput>(shard_, instance_, index_, partitioned_topics_);
+    output_ = std::make_shared<ThreadOutput>(shard_, instance_, index_, output_context_);
     if (const Result<> opened = co_await output_->open(); !opened) co_return opened;
   }
   for (const bool is_active : {true, false}) {
@@ -59,7 +59,8 @@ runtime::Task<void> StreamThread::look_up(std::shared_ptr<OwnedTask> owned) {
   const auto pass = gate_.enter();
   client::Backoff backoff(config_.admin.retry_backoff_ms, config_.admin.retry_backoff_max_ms, shard_.random());
   for (int attempt = 1; owned->phase == Phase::kLookingUp && !admin_cluster_.closed(); ++attempt) {
-    Result<TaskOffsets> found = co_await look_up_offsets(admin_, instance_, owned->id, owned->is_active);
+    Result<TaskOffsets> found =
+        co_await look_up_offsets(admin_, instance_, owned->id, owned->is_active, first_input_ids_);
     if (found || !is_recoverable(found.error())) {
       owned->offsets = std::move(found);
       consumer_.wakeup();
@@ -81,7 +82,6 @@ Result<> StreamThread::advance_tasks() {
     }
     if (owned->phase == Phase::kRestoring && owned->is_active && owned->is_restored() && !changelogs_.error()) {
       if (Result<> started = start(*owned); !started) return started;
-      runtime::spawn(follow_input_ends(owned));
     }
   }
   return {};
@@ -90,7 +90,7 @@ Result<> StreamThread::advance_tasks() {
 Result<> StreamThread::start(OwnedTask& owned) {
   const TaskOffsets& offsets = **owned.offsets;
   changelogs_.remove(owned);
-  for (const Changelog& changelog : owned.changelogs) output_->forget(changelog.partition);
+  for (const Changelog& changelog : owned.changelogs) output_->changelogs().forget(changelog.partition);
   owned.task->set_collector(output_.get());
   owned.task->set_caught_up_ms(kNoTimeMs);
   owned.phase = Phase::kRunning;
@@ -101,6 +101,7 @@ Result<> StreamThread::start(OwnedTask& owned) {
     const auto found = offsets.inputs.find(owned.inputs[input]);
     const bool exists = found != offsets.inputs.end();
     owned.task->set_position(input, exists ? found->second : -1, exists ? -1 : 0);
+    owned.task->set_topic_id(input, offsets.input_ids.at(owned.inputs[input].topic));
     if (exists) inputs_[found->first] = {&owned, input};
   }
   assign_inputs();
@@ -133,7 +134,10 @@ runtime::Task<void> StreamThread::abandon_work() {
   tasks_.clear();
   assignment_.reset();
   changelogs_.reset();
-  if (const auto output = std::exchange(output_, nullptr)) co_await output->close(kAbortTimeoutMs);
+  if (const auto output = std::exchange(output_, nullptr)) {
+    // Without the lease nothing more is sent; a transaction is still aborted, which the next owner waits for.
+    co_await output->close(member_.has_lease() || output->is_in_transaction() ? kAbortTimeoutMs : 0);
+  }
 }
 
 }  // namespace dohle::v1::streams::detail

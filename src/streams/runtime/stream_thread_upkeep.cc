@@ -10,6 +10,7 @@
 #include <base/log.h>
 
 #include "runtime/stream_thread.h"
+#include "runtime/upstream_tasks.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -19,7 +20,14 @@ runtime::Task<void> StreamThread::watch() {
   const auto pass = gate_.enter();
   std::optional<std::int64_t> closing_since_ms;
   bool has_work = false;
+  std::int64_t ticked_at_ms = now_ms();
   for (int tick = 0; co_await runtime::sleep_for(std::chrono::milliseconds(100), &stop_);) {
+    member_.note_progress();
+    if (now_ms() - std::exchange(ticked_at_ms, now_ms()) > config_.producer.own.transaction_timeout_ms / 4) {
+      slow_until_ms_ = add_ms(now_ms(), config_.consumer.own.max_poll_interval_ms);
+    }
+    // The main loop may be waiting for records that will never be sent.
+    if (const auto output = output_; output && member_.is_lost()) co_await output->close(0);
     tick = (tick + 1) % kTicksPerReport;
     if (tick == 0 && !closing_since_ms) publish_metrics();
     if (!closing_since_ms) has_work = !inputs_.empty();
@@ -29,6 +37,7 @@ runtime::Task<void> StreamThread::watch() {
     const std::int64_t timeout_ms = instance_.close_timeout_ms;
     if (now_ms() - *closing_since_ms < (has_work ? timeout_ms : std::min(timeout_ms, kIdleCloseTimeoutMs))) continue;
     admin_cluster_.cut();
+    member_.disconnect();
     if (const auto output = output_) co_await output->close(0);
   }
 }
@@ -82,25 +91,28 @@ runtime::Task<void> StreamThread::follow_commits() {
 }
 
 // The consumer's lag cannot measure idle time: it stays 0 while a partition is paused or its leader cannot be reached.
-runtime::Task<void> StreamThread::follow_input_ends(std::shared_ptr<OwnedTask> owned) {
+runtime::Task<void> StreamThread::follow_input_ends(std::int32_t subtopology) {
   constexpr std::chrono::milliseconds kInterval(500);
-  if (config_.task.stream_time_idle_ms < 0) co_return;
   const auto pass = gate_.enter();
+  const std::vector<Upstream> upstream = upstream_of(*instance_.plan, subtopology);
+  const auto is_followed = [subtopology](const auto& entry) {
+    return entry.first.subtopology == subtopology && entry.second->phase == Phase::kRunning;
+  };
   while (co_await runtime::sleep_for(kInterval, &stop_)) {
-    std::map<Partition, std::int64_t> wanted;
-    for (const Partition& input : owned->inputs) {
-      if (inputs_.contains(input)) wanted[input] = client::kLatestTimestamp;
-    }
-    if (wanted.empty()) co_return;  // also once the task is closed
+    if (std::ranges::none_of(tasks_, is_followed)) continue;
     const std::int64_t requested_ms = shard_.clock().wall_ms();
-    const auto ends = co_await admin_.list_offsets(std::move(wanted), config_.consumer.own.isolation_level);
-    if (owned->phase != Phase::kRunning) co_return;
+    const Result<std::int64_t> held_ms = co_await await_upstream(admin_, instance_, upstream, stop_);
+    if (!held_ms) continue;
+    const auto ends = co_await input_ends(admin_, instance_, subtopology);
+    if (!ends) continue;
     const client::Offsets positions = consumer_.positions();
-    bool is_caught_up = true;
-    for (const auto& [input, end] : ends) {
-      is_caught_up = is_caught_up && end && positions.contains(input) && positions.at(input).offset >= end->offset;
+    const auto is_read = [&](const Partition& input) {
+      return !ends->contains(input) || (positions.contains(input) && positions.at(input).offset >= ends->at(input));
+    };
+    for (const auto& entry : tasks_) {
+      if (!is_followed(entry) || !std::ranges::all_of(entry.second->inputs, is_read)) continue;
+      entry.second->task->set_caught_up_ms(requested_ms, *held_ms);
     }
-    if (is_caught_up) owned->task->set_caught_up_ms(requested_ms);
     consumer_.wakeup();
   }
 }

@@ -41,10 +41,8 @@ Result<> read_clients(const Settings& settings, StreamsConfig& config) {
       {"auto.offset.reset", "earliest"}, {"max.poll.records", "2000"}, {"fetch.max.wait.ms", "100"}};
   client::Properties producer = properties_for(
       settings, {{"linger.ms", "100"}, {"batch.size", "131072"}, {"buffer.memory", "16777216"}}, {"producer."});
-  if (config.is_exactly_once) {
-    producer["transactional.id"] = "set for each thread";
-    producer.emplace("transaction.timeout.ms", "10000");
-  }
+  if (config.is_exactly_once) producer["transactional.id"] = "set for each thread";
+  producer.emplace("transaction.timeout.ms", "10000");
   for (const Result<>& read :
        {read_client(properties_for(settings, consumer, {"consumer.", "main.consumer."}), config.consumer),
         read_client(properties_for(settings, consumer, {"consumer.", "restore.consumer."}), config.restore_consumer),
@@ -56,6 +54,7 @@ Result<> read_clients(const Settings& settings, StreamsConfig& config) {
   if (!admin) return invalid_config(admin.error().message);
   config.admin = std::move(*admin);
   config.restore_consumer.own.auto_offset_reset = client::OffsetReset::kNone;
+  config.restore_consumer.own.isolation_level = client::IsolationLevel::kReadCommitted;
   config.global_consumer.own.auto_offset_reset = client::OffsetReset::kNone;
   for (auto* reader : {&config.consumer, &config.restore_consumer, &config.global_consumer}) {
     reader->own.allow_auto_create_topics = false;
@@ -81,6 +80,7 @@ ConfigKeys instance_keys(StreamsConfig& config) {
           config_key("state.checkpoint.interval.ms", config.checkpoint_interval_ms, 0, INT64_MAX,
                      "Time between checkpoints."),
           config_key("state.cleanup.delay.ms", config.cleanup_delay_ms, 0, INT64_MAX, "Retention of unassigned state."),
+          config_key("state.changelog.fencing", config.fences_changelogs, "Transactions for at_least_once changelogs."),
           config_key("state.dir", config.state_dir, "The directory of persistent stores.")};
 }
 

@@ -23,6 +23,7 @@ struct ClientSettings {
 struct StreamsConfig {
   TaskConfig task;
   bool is_exactly_once = false;
+  bool fences_changelogs = true;  // with at_least_once
   std::int64_t threads = 1;
   std::int64_t commit_interval_ms = 30'000;
   std::int64_t poll_ms = 100;

@@ -8,6 +8,8 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "task/commit_metadata.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 
@@ -22,7 +24,6 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
                                                : client::OffsetReset::kNone;
   }
   if (policy == client::OffsetReset::kEarliest) co_return range.start;
-  if (policy == client::OffsetReset::kLatest) co_return range.end;
   if (policy == client::OffsetReset::kNone) {
     co_return Error{ErrorCode::kOffsetOutOfRange,
                     fmt::format("Topic {}, partition {} has no valid committed offset, and auto.offset.reset is none",
@@ -31,13 +32,26 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
   }
   const std::int64_t now_ms = admin.cluster().shard().clock().wall_ms();
   std::map<Partition, std::int64_t> times;
+  // With read_committed the end is the last stable offset, so that the records of open transactions are not skipped.
+  times[partition] = client::kLatestTimestamp;
+  const auto end = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
+  if (!end) co_return to_error(end.error());
+  if (policy == client::OffsetReset::kLatest) co_return end->offset;
   times[partition] = now_ms - std::min(consumer.auto_offset_reset_duration_ms, now_ms);
-  const auto listed = (co_await admin.list_offsets(std::move(times))).at(partition);
+  const auto listed = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
   if (!listed) co_return to_error(listed.error());
-  co_return listed->offset < 0 ? range.end : listed->offset;
+  co_return listed->offset < 0 ? end->offset : listed->offset;
 }
 
-runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TaskOffsets& out) {
+// The brokers delete a topic's committed offsets with it, but a later commit by name brings them back.
+bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, dohle::Uuid first_id) {
+  if (committed.offset < 0) return id != first_id;
+  const dohle::Uuid committed_id = CommitMetadata::decode(committed.metadata).topic_id;
+  return !committed_id.is_zero() && committed_id != id;
+}
+
+runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TopicIds& first_ids,
+                                       TaskOffsets& out) {
   const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
@@ -59,6 +73,14 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
     out.inputs[partition] = offset.offset;
+    const dohle::Uuid topic_id = out.input_ids.at(partition.topic);
+    if (is_recreated(offset, topic_id, first_ids.try_emplace(partition.topic, topic_id).first->second)) {
+      log::warn("streams", "Topic {} has been re-created; reading partition {} from its beginning", partition.topic,
+                partition.partition);
+      out.inputs[partition] = range.start;
+      out.has_reset = true;
+      continue;
+    }
     if (range.contains(offset.offset)) continue;
     // Whatever the policy, no record of a repartition topic may be skipped.
     Result<std::int64_t> start = range.start;
@@ -125,7 +147,7 @@ runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const
 }
 
 runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance, TaskId id,
-                                                   bool is_active) {
+                                                   bool is_active, TopicIds& first_ids) {
   const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
   std::vector<std::string> topics = input_topics_of(subtopology);
   std::vector<Partition> changelogs;
@@ -138,6 +160,11 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   for (const std::string& name : subtopology.stores) {
     offsets.fingerprint += fingerprint_of(instance.plan->graph.stores().at(name));
   }
+  for (const std::string& name : input_topics_of(subtopology)) {
+    const client::TopicInfo& topic = *admin.cluster().metadata().topic(name);
+    offsets.input_ids[name] = topic.id;
+    offsets.task_count = std::max(offsets.task_count, static_cast<std::int32_t>(topic.partitions.size()));
+  }
   // A changelog that has been re-created has another id.
   for (const Partition& changelog : changelogs) {
     const dohle::Uuid topic_id = admin.cluster().metadata().topic(changelog.topic)->id;
@@ -146,7 +173,8 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   }
   // The committed offsets come first: the changelogs must be restored at least as far as the commit that they are of.
   if (is_active) {
-    if (const Result<> found = co_await look_up_inputs(admin, instance, id, offsets); !found) co_return found.error();
+    const Result<> found = co_await look_up_inputs(admin, instance, id, first_ids, offsets);
+    if (!found) co_return found.error();
   }
   auto ranges = co_await offset_ranges(admin, changelogs);
   if (!ranges) co_return ranges.error();

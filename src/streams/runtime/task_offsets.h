@@ -13,6 +13,8 @@
 
 namespace dohle::v1::streams::detail {
 
+using TopicIds = std::map<std::string, dohle::Uuid>;
+
 struct OffsetRange {
   std::int64_t start = 0;
   std::int64_t end = 0;  // the high watermark, so that a restore waits for open transactions
@@ -22,7 +24,9 @@ struct OffsetRange {
 struct TaskOffsets {
   std::string fingerprint;                      // of the stores and their topics
   std::map<Partition, OffsetRange> changelogs;  // a source topic ends at the committed offset
-  std::map<std::string, dohle::Uuid> changelog_ids;
+  TopicIds changelog_ids;
+  TopicIds input_ids;
+  std::int32_t task_count = 0;  // of the sub-topology
   Offsets committed;
   std::map<Partition, std::int64_t> inputs;  // where to start; lacks topics with too few partitions for this task
   bool has_reset = false;                    // an input starts somewhere else than at its committed offset
@@ -40,8 +44,9 @@ struct TaskOffsets {
 [[nodiscard]] runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
                                                                    Partition partition);
 
-// One attempt. A standby has no inputs.
+// One attempt. A standby has no inputs. `first_ids` collects the id that each input had when it was first seen; an
+// input that has been re-created since then starts at its beginning, whatever the reset policy.
 [[nodiscard]] runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
-                                                                 TaskId id, bool is_active);
+                                                                 TaskId id, bool is_active, TopicIds& first_ids);
 
 }  // namespace dohle::v1::streams::detail

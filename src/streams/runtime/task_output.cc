@@ -1,5 +1,6 @@
 #include "runtime/task_output.h"
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -9,31 +10,36 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-client::ProducerConfig producer_config(const Instance& instance, std::size_t thread) {
-  client::ProducerConfig config = instance.config.producer.own;
-  if (instance.config.is_exactly_once) {
-    config.transactional_id =
-        fmt::format("{}-{}-{}", instance.plan->application_id, instance.directory.process_id(), thread + 1);
-  }
-  return config;
-}
-
 std::optional<dohle::Bytes> to_optional(Bytes bytes) {
   return bytes.is_null() ? std::nullopt : std::optional(as_bytes(bytes.text()));
 }
 
 }  // namespace
 
-TaskOutput::TaskOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread,
-                       std::set<std::string>& partitioned_topics)
-    : is_transactional_(instance.config.is_exactly_once),
-      max_block_ms_(instance.config.producer.own.max_block_ms),
+TaskOutput::TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings,
+                       std::set<std::string>& partitioned_topics, std::function<bool()> may_send)
+    : transactional_id_(settings.own.transactional_id),
+      max_block_ms_(settings.own.max_block_ms),
       partitioned_topics_(partitioned_topics),
-      cluster_(shard, instance.client_config(instance.config.producer.client, thread, "producer")),
-      producer_(cluster_, producer_config(instance, thread)) {}
+      cluster_(shard, settings.client),
+      producer_(cluster_, settings.own) {
+  producer_.set_send_condition(std::move(may_send));
+}
+
+runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
+  const std::int64_t deadline_ms = cluster_.now().ms() + timeout_ms;
+  while (true) {
+    const auto found = co_await cluster_.coordinator(client::CoordinatorType::kTransaction, *transactional_id_);
+    if (found) co_return Result<>();
+    if (!found.error().is_retriable() || is_closing_ || cluster_.now().ms() >= deadline_ms) {
+      co_return to_error(found.error());
+    }
+    co_await runtime::sleep_for(std::chrono::milliseconds(cluster_.config().retry_backoff_ms));
+  }
+}
 
 runtime::Task<Result<>> TaskOutput::open() {
-  if (is_transactional_) {
+  if (is_transactional()) {
     if (const auto ready = co_await producer_.init_transactions(); !ready) co_return to_error(ready.error());
   }
   for (const std::string& topic : partitioned_topics_) {
@@ -82,7 +88,7 @@ Result<std::int32_t> TaskOutput::partition_count(std::string_view topic) {
 }
 
 client::Answer<> TaskOutput::begin_transaction() {
-  if (!is_transactional_ || std::exchange(is_in_transaction_, true)) return {};
+  if (!is_transactional() || std::exchange(is_in_transaction_, true)) return {};
   return producer_.begin_transaction();
 }
 
@@ -131,6 +137,7 @@ void TaskOutput::keep(const OutputRecord& record) {
   std::size_t size = record.topic.size() + record.key.size() + record.value.size() + record.partition_key.size();
   for (const Header& header : record.headers) size += header.key.size() + header.value.size();
   waiting.bytes.reserve(size);
+  if (is_holding_) held_bytes_ += sizeof(Waiting) + size;
   const auto copy = [&](Bytes bytes) {
     if (bytes.is_null()) return bytes;
     waiting.bytes += bytes.text();
@@ -145,14 +152,21 @@ Result<> TaskOutput::send(const OutputRecord& record) {
   if (error_) return *error_;
   if (const auto begun = begin_transaction(); !begun) return fail(record.topic, begun.error());
   ++sent_records_;
-  const auto sent = backlog_.empty() ? try_send(record) : std::nullopt;
+  // A record that is too large is rejected now, while its cause is known.
+  const bool waits = (is_holding_ || !backlog_.empty()) && !is_too_large(record);
+  const auto sent = waits ? std::nullopt : try_send(record);
   if (!sent) keep(record);
   if (sent && !*sent) return fail(record.topic, sent->error());
   return {};
 }
 
+void TaskOutput::release() {
+  is_holding_ = false;
+  held_bytes_ = 0;
+}
+
 runtime::Task<Result<>> TaskOutput::drain() {
-  while (!backlog_.empty() && !error_) {
+  while (is_congested() && !error_) {
     const OutputRecord& record = backlog_.front().record;
     std::optional<client::Answer<>> outcome = try_send(record);
     const bool is_taken = outcome.has_value();
@@ -164,6 +178,7 @@ runtime::Task<Result<>> TaskOutput::drain() {
 }
 
 runtime::Task<Result<>> TaskOutput::flush() {
+  release();
   if (co_await drain()) co_await producer_.flush();
   co_return error_ ? Result<>(*error_) : Result<>();
 }

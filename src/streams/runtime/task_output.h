@@ -1,8 +1,9 @@
-// A stream thread's producer, and its open transaction. After any error it is replaced, which aborts the transaction.
+// One of a stream thread's producers, and its open transaction. After any error it accepts nothing more.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,9 +22,12 @@ namespace dohle::v1::streams::detail {
 class TaskOutput final : public RecordCollector {
  public:
   // `partitioned_topics` outlives it: the topics whose partition counts have to be known before processing.
-  TaskOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread,
-             std::set<std::string>& partitioned_topics);
+  // No record is sent while `may_send` returns false.
+  TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings,
+             std::set<std::string>& partitioned_topics, std::function<bool()> may_send);
 
+  // Of the transactional id. After `timeout_ms` it fails with the last error.
+  [[nodiscard]] runtime::Task<Result<>> find_coordinator(std::int64_t timeout_ms);
   // Fences the thread's previous producer, and ends the transaction that it left open.
   [[nodiscard]] runtime::Task<Result<>> open();
   // Must be awaited before destruction. May be called again, to wait for the first call.
@@ -36,12 +40,17 @@ class TaskOutput final : public RecordCollector {
   bool is_too_large(const OutputRecord& record) override;
 
   // Whether records wait for metadata or buffer space. The thread then calls drain() before it processes more.
-  [[nodiscard]] bool is_congested() const { return !backlog_.empty(); }
+  [[nodiscard]] bool is_congested() const { return !is_holding_ && !backlog_.empty(); }
+  // Keeps the records that follow from the producer, until release() or flush(). close() drops them.
+  void hold() { is_holding_ = true; }
+  void release();
+  [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   [[nodiscard]] runtime::Task<Result<>> drain();
   // Waits until the brokers have acknowledged everything.
   [[nodiscard]] runtime::Task<Result<>> flush();
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
+  [[nodiscard]] bool is_transactional() const { return transactional_id_.has_value(); }
   [[nodiscard]] bool is_in_transaction() const { return is_in_transaction_; }
   [[nodiscard]] runtime::Task<Result<>> commit_transaction(client::Offsets offsets, client::GroupMetadata group);
   // The offset after the last acknowledged record of a changelog; 0 if there is none.
@@ -66,7 +75,7 @@ class TaskOutput final : public RecordCollector {
   void keep(const OutputRecord& record);
   Error fail(std::string_view topic, const client::KafkaError& cause);
 
-  const bool is_transactional_;
+  const std::optional<std::string> transactional_id_;
   const std::int64_t max_block_ms_;
   std::set<std::string>& partitioned_topics_;
   client::Cluster cluster_;
@@ -78,6 +87,8 @@ class TaskOutput final : public RecordCollector {
   std::pair<const Partition, std::int64_t>* last_changelog_ = nullptr;
   std::optional<Error> error_;
   std::int64_t sent_records_ = 0;
+  std::size_t held_bytes_ = 0;
+  bool is_holding_ = false;
   bool is_in_transaction_ = false;
   bool is_closing_ = false;
   runtime::Event closed_;

@@ -71,6 +71,7 @@ class SegmentedStore final : public StateStore {
     rows().put(kMetadataKey, *metadata);
   }
 
+  [[nodiscard]] std::int64_t observed_ms() const override { return observed_ms_; }
   void retain_from(std::int64_t time_ms) override { retain_from_ms_ = time_ms; }
 
  private:

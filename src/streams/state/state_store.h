@@ -73,6 +73,8 @@ class StateStore : public RawStore {
   // Publishes all that is held back, and brings the backend up to date.
   virtual void flush();
 
+  // Of a window or session store: the latest start or end, respectively, from which it measures its retention.
+  [[nodiscard]] virtual std::int64_t observed_ms() const { return kNoTimeMs; }
   // For a time index: keeps what has expired from `time_ms` on, because it has not been emitted.
   virtual void retain_from(std::int64_t /*time_ms*/) {}
   void make_read_only() { is_read_only_ = true; }

@@ -16,6 +16,9 @@ void SuppressionBuffer::account(const Entries::value_type& entry, int sign) {
   accounted_bytes_ += sign * entry.second.accounted_bytes;
   charged_bytes_ += bytes;
   if (bytes != 0) task().budget.charge(bytes);
+  if (task().config.stream_time_idle_ms < 0) return;
+  sign > 0 ? timestamps_.insert(entry.second.timestamp_ms)
+           : timestamps_.erase(timestamps_.find(entry.second.timestamp_ms));
 }
 
 void SuppressionBuffer::mark_dirty(std::string_view key) {
@@ -35,6 +38,7 @@ void SuppressionBuffer::insert(std::string_view key, const BufferedRecord& recor
   }
   entry->second.accounted_bytes =
       static_cast<std::int64_t>(sizeof(std::int64_t) + key.size()) + record.accounted_bytes();
+  entry->second.timestamp_ms = record.timestamp_ms;
   entry->second.encoded = *encoded;
   account(*entry, 1);
 }

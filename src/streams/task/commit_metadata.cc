@@ -1,6 +1,7 @@
 #include "task/commit_metadata.h"
 
 #include <algorithm>
+#include <ranges>
 #include <stdexcept>
 
 #include <base/base64.h>
@@ -8,16 +9,60 @@
 #include "core/wire.h"
 
 namespace dohle::v1::streams::detail {
+namespace {
+
+constexpr std::int8_t kExtensionFormat = 1;
+constexpr std::size_t kMaxDecodedBytes = CommitMetadata::kMaxBytes / 4 * 3;
+
+std::string encode_extension(const CommitMetadata& metadata) {
+  std::string bytes;
+  if (metadata.topic_id.is_zero() && metadata.held_time_ms == kEndOfTimeMs && metadata.operator_times_ms.empty()) {
+    return bytes;
+  }
+  append_number(bytes, kExtensionFormat);
+  append_number(bytes, metadata.topic_id.high);
+  append_number(bytes, metadata.topic_id.low);
+  append_number(bytes, metadata.held_time_ms);
+  const std::size_t count = std::min(metadata.operator_times_ms.size(), CommitMetadata::max_operator_times());
+  append_number(bytes, static_cast<std::int16_t>(count));
+  for (const auto& [key, time_ms] : metadata.operator_times_ms | std::views::take(count)) {
+    append_number(bytes, key);
+    append_number(bytes, time_ms);
+  }
+  return bytes;
+}
+
+void decode_extension(FieldReader& fields, CommitMetadata& out) {
+  if (fields.rest().empty() || fields.number<std::int8_t>() != kExtensionFormat) return;
+  out.topic_id.high = fields.number<std::uint64_t>();
+  out.topic_id.low = fields.number<std::uint64_t>();
+  out.held_time_ms = fields.number<std::int64_t>();
+  for (auto count = fields.number<std::int16_t>(); count > 0; --count) {
+    const auto key = fields.number<std::uint32_t>();
+    out.operator_times_ms[key] = std::max<std::int64_t>(-1, fields.number<std::int64_t>());
+  }
+}
+
+}  // namespace
+
+std::size_t CommitMetadata::max_operator_times() {
+  constexpr std::size_t kFixedBytes = (1 + 8 + 4) + (1 + 16 + 8 + 2);
+  return (kMaxDecodedBytes - kFixedBytes) / (sizeof(std::uint32_t) + sizeof(std::int64_t));
+}
 
 std::string CommitMetadata::encode() const {
   std::string bytes(1, '\2');
   append_number(bytes, partition_time_ms);
-  if (!processor_times_ms.empty()) append_number(bytes, static_cast<std::int32_t>(processor_times_ms.size()));
+  const std::string extension = encode_extension(*this);
+  if (processor_times_ms.empty() && extension.empty()) return base64_encode(as_bytes(bytes));
+  std::string named;
+  append_number(named, static_cast<std::int32_t>(processor_times_ms.size()));
   for (const auto& [name, time_ms] : processor_times_ms) {
-    append_sized(bytes, name);
-    append_number(bytes, time_ms);
+    append_sized(named, name);
+    append_number(named, time_ms);
   }
-  return base64_encode(as_bytes(bytes));
+  if (bytes.size() + named.size() + extension.size() > kMaxDecodedBytes) named.assign(sizeof(std::int32_t), '\0');
+  return base64_encode(as_bytes(bytes.append(named).append(extension)));
 }
 
 CommitMetadata CommitMetadata::decode(std::string_view text) {
@@ -33,6 +78,7 @@ CommitMetadata CommitMetadata::decode(std::string_view text) {
       const std::string name = fields.sized().str();
       metadata.processor_times_ms[name] = fields.number<std::int64_t>();
     }
+    decode_extension(fields, metadata);
     return metadata;
   } catch (const std::runtime_error&) {
     return {};

@@ -1,19 +1,33 @@
-// The metadata that is committed with an offset, in Java's format: Base64 of a version byte, the partition time and,
-// if there are any, the processors' named times.
+// The metadata that is committed with an offset. It is Base64 of Java's format: a version byte, the partition time and,
+// if anything follows, the processors' named times. Java ignores the extension after them, and its commits drop it:
+//
+//   int8 1, the input's topic id, int64 held time, int16 count, and for each operator time an int32 key and an int64
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
 
+#include <base/uuid.h>
+#include <dohle/streams/record.h>
+
 namespace dohle::v1::streams::detail {
 
 struct CommitMetadata {
+  static constexpr std::size_t kMaxBytes = 4096;  // the default of offset.metadata.max.bytes
+
   std::int64_t partition_time_ms = -1;
   std::map<std::string, std::int64_t> processor_times_ms = {};
+  dohle::Uuid topic_id = {};                 // that the offset belongs to; zero if unknown
+  std::int64_t held_time_ms = kEndOfTimeMs;  // the oldest timestamp that waits in a buffer of the task
+  std::map<std::uint32_t, std::int64_t> operator_times_ms = {};  // see OperatorTimes
 
+  // To fit kMaxBytes it omits Java's named times, of which the operator times have copies, and then operator times.
   [[nodiscard]] std::string encode() const;
+  // How many operator times encode() can keep.
+  [[nodiscard]] static std::size_t max_operator_times();
   // Text in another format, as an offset reset tool may leave it, gives the defaults.
   [[nodiscard]] static CommitMetadata decode(std::string_view text);
   friend bool operator==(const CommitMetadata&, const CommitMetadata&) = default;

@@ -140,6 +140,7 @@ Result<> Task::start(std::int64_t now_ms, const Offsets& committed) {
       const CommitMetadata metadata = CommitMetadata::decode(found->second.metadata);
       input->partition_time_ms = metadata.partition_time_ms;
       context_.stream_time_ms = std::max(context_.stream_time_ms, metadata.partition_time_ms);
+      context_.operator_times.restore(metadata.operator_times_ms);
       for (const auto& [name, time_ms] : metadata.processor_times_ms) {
         std::int64_t& known_ms = context_.processor_times_ms.emplace(name, time_ms).first->second;
         known_ms = std::max(known_ms, time_ms);
@@ -159,6 +160,13 @@ Result<> Task::start(std::int64_t now_ms, const Offsets& committed) {
       if (node.processor() != nullptr) node.processor()->attach(node);
     }
     context_.is_running = true;
+    if (context_.operator_times.values().size() > CommitMetadata::max_operator_times()) {
+      dohle::log::warn(
+          "streams",
+          "Task {} has {} operator times, and a commit holds only {}; after a restart the others may accept "
+          "late records. Split the sub-topology with repartition()",
+          context_.name(), context_.operator_times.values().size(), CommitMetadata::max_operator_times());
+    }
   });
 }
 
@@ -312,6 +320,16 @@ Result<> Task::punctuate(std::int64_t now_ms) {
   });
 }
 
+Result<> Task::emit_deferred(std::int64_t now_ms) {
+  return run([&] {
+    if (!context_.is_running) return;
+    context_.now_ms = now_ms;
+    for (const auto& node : nodes_) {
+      if (node->built_in() != nullptr) context_.guard(node->name(), [&] { node->built_in()->emit_deferred(); });
+    }
+  });
+}
+
 // Idle means caught up, so a broker that cannot be reached does not close any window.
 void Task::advance_if_idle() {
   if (!std::ranges::all_of(inputs_, [](const auto& input) { return input->buffered == 0 && input->lag == 0; })) {
@@ -320,13 +338,30 @@ void Task::advance_if_idle() {
   }
   const std::int64_t idle_ms = subtract_ms(std::min(context_.now_ms, caught_up_ms_), last_input_ms_);
   if (stream_time_ms() < 0 || idle_ms <= 0 || idle_ms < context_.config.stream_time_idle_ms) return;
-  const RawRecord tick{.timestamp_ms = add_ms(stream_time_ms(), idle_ms)};
+  const RawRecord tick{.timestamp_ms = std::min(add_ms(stream_time_ms(), idle_ms), held_upstream_ms_)};
   const ScopedValue record(context_.record, &tick);
+  // Time does not overtake a record that waits in a buffer further up. Parents come before their children.
+  std::map<const TaskNode*, std::int64_t> limits_ms;
   for (const auto& node : nodes_) {
-    if (node->processor() == nullptr) continue;
-    flush_caches();  // a window must not close downstream while its last update waits in a cache
-    context_.guard(node->name(), [&] { node->processor()->advance_time(tick.timestamp_ms); });
+    std::int64_t time_ms = limits_ms.try_emplace(node.get(), tick.timestamp_ms).first->second;
+    if (Operator* built_in = node->built_in()) {
+      flush_caches();  // a window must not close downstream while its last update waits in a cache
+      context_.guard(node->name(), [&] { built_in->advance_time(time_ms); });
+      time_ms = std::min(time_ms, built_in->held_time_ms());
+    }
+    for (const TaskNode* child : node->children()) {
+      std::int64_t& limit_ms = limits_ms.try_emplace(child, time_ms).first->second;
+      limit_ms = std::min(limit_ms, time_ms);
+    }
   }
+}
+
+std::int64_t Task::held_time_ms() const {
+  std::int64_t oldest_ms = kEndOfTimeMs;
+  for (const auto& node : nodes_) {
+    if (node->built_in() != nullptr) oldest_ms = std::min(oldest_ms, node->built_in()->held_time_ms());
+  }
+  return oldest_ms;
 }
 
 void Task::shrink_caches() {
@@ -347,6 +382,7 @@ Result<> Task::flush() {
   return run([&] {
     flush_caches();
     for (StateStore* store : stores_) store->flush();
+    if (context_.config.stream_time_idle_ms >= 0) held_time_ms_ = held_time_ms();
   });
 }
 
@@ -359,7 +395,9 @@ Offsets Task::committable_offsets() const {
       next = {head.offset, head.leader_epoch};
     }
     if (next.offset < 0) continue;
-    next.metadata = CommitMetadata{input->partition_time_ms, context_.processor_times_ms}.encode();
+    const CommitMetadata metadata{input->partition_time_ms, context_.processor_times_ms, input->topic_id, held_time_ms_,
+                                  context_.operator_times.values()};
+    next.metadata = metadata.encode();
     offsets.emplace(TopicPartition{*input->topic, id().partition}, std::move(next));
   }
   return offsets;

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include <base/uuid.h>
+
 #include "core/task_context.h"
 #include "core/topology_plan.h"
 #include "task/task_node.h"
@@ -53,9 +55,15 @@ class Task {
   // The consumer's position after the records added so far, and its lag from there. Either is -1 if unknown, as at
   // first; an empty input with unknown or positive lag holds up the others.
   void set_position(std::size_t input, std::int64_t next_offset, std::int64_t lag);
-  // When the brokers last confirmed that all input had been read (wall clock). Later time does not count as idle.
-  // Until the first call, a lag of 0 is taken to be current.
-  void set_caught_up_ms(std::int64_t time_ms) { caught_up_ms_ = time_ms; }
+  // When the brokers last confirmed that this task and all tasks upstream had read their input (wall clock). Later time
+  // does not count as idle. Idle time does not take stream time past `held_time_ms`, the oldest timestamp that waited
+  // in a buffer upstream. Until the first call, a lag of 0 is taken to be current.
+  void set_caught_up_ms(std::int64_t time_ms, std::int64_t held_time_ms = kEndOfTimeMs) {
+    caught_up_ms_ = time_ms;
+    held_upstream_ms_ = held_time_ms;
+  }
+  // Is committed with the input's offsets.
+  void set_topic_id(std::size_t input, dohle::Uuid id) { inputs_[input]->topic_id = id; }
   [[nodiscard]] std::size_t buffered_records(std::size_t input) const { return inputs_[input]->buffered; }
 
   // Processes up to `max_records`, each followed by due stream-time punctuation, and returns how many. Stops early
@@ -63,12 +71,15 @@ class Task {
   [[nodiscard]] Result<std::size_t> process(std::int64_t now_ms, std::size_t max_records);
   // Runs wall-clock punctuation, and closes windows if the task is idle. Call it regularly, also without input.
   [[nodiscard]] Result<> punctuate(std::int64_t now_ms);
+  // Emits closed windows and unmatched records that a limit on the rate of checks has kept back. Java, and so the test
+  // driver, leave them until the next record, which may never come.
+  [[nodiscard]] Result<> emit_deferred(std::int64_t now_ms);
   // When the next wall-clock punctuator is due.
   [[nodiscard]] std::int64_t next_punctuation_ms() const { return resources_.by_wall_clock.next_ms(); }
 
   // Sends what caches and buffers hold back to the backend, the changelogs and downstream.
   [[nodiscard]] Result<> flush();
-  // For each input with a known position: the first offset that has not been processed, with Java's metadata.
+  // For each input with a known position: the first offset that has not been processed, with its CommitMetadata.
   [[nodiscard]] Offsets committable_offsets() const;
   [[nodiscard]] bool is_commit_needed() const { return context_.is_commit_needed; }
   [[nodiscard]] bool is_commit_requested() const { return context_.is_commit_requested; }
@@ -98,6 +109,7 @@ class Task {
     std::optional<std::string> error;
     std::optional<Error> failure;  // of a serde, for which the record is not at fault
 
+    dohle::Uuid topic_id;
     std::int64_t partition_time_ms = kNoTimeMs;
     std::int64_t next_offset = -1;
     std::int32_t leader_epoch = -1;
@@ -117,6 +129,7 @@ class Task {
   void shrink_caches();
   void flush_caches();
   void advance_if_idle();
+  [[nodiscard]] std::int64_t held_time_ms() const;
 
   std::shared_ptr<const TopologyPlan> plan_;
   TaskContext context_;
@@ -132,6 +145,8 @@ class Task {
   std::int64_t cache_share_ = 0;
   std::int64_t last_input_ms_ = 0;  // wall clock
   std::int64_t caught_up_ms_ = kEndOfTimeMs;
+  std::int64_t held_upstream_ms_ = kEndOfTimeMs;
+  std::int64_t held_time_ms_ = kEndOfTimeMs;  // as of the last flush()
   std::optional<Error> failure_;
 };
 

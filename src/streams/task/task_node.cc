@@ -104,7 +104,10 @@ Cancellable TaskNode::add_schedule(std::int64_t interval_ms, PunctuationType typ
   const bool by_stream_time = type == PunctuationType::kStreamTime;
   const std::int64_t time_ms = by_stream_time ? task_.stream_time_ms : task_.now_ms;
   std::int64_t first_ms = start_ms.value_or(by_stream_time ? 0 : add_ms(time_ms, interval_ms));
-  if (start_ms && first_ms < time_ms) first_ms = PunctuationQueue::next_after(time_ms, first_ms, interval_ms);
+  // A task that starts with a stream time has run the punctuations up to it before its last commit.
+  const bool has_run = by_stream_time && !task_.is_running && first_ms <= time_ms;
+  if (has_run || (start_ms && first_ms < time_ms))
+    first_ms = PunctuationQueue::next_after(time_ms, first_ms, interval_ms);
   PunctuationQueue& queue = by_stream_time ? resources_.by_stream_time : resources_.by_wall_clock;
   return queue.add(name(), first_ms, interval_ms, std::move(punctuator));
 }

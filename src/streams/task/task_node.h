@@ -47,6 +47,8 @@ struct TaskResources {
   std::map<std::string, std::shared_ptr<void>> shared;  // state that several operators share, by a name of theirs
 };
 
+class Operator;
+
 class TaskNode final : public RawContext {
  public:
   TaskNode(const NodeDefinition& definition, std::unique_ptr<RawProcessor> processor, TaskContext& task,
@@ -56,6 +58,9 @@ class TaskNode final : public RawContext {
   void add_child(TaskNode& child) { children_.push_back(&child); }
   [[nodiscard]] const std::string& name() const { return definition_.name; }
   [[nodiscard]] RawProcessor* processor() const { return processor_.get(); }  // null for a source
+  // The processor, if it is an Operator that has been initialized.
+  [[nodiscard]] Operator* built_in() const { return built_in_; }
+  [[nodiscard]] const std::vector<TaskNode*>& children() const { return children_; }
   [[nodiscard]] TaskContext& task() const { return task_; }
   [[nodiscard]] TaskResources& resources() const { return resources_; }
   // A store that the topology has connected to this node.
@@ -78,6 +83,8 @@ class TaskNode final : public RawContext {
   void commit() override { task_.is_commit_requested = true; }
 
  private:
+  friend class Operator;
+
   void receive(const RawRecord& record) {
     task_.guard(name(), [&] { processor_->process_raw(record); });
   }
@@ -87,6 +94,7 @@ class TaskNode final : public RawContext {
 
   const NodeDefinition& definition_;
   std::unique_ptr<RawProcessor> processor_;
+  Operator* built_in_ = nullptr;
   TaskContext& task_;
   TaskResources& resources_;
   std::vector<TaskNode*> children_;
@@ -97,7 +105,12 @@ class Operator : public RawProcessor {
   void attach(RawContext& context) final {
     node_ = &static_cast<TaskNode&>(context);
     init();
+    node_->built_in_ = this;
   }
+  // The oldest timestamp of what it holds back until time advances. Called only with stream.time.idle.ms.
+  [[nodiscard]] virtual std::int64_t held_time_ms() const { return kEndOfTimeMs; }
+  // Emits what only a limit on the rate of checks has kept back, if that limit allows it now.
+  virtual void emit_deferred() {}
 
  protected:
   virtual void init() {}

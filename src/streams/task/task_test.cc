@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <base/base64.h>
 #include <dohle/streams/builder.h>
 #include <dohle/streams/test_driver.h>
 #include <gmock/gmock.h>
@@ -138,6 +139,74 @@ TEST_F(RunningTask, CommitsTheFirstUnprocessedOffsetWithThePartitionTime) {
   open({}, offsets);
   EXPECT_EQ(task_->stream_time_ms(), 70);
   EXPECT_EQ(CommitMetadata::decode("reset by a tool"), CommitMetadata());
+}
+
+TEST_F(RunningTask, EmitsClosedWindowsWithoutAnotherRecord) {
+  std::vector<std::int64_t> counts;
+  builder_.stream<String, String>("a")
+      .group_by_key()
+      .windowed_by(TimeWindows::of_size_with_no_grace(Duration(10)))
+      .emit_strategy(EmitStrategy::kOnWindowClose)
+      .count()
+      .to_stream()
+      .foreach ([&](std::int64_t count) { counts.push_back(count); });
+  open();
+  add(0, 0, 1, "k");
+  add(0, 1, 50, "k");
+  process();
+  ASSERT_TRUE(task_->emit_deferred(999));
+  EXPECT_THAT(counts, ElementsAre());
+  ASSERT_TRUE(task_->emit_deferred(1000));
+  EXPECT_THAT(counts, ElementsAre(1));
+}
+
+TEST_F(RunningTask, IdleTimeStopsAtRecordsThatAreHeldUpstream) {
+  builder_.stream<String, String>("a")
+      .group_by_key()
+      .windowed_by(TimeWindows::of_size_with_no_grace(Duration(1000)))
+      .count();
+  open({{"stream.time.idle.ms", "100"}});
+  add(0, 0, 10, "k");
+  task_->set_position(0, 1, 0);
+  process();
+  task_->set_caught_up_ms(60'000, 2500);
+  ASSERT_TRUE(task_->punctuate(60'000));
+  add(0, 1, 1500, "k");
+  add(0, 2, 2500, "k");
+  process(60'000);
+  EXPECT_EQ(task_->metrics().late_records, 1);
+}
+
+TEST_F(RunningTask, CommitsTheOldestHeldTimestamp) {
+  builder_.table<String, String>("a").suppress(Suppressed::until_time_limit(Duration(100))).to_stream().to("out");
+  open({{"stream.time.idle.ms", "100"}});
+  const auto held_after = [&](std::int64_t offset, std::int64_t time_ms, const String& key) {
+    add(0, offset, time_ms, key);
+    process();
+    EXPECT_TRUE(task_->flush());
+    return CommitMetadata::decode(task_->committable_offsets().at({"a", 3}).metadata).held_time_ms;
+  };
+  EXPECT_EQ(held_after(0, 50, "x"), 50);
+  EXPECT_EQ(held_after(1, 40, "x"), 40);
+  EXPECT_EQ(held_after(2, 200, "y"), 200);
+}
+
+TEST(CommitMetadataFormat, BeginsWithJavasFieldsAndFitsTheBrokersLimit) {
+  const auto decoded = [](const CommitMetadata& one) { return String(as_text(*base64_decode(one.encode()))); };
+  CommitMetadata metadata{70, {{"s", 5}}};
+  const String java = decoded(metadata);
+  metadata.topic_id = {1, 2};
+  metadata.operator_times_ms[7] = 60;
+  EXPECT_TRUE(decoded(metadata).starts_with(java));
+  EXPECT_EQ(CommitMetadata::decode(metadata.encode()), metadata);
+
+  for (std::uint32_t i = 0; i < 200; ++i) {
+    metadata.processor_times_ms[String(200, 's') + std::to_string(i)] = metadata.operator_times_ms[i] = i;
+  }
+  EXPECT_LE(metadata.encode().size(), 4096);
+  EXPECT_EQ(CommitMetadata::decode(metadata.encode()).operator_times_ms, metadata.operator_times_ms);
+  for (std::uint32_t i = 0; i < 1000; ++i) metadata.operator_times_ms[i] = i;
+  EXPECT_LE(metadata.encode().size(), 4096);
 }
 
 TEST_F(RunningTask, PartitionsWindowsByTheBareKeyAndChangelogsByTask) {

@@ -154,6 +154,8 @@ class Generator {
     put("advance", chance(50) ? size_ms : std::max<std::int64_t>(1, size_ms / (1 + below(4))));
     put("grace", is_convergent() ? 10'000 : chance(30) ? 0 : duration(30));
     if (is_convergent()) return true;
+    // When one input of a cogroup lags, Java aggregates its records into windows that the store has dropped.
+    if (is_cogroup && kind_ == CaseKind::kAny) put("retention", 1'000'000);
     if (!is_cogroup && chance(30)) {
       put("on_close", 1);
       // Java loses the final result of a window that expires in the same step in which it closes.

@@ -147,6 +147,10 @@ Result<std::map<std::string, std::string>> final_tables(const Case& lines, const
     if (!topic.starts_with("out")) continue;
     for (const Output& record : read_all(*driver, topic)) {
       const std::string row = topic + " " + escaped(record.key);
+      if (options.keeps_updates) {
+        tables[row] += fmt::format(" {}@{}", escaped(record.value), record.timestamp_ms);
+        continue;
+      }
       record.value ? void(tables[row] = escaped(record.value)) : void(tables.erase(row));
     }
   }

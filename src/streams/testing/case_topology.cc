@@ -103,6 +103,7 @@ class OffsetAppender final : public FixedKeyProcessor<Text, Text> {
 class CaseBuilder {
  public:
   Topology build(const Case& lines) {
+    prefix_ = lines[0].text("prefix");
     for (const CaseLine& line : lines) {
       if (line.word == "case" || line.word == "in" || line.word == "tick") continue;
       line_ = line;
@@ -130,7 +131,7 @@ class CaseBuilder {
   bool keep(KTable<Windowed<Text>, V> result) {
     if (line_.has("suppress")) result = result.suppress(Suppressed::until_window_closes());
     const auto updates = result.to_stream();
-    updates.to("out" + line_.text("id"));
+    updates.to(prefix_ + "out" + line_.text("id"));
     return keep(updates.map([](const Windowed<Text>& key, Nullable<V> value) {
       const Text window = std::to_string(key.window.start_ms) + "/" + std::to_string(key.window.end_ms);
       return std::pair(key.key, value ? MaybeText(window) : MaybeText());
@@ -195,7 +196,7 @@ class CaseBuilder {
       streams_.emplace(id_ + 1, branches.branch(predicate(p_ + 1), Named("-second")));
       if (line_.has("default")) streams_.emplace(id_ + 2, branches.default_branch());
     }
-    if (is("to")) stream().to(line_.text("topic"), {.name = named_.name()});
+    if (is("to")) stream().to(prefix_ + line_.text("topic"), {.name = named_.name()});
     return is("split") || is("to");
   }
 
@@ -290,6 +291,7 @@ class CaseBuilder {
   }
 
   StreamsBuilder builder_;
+  Text prefix_;
   std::map<std::int64_t, Stream> streams_;
   std::map<std::int64_t, Table> tables_;
   std::map<std::int64_t, GlobalKTable<Text, Text>> globals_;

@@ -31,6 +31,7 @@ enum class CaseKind : std::uint8_t {
 
 [[nodiscard]] std::string generate_case(std::uint64_t seed, CaseKind kind = CaseKind::kAny);
 [[nodiscard]] std::vector<Case> parse_cases(std::string_view text);
+// The option `prefix` of the first line is put before the names of the output topics.
 [[nodiscard]] Topology build_case(const Case& lines);
 
 // The description, the internal topics, and after each input all records written, without a cache.
@@ -42,6 +43,7 @@ struct RunOptions {
   std::int64_t cache_bytes = 0;
   int commit_every = 1;  // inputs
   int restart_every = 0;
+  bool keeps_updates = false;  // a key's result lists all its values and timestamps
 };
 // The last value of each output topic and key, or the error.
 [[nodiscard]] Result<std::map<std::string, std::string>> final_tables(const Case& lines, const RunOptions& options);

@@ -138,7 +138,7 @@ void standby_takes_over() {
   EVENTUALLY(has_all(instances[0]) && has_all(instances[1]));
   KafkaStreams& active = instances[owner().active_host.port == 1 ? 0 : 1];
   KafkaStreams& standby = instances[&active == instances ? 1 : 0];
-  EVENTUALLY(count_of(active, "k") == 100 && count_of(standby, "k") == 0);
+  EVENTUALLY(count_of(active, "k") == 100 && count_of(standby, "k") == -1);
   REQUIRE(active.close());
   send("replicated", "k", "");
   EVENTUALLY(count_of(standby, "k") == 101);
@@ -268,6 +268,79 @@ void commits_between_slow_records_that_follow_fast_ones() {
   auto streams = start(builder, "slow", "a", {{"commit.interval.ms", "0"}});
   EVENTUALLY(first_slow_commit > 0);
   REQUIRE(first_slow_commit < kFast + kSlow);
+}
+
+// The session lasts 6 s.
+void keeps_its_task_during_a_slow_call() {
+  std::atomic<int> calls = 0;
+  StreamsBuilder builder;
+  builder.stream<string, string>("blocked")
+      .peek([&](const string&) {
+        if (++calls == 3) std::this_thread::sleep_for(8s);
+      })
+      .group_by_key()
+      .count({.name = "counts"});
+  send("blocked", "k", "", 3);
+  auto first = start(builder, "blocked", "a", {{"commit.interval.ms", "30000"}});
+  EVENTUALLY(calls == 3);
+  send("blocked", "k", "", 97);
+  auto second = start(builder, "blocked", "b");
+  EVENTUALLY(calls >= 100);
+  REQUIRE(first.close());
+  EVENTUALLY(count_of(second, "k") == 100);
+  REQUIRE(calls == 100);
+}
+
+void counts_records_that_wait_during_a_pause() {
+  std::atomic<std::int64_t> total = 0;
+  StreamsBuilder builder;
+  builder.stream<string, string>("waiting")
+      .group_by([](const string& value) { return value; })
+      .windowed_by(TimeWindows::of_size_and_grace(100ms, 1s))
+      .emit_strategy(EmitStrategy::kOnWindowClose)
+      .count()
+      .to_stream()
+      .foreach ([&](std::int64_t count) { total += count; });
+  auto streams = start(builder, "waiting", "a", {{"stream.time.idle.ms", "100"}});
+  send("waiting", "k", "v");
+  EVENTUALLY(total == 1);
+  streams.pause();
+  send("waiting", "k", "v");
+  std::this_thread::sleep_for(3s);  // its window would close
+  streams.resume();
+  EVENTUALLY(total == 2);
+}
+
+void reads_a_recreated_input_from_its_start() {
+  auto streams = start(counter("replaced"), "replaced", "a", {{"auto.offset.reset", "latest"}});
+  EVENTUALLY(streams.metrics()["commit-total"] >= 1);
+  send("replaced", "k", "", 10);
+  EVENTUALLY(count_of(streams, "k") == 10);
+  REQUIRE(topics("--delete --topic replaced") && topics("--create --topic replaced --partitions 1"));
+  send("replaced", "k", "", 15);
+  EVENTUALLY(count_of(streams, "k") == 25 || streams.state() == State::kError);  // if the topic was missing for long
+}
+
+void follows_added_partitions_of_a_global_table() {
+  StreamsBuilder builder;
+  builder.global_table<string, string>("growing", {.name = "rows"});
+  auto streams = start(builder, "growing", "a", {{"metadata.max.age.ms", "500"}});
+  EVENTUALLY(streams.state() == State::kRunning);
+  REQUIRE(topics("--alter --topic growing --partitions 2"));
+  auto producer = dohle::Producer::open({{"bootstrap.servers", bootstrap}});
+  REQUIRE(producer && producer->send({.topic = "growing", .partition = 1, .key = "k", .value = "v"}).get());
+  EVENTUALLY((streams.get<string, string>("rows", "k").value_or({}) == "v"));
+}
+
+void starts_latest_before_an_open_transaction() {
+  auto producer = dohle::Producer::open({{"bootstrap.servers", bootstrap}, {"transactional.id", "pending"}});
+  REQUIRE(producer && producer->init_transactions().get() && producer->begin_transaction());
+  REQUIRE(producer->send({.topic = "pending", .key = "k", .value = ""}).get());
+  auto streams = start(counter("pending"), "pending", "a",
+                       {{"auto.offset.reset", "latest"}, {"processing.guarantee", "exactly_once_v2"}});
+  EVENTUALLY(streams.state() == State::kRunning);
+  REQUIRE(producer->commit_transaction().get());
+  EVENTUALLY(count_of(streams, "k") == 1);
 }
 
 struct Order {
@@ -498,15 +571,29 @@ int main(int argc, char** argv) {
   state_dir = argv[2];
   registry = argv[3];
 #define CASE(function) std::pair(#function, &(function))
-  for (const auto& [name, run] :
-       {CASE(pauses_queries_and_reports), CASE(restores_only_what_is_missing), CASE(standby_takes_over),
-        CASE(joins_global_table_with_schemas_in_windows), CASE(restores_a_table_from_its_source_topic),
-        CASE(joins_a_quiet_table_after_a_task_restart), CASE(closes_a_window_when_input_stops),
-        CASE(commits_between_slow_records_that_follow_fast_ones), CASE(resolves_avro_schemas),
-        CASE(writes_only_the_nulls_that_a_json_schema_allows), CASE(keeps_protobuf_in_a_store),
-        CASE(skips_no_record_while_the_registry_fails), CASE(retries_and_guards_a_global_table),
-        CASE(reports_deleted_topics), CASE(writes_a_dead_letter_before_it_fails), CASE(reports_errors),
-        CASE(warns_about_settings_without_effect), CASE(closes_without_a_broker)}) {
+  for (const auto& [name, run] : {CASE(pauses_queries_and_reports),
+                                  CASE(restores_only_what_is_missing),
+                                  CASE(standby_takes_over),
+                                  CASE(joins_global_table_with_schemas_in_windows),
+                                  CASE(restores_a_table_from_its_source_topic),
+                                  CASE(joins_a_quiet_table_after_a_task_restart),
+                                  CASE(closes_a_window_when_input_stops),
+                                  CASE(commits_between_slow_records_that_follow_fast_ones),
+                                  CASE(keeps_its_task_during_a_slow_call),
+                                  CASE(counts_records_that_wait_during_a_pause),
+                                  CASE(reads_a_recreated_input_from_its_start),
+                                  CASE(follows_added_partitions_of_a_global_table),
+                                  CASE(starts_latest_before_an_open_transaction),
+                                  CASE(resolves_avro_schemas),
+                                  CASE(writes_only_the_nulls_that_a_json_schema_allows),
+                                  CASE(keeps_protobuf_in_a_store),
+                                  CASE(skips_no_record_while_the_registry_fails),
+                                  CASE(retries_and_guards_a_global_table),
+                                  CASE(reports_deleted_topics),
+                                  CASE(writes_a_dead_letter_before_it_fails),
+                                  CASE(reports_errors),
+                                  CASE(warns_about_settings_without_effect),
+                                  CASE(closes_without_a_broker)}) {
     try {
       run();
       std::printf("ok      %s\n", name);

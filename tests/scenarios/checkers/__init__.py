@@ -1,6 +1,7 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
 from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, level, liveness, one_value, order,
                plateau, quiet, registers, replicas, settled, shares, stalls)
+from . import streams_results
 
 CHECKERS = {
     'C1': acknowledged,
@@ -24,4 +25,5 @@ CHECKERS = {
     'C19': stalls,
     'C20': level,
     'C21': shares,
+    'C24': streams_results,
 }

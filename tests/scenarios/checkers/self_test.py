@@ -17,6 +17,31 @@ def found(name, *lines):
     return CHECKERS[name].check(History(lines))
 
 
+class StreamsResults(unittest.TestCase):
+    @staticmethod
+    def compare(comparison, reference, disturbed, *more):
+        results = [event(9, 'c', 'streams_results', of=name, r=[['out', 'k', value, 1] for value in values])
+                   for name, values in (('reference', reference), ('disturbed', disturbed)) if values is not None]
+        return found('C24', event(1, 'c', 'streams_case', compare=comparison), *results, *more)
+
+    def test_sequences_and_tables_must_be_equal(self):
+        self.assertFalse(self.compare('sequence', ['1', '2'], ['1', '2']))
+        self.assertTrue(self.compare('sequence', ['1', '2'], ['2']))
+        self.assertFalse(self.compare('table', ['1', '2'], ['2']))
+        self.assertTrue(self.compare('table', ['1', '2'], ['2', None]))
+
+    def test_counts_may_only_be_higher(self):
+        self.assertFalse(self.compare('at_least', ['9'], ['10']))
+        self.assertTrue(self.compare('at_least', ['9'], []))
+        self.assertTrue(self.compare('at_least', ['9'], ['10', '4']))
+        self.assertFalse(self.compare('at_least', ['9'], ['10', '4'], event(2, 'c', 'fault', k='streams_late')))
+
+    def test_results_must_exist_and_match_the_input(self):
+        self.assertTrue(self.compare('table', ['1'], None))
+        self.assertTrue(self.compare('table', [], []))
+        self.assertTrue(self.compare('table', ['1'], ['1'], event(9, 'c', 'streams_expected', counts={'k': 2})))
+
+
 def ack(value, offset, time=10, acks=-1, who='p1'):
     return event(time, who, 'ack', tp=T, v=value, acks=acks, o=offset)
 

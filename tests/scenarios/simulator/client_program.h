@@ -105,6 +105,7 @@ class ClientProgram {
 [[nodiscard]] std::unique_ptr<ClientProgram> make_copier(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_transformer(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_streams_client(ClientSurroundings surroundings);
+[[nodiscard]] std::unique_ptr<ClientProgram> make_streams_comparison(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_share_member(ClientSurroundings surroundings);
 // Configures the share group, creates its dead letter topic, and is done.
 [[nodiscard]] std::unique_ptr<ClientProgram> make_share_setup(ClientSurroundings surroundings);

@@ -103,7 +103,7 @@ class StreamsClient final : public ClientProgram {
                                        make_opener);
     instance.close_timeout_ms = 5000;
     DOHLE_CHECK(instance.directory.lock(random()) && instance.start());
-    streams::detail::StreamThread thread(shard, instance, 0);
+    streams::detail::StreamThread thread(shard, shard, instance, 0);
     runtime::Gate running;
     runtime::spawn(run_thread(thread, running.enter()));
     double commits = 0;

@@ -66,6 +66,8 @@ class Producer {
   // Decides where records go that name no partition. Nothing: as without it.
   using Partitioner = std::function<std::optional<std::int32_t>(const ProducerRecord&, const TopicInfo&)>;
   void set_partitioner(Partitioner partitioner);
+  // Called right before batches are sent or retried. While it returns false they wait, and delivery.timeout.ms runs.
+  void set_send_condition(std::function<bool()> may_send);
 
   // send(), and waits for the record's fate.
   [[nodiscard]] runtime::Task<Answer<RecordMetadata>> send_and_wait(ProducerRecord record);

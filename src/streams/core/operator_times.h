@@ -1,0 +1,39 @@
+// The times that decide the results of a task's operators. They are committed with the input offsets, so a task that
+// starts from a commit continues as if it had never stopped.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include <base/bytes.h>
+#include <base/crc32c.h>
+
+namespace dohle::v1::streams::detail {
+
+class OperatorTimes {
+ public:
+  // By the CRC-32C of the name.
+  using Values = std::map<std::uint32_t, std::int64_t>;
+
+  // Before any claim().
+  void restore(const Values& committed) { committed_.insert(committed.begin(), committed.end()); }
+
+  // A time that lives as long as this object. It starts at its committed value, or at `default_ms` if there is none, as
+  // after a commit by Java. `name` should be that of a store, which survives a change of the topology. Operators that
+  // use the same name get separate times, by the order of their calls.
+  [[nodiscard]] std::int64_t& claim(std::string_view name, std::int64_t default_ms) {
+    std::uint32_t key = crc32c(as_bytes(name));
+    while (claimed_.contains(key)) ++key;
+    const auto found = committed_.find(key);
+    return claimed_[key] = found != committed_.end() ? found->second : default_ms;
+  }
+
+  [[nodiscard]] const Values& values() const { return claimed_; }
+
+ private:
+  Values committed_;
+  Values claimed_;
+};
+
+}  // namespace dohle::v1::streams::detail

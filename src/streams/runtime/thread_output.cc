@@ -1,0 +1,136 @@
+#include "runtime/thread_output.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <base/log.h>
+#include <fmt/format.h>
+
+namespace dohle::v1::streams::detail {
+namespace {
+
+// Changelog records wait for the commit, which keeps transactions short. Beyond this they are sent as they come.
+constexpr std::size_t kStreamAfterBytes = std::size_t{1} << 20U;
+constexpr std::size_t kMaxHeldBytes = std::size_t{8} << 20U;
+
+bool means_no_transactions(ErrorCode code) {
+  return code == ErrorCode::kTransactionalIdAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed ||
+         code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kCoordinatorNotAvailable;
+}
+
+}  // namespace
+
+ThreadOutput::ThreadOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread, OutputContext& context)
+    : shard_(shard), instance_(instance), thread_(thread), context_(context) {
+  const StreamsConfig& config = instance.config;
+  main_ = make_producer(config.is_exactly_once, false);
+  const auto has_changelog = [](const auto& store) { return store.second.logging; };
+  if (config.is_exactly_once || std::ranges::none_of(instance.plan->graph.stores(), has_changelog)) return;
+  separate_ = make_producer(config.fences_changelogs && context.has_transactions.value_or(true), true);
+}
+
+std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, bool is_for_changelogs) const {
+  ClientSettings<client::ProducerConfig> settings = instance_.config.producer;
+  settings.client =
+      instance_.client_config(settings.client, thread_, is_for_changelogs ? "changelog-producer" : "producer");
+  if (is_transactional) {
+    constexpr std::int32_t kMaxIdempotentRequests = 5;
+    client::ProducerConfig& own = settings.own;
+    own.transactional_id =
+        fmt::format("{}-{}-{}", instance_.plan->application_id, instance_.directory.process_id(), thread_ + 1);
+    own.acks = -1;
+    own.enable_idempotence = true;
+    own.retries = std::max<std::int64_t>(own.retries, 1);
+    own.max_in_flight_requests_per_connection =
+        std::min(own.max_in_flight_requests_per_connection, kMaxIdempotentRequests);
+  }
+  return std::make_shared<TaskOutput>(shard_, settings, context_.partitioned_topics, context_.may_send);
+}
+
+runtime::Task<Result<>> ThreadOutput::open() {
+  if (const Result<> opened = co_await main_->open(); !opened || !separate_) co_return opened;
+  co_return co_await open_changelogs();
+}
+
+// at_least_once has to work without an ACL for transactions, and with too few brokers for their log.
+runtime::Task<Result<>> ThreadOutput::open_changelogs() {
+  constexpr std::int64_t kCoordinatorWaitMs = 5000;
+  const bool is_first = separate_->is_transactional() && !context_.has_transactions;
+  Result<> opened;
+  if (is_first) opened = co_await separate_->find_coordinator(kCoordinatorWaitMs);
+  if (opened) opened = co_await separate_->open();
+  if (is_first && opened) context_.has_transactions = true;
+  if (opened || !is_first || !means_no_transactions(opened.error().code)) co_return opened;
+  log::warn(
+      "streams",
+      "Thread {} writes its changelogs without transactions, so a write that is delayed beyond the session timeout "
+      "can overwrite newer state. Allow transactional ids that start with '{}-', or set "
+      "state.changelog.fencing=false. The cause: {}",
+      thread_ + 1, instance_.plan->application_id, opened.error().message);
+  context_.has_transactions = false;
+  co_await separate_->close(0);
+  if (is_closing_) co_return Error{ErrorCode::kNetworkException, "The producer is closed"};
+  separate_ = make_producer(false, true);
+  co_return co_await separate_->open();
+}
+
+runtime::Task<void> ThreadOutput::close(std::int64_t timeout_ms) {
+  is_closing_ = true;
+  if (const auto producer = separate_) co_await producer->close(timeout_ms);
+  co_await main_->close(timeout_ms);
+}
+
+void ThreadOutput::begin_slice(bool is_slow) {
+  is_slow_ = is_slow;
+  if (is_slow) main_->hold();
+  if (separate_ && !streaming_since_ms_) separate_->hold();
+}
+
+bool ThreadOutput::should_stream_changelogs() const {
+  return separate_ && separate_->is_transactional() && !is_slow_ && separate_->held_bytes() > kStreamAfterBytes;
+}
+
+bool ThreadOutput::is_congested() const {
+  const auto needs_drain = [](const TaskOutput& producer) { return producer.is_congested() || producer.error(); };
+  return needs_drain(*main_) || needs_drain(changelogs()) || should_stream_changelogs() ||
+         (is_slow_ && !main_->is_transactional());
+}
+
+runtime::Task<Result<>> ThreadOutput::drain() {
+  Result<> result;
+  if (is_slow_) result = co_await flush_results();
+  if (should_stream_changelogs()) {
+    streaming_since_ms_ = now_ms();
+    separate_->release();
+  }
+  if (result) result = co_await main_->drain();
+  if (result && separate_) result = co_await separate_->drain();
+  co_return result;
+}
+
+bool ThreadOutput::wants_commit() const {
+  const std::int64_t max_open_ms = instance_.config.producer.own.transaction_timeout_ms / 3;
+  return changelogs().held_bytes() > kMaxHeldBytes ||
+         (streaming_since_ms_ && now_ms() - *streaming_since_ms_ > max_open_ms);
+}
+
+runtime::Task<Result<>> ThreadOutput::flush_results() {
+  if (main_->is_transactional()) co_return Result<>();
+  co_return co_await main_->flush();
+}
+
+runtime::Task<Result<>> ThreadOutput::flush() {
+  if (const Result<> sent = co_await main_->flush(); !sent || !separate_) co_return sent;
+  streaming_since_ms_.reset();
+  co_return co_await separate_->flush();
+}
+
+runtime::Task<Result<>> ThreadOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {
+  return changelogs().commit_transaction(std::move(offsets), std::move(group));
+}
+
+std::int64_t ThreadOutput::sent_records() const {
+  return main_->sent_records() + (separate_ ? separate_->sent_records() : 0);
+}
+
+}  // namespace dohle::v1::streams::detail

@@ -1,0 +1,83 @@
+// All that a stream thread writes. After any error it is replaced, which drops or aborts what is not committed.
+//
+// With exactly_once_v2 everything is part of a transaction. With at_least_once the changelogs and the offsets are, and
+// a second producer sends the other records at once. The coordinator rejects the offsets of a fenced member, so that
+// member's changelog records are aborted; and a changelog forgets a buffered record only after its result is durable.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "runtime/task_output.h"
+
+namespace dohle::v1::streams::detail {
+
+// What a thread keeps when it replaces its output.
+struct OutputContext {
+  std::set<std::string> partitioned_topics;  // whose partition counts have to be known before processing
+  std::function<bool()> may_send;            // whether the thread is known to own its tasks
+  std::optional<bool> has_transactions;      // whether the brokers let at_least_once use them
+};
+
+class ThreadOutput final : public RecordCollector {
+ public:
+  // `context` outlives it.
+  ThreadOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread, OutputContext& context);
+
+  // Fences the thread's previous producer, and ends the transaction that it left open.
+  [[nodiscard]] runtime::Task<Result<>> open();
+  // Must be awaited before destruction. May be called again, to wait for the first call.
+  [[nodiscard]] runtime::Task<void> close(std::int64_t timeout_ms);
+
+  Result<> send(const OutputRecord& record) override { return producer_for(record).send(record); }
+  Result<std::int32_t> partition_count(std::string_view topic) override { return main_->partition_count(topic); }
+  bool is_too_large(const OutputRecord& record) override { return main_->is_too_large(record); }
+
+  // Before each slice of records. While the thread's functions are slow, no transaction is open on the brokers and no
+  // batch waits in a producer when they run, so that neither can time out.
+  void begin_slice(bool is_slow);
+  // Whether the thread has to call drain() before it processes more.
+  [[nodiscard]] bool is_congested() const;
+  [[nodiscard]] runtime::Task<Result<>> drain();
+  // Whether too much is held back, or a transaction of changelogs has been open for long.
+  [[nodiscard]] bool wants_commit() const;
+  // Waits until the brokers have acknowledged all records that are not part of a transaction or changelog.
+  [[nodiscard]] runtime::Task<Result<>> flush_results();
+  // The same for all records.
+  [[nodiscard]] runtime::Task<Result<>> flush();
+
+  // Whether offsets are committed by commit_transaction().
+  [[nodiscard]] bool is_transactional() const { return changelogs().is_transactional(); }
+  [[nodiscard]] bool is_in_transaction() const { return changelogs().is_in_transaction(); }
+  [[nodiscard]] runtime::Task<Result<>> commit_transaction(client::Offsets offsets, client::GroupMetadata group);
+  // The producer that writes the changelogs.
+  [[nodiscard]] TaskOutput& changelogs() const { return separate_ ? *separate_ : *main_; }
+  [[nodiscard]] std::int64_t sent_records() const;
+
+ private:
+  [[nodiscard]] TaskOutput& producer_for(const OutputRecord& record) const {
+    return record.is_changelog ? changelogs() : *main_;
+  }
+  [[nodiscard]] std::shared_ptr<TaskOutput> make_producer(bool is_transactional, bool is_for_changelogs) const;
+  [[nodiscard]] runtime::Task<Result<>> open_changelogs();
+  [[nodiscard]] bool should_stream_changelogs() const;
+  [[nodiscard]] std::int64_t now_ms() const { return shard_.clock().now().ms(); }
+
+  runtime::Shard& shard_;
+  const Instance& instance_;
+  const std::size_t thread_;
+  OutputContext& context_;
+  std::shared_ptr<TaskOutput> main_;
+  std::shared_ptr<TaskOutput> separate_;  // with at_least_once, if there are changelogs
+  std::optional<std::int64_t> streaming_since_ms_;
+  bool is_slow_ = false;
+  bool is_closing_ = false;
+};
+
+}  // namespace dohle::v1::streams::detail

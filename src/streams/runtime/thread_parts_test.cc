@@ -1,0 +1,169 @@
+// A stream thread's member and output, against a scripted broker. tests/scenarios/streams*.txt run whole threads.
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <dohle/streams/builder.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <protocol/messages/find_coordinator_request.h>
+#include <protocol/messages/find_coordinator_response.h>
+
+#include "runtime/background_member.h"
+#include "runtime/thread_output.h"
+#include "scripted_cluster.h"
+
+namespace dohle::v1::streams::detail {
+namespace {
+
+using std::chrono::seconds;
+
+// The thread, the heartbeats and the broker are three processes, so that each can be stopped alone.
+class ThreadParts : public ::testing::Test {
+ protected:
+  ThreadParts() {
+    const auto scope = server_.enter(0);
+    cluster_.emplace(server_.at(0), 1, 2);
+    cluster_->broker(1).on<protocol::FindCoordinatorRequest>([](const auto& request) {
+      protocol::FindCoordinatorResponse response;
+      auto& found = response.coordinators.emplace_back();
+      found.node_id = 1;
+      found.host = "host";
+      found.port = client::ScriptedCluster::kPort + 1;
+      if (request.key_type != 0) found.error_code = static_cast<int>(ErrorCode::kTransactionalIdAuthorizationFailed);
+      return std::optional(response);
+    });
+    cluster_->broker(1).on<protocol::StreamsGroupHeartbeatRequest>([this](const auto& request) {
+      epochs_.push_back(request.member_epoch);
+      protocol::StreamsGroupHeartbeatResponse response{.member_epoch = 1, .heartbeat_interval_ms = 1000};
+      response.active_tasks.emplace().push_back({.subtopology_id = "0", .partitions = {0}});
+      return std::optional(response);
+    });
+    StreamsBuilder builder;
+    builder.stream<std::string, std::string>("t").group_by_key().count();
+    const Settings settings = {
+        {"application.id", "app"}, {"bootstrap.servers", "boot:9093"}, {"max.poll.interval.ms", "60000"}};
+    instance_.emplace(*plan_topology(builder.build(), settings), *StreamsConfig::parse(settings), Listeners(),
+                      server_.files(), [](MemoryBudget&) { return StateOpener(); });
+  }
+
+  ~ThreadParts() override {
+    if (member_) thread_.run(0, [this] { return member_->close(); });
+    if (output_) thread_.run(0, [this] { return output_->close(0); });
+    server_.run(0, [this] { return cluster_->stop(); });
+    server_.run_until_idle();
+    {
+      const auto scope = thread_.enter(0);
+      output_.reset();
+    }
+    const auto scope = server_.enter(0);
+    cluster_.reset();
+  }
+
+  void join() {
+    {
+      const auto scope = thread_.enter(0);
+      member_.emplace(thread_.at(0), background_.at(0), *instance_, 0, [] {});
+      member_->start();
+    }
+    thread_.run_until([this] { return member_->target().has_value(); });
+  }
+
+  void open_output() {
+    {
+      const auto scope = thread_.enter(0);
+      context_.may_send = [this] { return has_lease_; };
+      output_.emplace(thread_.at(0), *instance_, 0, context_);
+    }
+    ASSERT_TRUE(thread_.run(0, [this] { return output_->open(); }));
+  }
+
+  // A result for partition 0, and a changelog record for partition 1.
+  void process_record() {
+    {
+      const auto scope = thread_.enter(0);
+      output_->begin_slice(false);
+      ASSERT_TRUE(output_->send({.topic = "t", .partition = 1, .key = "k", .value = "state", .is_changelog = true}));
+      ASSERT_TRUE(output_->send({.topic = "t", .partition = 0, .key = "k", .value = "result"}));
+    }
+    ASSERT_TRUE(thread_.run(0, [this] { return output_->drain(); }));
+  }
+
+  runtime::MemoryShards server_{1, 7};
+  runtime::MemoryShards thread_{server_.world(), {.machine = server_.name(), .files = &server_.files()}};
+  runtime::MemoryShards background_{server_.world(), {.machine = server_.name(), .files = &server_.files()}};
+  std::optional<client::ScriptedCluster> cluster_;
+  std::vector<std::int32_t> epochs_;
+  std::optional<Instance> instance_;
+  std::optional<BackgroundMember> member_;
+  OutputContext context_;
+  std::optional<ThreadOutput> output_;
+  bool has_lease_ = true;
+};
+
+TEST_F(ThreadParts, HeartbeatsContinueWhileTheThreadIsBlocked) {
+  join();
+  thread_.pause(seconds(50));
+  server_.advance(seconds(50));
+  EXPECT_GE(epochs_.size(), 50);
+  EXPECT_TRUE(member_->has_lease());
+}
+
+TEST_F(ThreadParts, AFrozenProcessHasNoLeaseUntilItsNextHeartbeat) {
+  join();
+  background_.pause(seconds(5));
+  server_.advance(seconds(3));
+  EXPECT_FALSE(member_->has_lease());
+  server_.advance(seconds(3));
+  EXPECT_TRUE(member_->has_lease());
+}
+
+TEST_F(ThreadParts, AThreadThatIsBlockedForTooLongLeavesTheGroup) {
+  join();
+  thread_.pause(seconds(65));
+  server_.advance(seconds(70));
+  EXPECT_EQ(epochs_.back(), -1);
+  EXPECT_TRUE(member_->is_lost());
+  EXPECT_FALSE(member_->has_lease());
+  {
+    const auto scope = thread_.enter(0);
+    member_->rejoin();
+  }
+  server_.advance(seconds(5));
+  EXPECT_TRUE(member_->has_lease() && member_->target() && !member_->is_lost());
+}
+
+TEST_F(ThreadParts, NothingIsSentWithoutTheLease) {
+  open_output();
+  process_record();
+  has_lease_ = false;
+  server_.advance(seconds(5));
+  EXPECT_EQ(cluster_->produce_requests, 0);
+  has_lease_ = true;
+  server_.advance(seconds(1));
+  EXPECT_THAT(cluster_->partitions[0].values(), ::testing::ElementsAre("result"));
+}
+
+TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
+  open_output();
+  EXPECT_FALSE(output_->is_transactional());
+  process_record();
+  server_.advance(seconds(5));
+  EXPECT_THAT(cluster_->partitions[1].values(), ::testing::IsEmpty());
+  ASSERT_TRUE(thread_.run(0, [this] { return output_->flush(); }));
+  EXPECT_THAT(cluster_->partitions[1].values(), ::testing::ElementsAre("state"));
+
+  cluster_->refuse = [calls = 0]() mutable {
+    return ++calls == 1 ? protocol::ErrorCode::kInvalidRecord : protocol::ErrorCode::kNone;
+  };
+  process_record();
+  EXPECT_FALSE(thread_.run(0, [this] { return output_->flush(); }));
+  EXPECT_EQ(cluster_->partitions[1].values().size(), 1);
+}
+
+}  // namespace
+}  // namespace dohle::v1::streams::detail
