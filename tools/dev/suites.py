@@ -28,7 +28,7 @@ ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'clus
                   'compat/mirror', 'compat/mirror_takeover', 'compat/mirror_kafka', 'compat/mirror_migration', 'compat/mirror_secured', 'bench/mirror',
                   'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/kerberos', 'compat/security', 'bench/share',
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
-                  'node/connect_demo', 'node/streams_demo', 'bench/clients', 'bench/streams']
+                  'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/streams']
 # They are expensive. With four shards, requests both stay on a shard and cross to another.
 ONLY_FOUR_SHARDS = ['compat/fail_closed',
                     'compat/connect', 'compat/connect_schemas', 'compat/connect_takeover', 'compat/connect_worker', 'compat/consumer_protocol',
@@ -51,7 +51,7 @@ AT_ONCE = 6
 # The CMake targets that a tier runs, in addition to `tier_programs`.
 TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['microbenchmarks'], 'bench': ['all'], 'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_planted'],
            'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
-           'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library'],
+           'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library'], 'compat/streams_extensions': ['dohle_streams_library'],
            'console/browser': ['dohle_streams_workloads'], 'compat/console_kafka': ['dohle_streams_workloads']}
 # Seconds for one run with one number of shards, by kind.
 LIMITS_S = {'unit': 600, 'microbenchmarks': 300, 'compat': 720, 'oracle': 480, 'bench': 240, 'node': 480, 'scenarios': 600, 'crash': 800, 'cluster': 640,

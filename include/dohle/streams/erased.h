@@ -10,6 +10,7 @@
 #include <dohle/streams/functions.h>
 #include <dohle/streams/options.h>
 #include <dohle/streams/topology.h>
+#include <dohle/streams/value_transformer.h>
 #include <dohle/streams/windows.h>
 #include <dohle/version.h>
 
@@ -45,13 +46,14 @@ template <typename K, typename V>
 [[nodiscard]] Materialization materialization(const Materialized<K, V>& options, bool is_given = true) {
   return {{.name = options.name,
            .kind = options.history_retention ? StoreKind::kVersioned : StoreKind::kKeyValue,
-           .type = options.store_type,
+           .type = options.custom_store ? StoreType::kInMemory : options.store_type,
            .caching = options.caching,
            .logging = options.logging,
            .log_config = options.log_config,
            .retention_ms = options.history_retention.value_or(Duration()).count(),
            .key = options.key_serde.type(),
-           .value = options.value_serde.type()},
+           .value = options.value_serde.type(),
+           .custom_store = options.custom_store},
           options.retention,
           is_given};
 }
@@ -159,6 +161,8 @@ TableNode* add_table(DslGraph& dsl, const std::string& name, SourceDefinition so
 TableNode* add_to_table(StreamNode& input, Materialization options, const Named& named);
 TableNode* add_table_operator(TableNode& input, Stateless kind, const FunctionPtr& function, Materialization options,
                               const Named& named);
+TableNode* add_table_transform(TableNode& input, const TransformerFactory& factory,
+                               const std::vector<std::string>& stores, Materialization options, const Named& named);
 TableNode* add_suppress(TableNode& input, const Suppressed& suppressed, const WindowedAccess* access);
 StreamNode* add_to_stream(TableNode& input, const Named& named);
 

@@ -5,6 +5,10 @@
 //   function is not called: map_values() and peek() pass the record on, branch() tries the next branch, and the other
 //   operators of a stream drop it. A null key is treated like a null value if K has no default constructor.
 // - To return null, return a std::optional. Null from a predicate counts as false.
+// - A number is never truncated silently. These do not compile: a parameter that is narrower than its argument, such as
+//   int for a count; a floating-point result where an integer is needed; and an aggregate that is narrower than the
+//   result and a parameter of its aggregator. Any other integer result that does not fit its signed type fails the
+//   record. The same holds for the members of a std::pair or std::tuple.
 // - Arguments are valid only during the call.
 // - The topology owns the function object. What it captures by reference must outlive whatever runs the topology.
 // - All stream threads call the same function object concurrently, so it cannot be `mutable`.
@@ -106,6 +110,19 @@ class Signature {
     }
   }();
 
+  // A bit for each value whose parameter has a type that Probe converts to. The key has the bit below them.
+  template <template <typename> typename Probe>
+  static consteval int parameters_that_are() {
+    return []<std::size_t... kIndex>(std::index_sequence<kIndex...>) {
+      if constexpr (kKeyedMask >= 0) {
+        return Parameters<F>::template that_are<Probe, Parameter<kKeyedMask % 2 != 0, K>,
+                                                Parameter<((kValueMask >> kIndex) & 1) != 0, Vs>...>();
+      } else {
+        return 2 * Parameters<F>::template that_are<Probe, Parameter<((kValueMask >> kIndex) & 1) != 0, Vs>...>();
+      }
+    }(Indexes());
+  }
+
   static bool can_call(const Call& call) {
     constexpr bool kNeedsKey = kKeyedMask >= 0 && kKeyedMask % 2 == 0 && !std::is_default_constructible_v<K>;
     return (!kNeedsKey || call.key != nullptr) &&
@@ -158,6 +175,9 @@ concept TakesKeyAndValues = (Signature<F, 0, K, Vs...>::kValueMask >= 0);
 // The right value of a left join must be Nullable, and both values of an outer join.
 template <typename F, int kJoin, typename K, typename Left, typename Right>
 concept TakesJoinedValues = (Signature<F, kJoin, K, Left, Right>::kValueMask >= 0);
+// Selects a deleted overload. The compiler then prints the name of its template parameter, not all candidates.
+template <typename F, int kJoin, typename K, typename Left, typename Right>
+concept LacksNullable = !TakesJoinedValues<F, kJoin, K, Left, Right> && TakesJoinedValues<F, kInner, K, Left, Right>;
 template <typename F, typename R, typename K, typename... Vs>
 concept Returns = TakesKeyAndValues<F, K, Vs...> && std::convertible_to<Plain<Returned<F, 0, K, Vs...>>, R>;
 
@@ -178,8 +198,10 @@ struct AsObject {
   template <typename R>
   static void deliver(R&& result, const Call& call) {
     if constexpr (!kIsWrapped<R>) {
+      check_range<T>(result);
       call.result->emplace<T>(std::forward<R>(result));
     } else if (result) {
+      check_range<T>(*result);
       call.result->emplace<T>(*std::forward<R>(result));
     }
   }
@@ -208,6 +230,8 @@ struct AsValues {
 template <typename Delivery, typename F, int kRequired, typename K, typename... Vs>
 class TypedFunction final : public Function {
   using Caller = Signature<F, kRequired, K, Vs...>;
+  static_assert(Caller::template parameters_that_are<AsNarrower>() == 0,
+                "a parameter of the function is narrower than the key, value or aggregate that it receives");
 
  public:
   explicit TypedFunction(F function) : function_(std::move(function)) {}
@@ -237,11 +261,35 @@ template <int kJoin, typename K, typename Left, typename Right, typename F>
   return share(new TypedFunction<Delivery, F, kJoin, K, Left, Right>(std::move(function)));
 }
 
+// For an aggregator, reducer or merger of aggregates of type A. A result can be wider than A by integer promotion, or
+// because of a size() or a literal; that is a mistake only if the function also works on wider input.
+template <typename A, typename K, typename V, typename F>
+[[nodiscard]] FunctionPtr erase_aggregator(F function) {
+  constexpr Loss kResultLoss = kLoss<Output<F, K, V, A>, A>;
+  constexpr bool kHasWiderInput =
+      kLoss<V, A> == kResultLoss || Signature<F, 0, K, V, A>::template parameters_that_are<AsWider>() >= 4;
+  static_assert(kResultLoss == Loss::kNone || (kResultLoss != Loss::kFraction && !kHasWiderInput),
+                "the aggregate's type is narrower than the function's result: let the initializer return the wider "
+                "type, such as 0.0 or std::int64_t{0}, or cast the result");
+  return erase<AsObject<A>, K, V, A>(std::move(function));
+}
+
+// For a function that returns a key of another table. int and std::size_t are what promotion and size() yield.
+template <typename OtherK, typename K, typename V, typename F>
+[[nodiscard]] FunctionPtr erase_key_selector(F function) {
+  using R = Output<F, K, V>;
+  static_assert(kLoss<R, OtherK> == Loss::kNone || std::same_as<R, int> || std::same_as<R, std::size_t>,
+                "the other table's key type is narrower than the function's result");
+  return erase<AsObject<OtherK>, K, V>(std::move(function));
+}
+
 template <typename F>
 using Initialized = Plain<std::invoke_result_t<const F&>>;
 
 template <typename A, typename F>
 [[nodiscard]] FunctionPtr erase_initializer(F function) {
+  static_assert(kLoss<Initialized<F>, A> != Loss::kFraction,
+                "the initializer returns a floating-point number for an aggregate that is an integer");
   return erase<AsObject<A>, bool>([function = std::move(function)] { return function(); });
 }
 

@@ -8,8 +8,8 @@
 //
 // A result has the highest timestamp of its records. Records with a null key are dropped. So are those with a null
 // value, except that tumbling, hopping and session windows count them and give them to a function that takes Nullable.
-// An aggregator or reducer that returns null deletes the aggregate. Its result must fit the aggregate's type: to sum
-// doubles, return 0.0 from the initializer, not 0.
+// An aggregator or reducer that returns null deletes the aggregate. Its result must fit the aggregate's type: a sum of
+// doubles compiles only if the initializer returns 0.0, not 0.
 //
 // Every count(), reduce() and aggregate() creates a store, by default with a cache and a changelog; see Materialized.
 // If the grouping needs a repartition topic, that is named after Grouped::name, or else after the store.
@@ -47,8 +47,8 @@ class StreamAggregations {
   // Combines the values with `reducer`.
   template <Returns<V, K, V, V> F>
   KTable<ResultK, V> reduce(F reducer, const Materialized<K, V>& materialized = {}, const Named& named = {}) const {
-    return add({Aggregation::Kind::kReduce, nullptr, erase<AsObject<V>, K, V, V>(std::move(reducer))}, materialized,
-               true, named);
+    return add({Aggregation::Kind::kReduce, nullptr, erase_aggregator<V, K, V>(std::move(reducer))}, materialized, true,
+               named);
   }
 
   // For the library.
@@ -64,7 +64,7 @@ class StreamAggregations {
   template <typename A, typename Initializer, typename F>
   static Aggregation aggregation(Initializer initializer, F aggregator, FunctionPtr merger = {}) {
     return {Aggregation::Kind::kAggregate, erase_initializer<A>(std::move(initializer)),
-            erase<AsObject<A>, K, V, A>(std::move(aggregator)), nullptr, std::move(merger)};
+            erase_aggregator<A, K, V>(std::move(aggregator)), nullptr, std::move(merger)};
   }
 
   GroupNode* node_;
@@ -155,7 +155,7 @@ class SessionWindowedKStream : public detail::WindowedAggregations<K, V, Session
   KTable<Windowed<K>, A> aggregate(Initializer initializer, F aggregator, Merger merger,
                                    const Materialized<K, A>& materialized = {}, const Named& named = {}) const {
     return this->add(this->template aggregation<A>(std::move(initializer), std::move(aggregator),
-                                                   detail::erase<detail::AsObject<A>, K, A, A>(std::move(merger))),
+                                                   detail::erase_aggregator<A, K, A>(std::move(merger))),
                      materialized, true, named);
   }
 };
@@ -186,8 +186,7 @@ class SessionWindowedCogroupedKStream : public detail::Cogrouping<K, A, Windowed
   template <std::invocable Initializer, detail::Returns<A, K, A, A> Merger>
   KTable<Windowed<K>, A> aggregate(Initializer initializer, Merger merger, const Materialized<K, A>& materialized = {},
                                    const Named& named = {}) const {
-    return this->add(std::move(initializer), detail::erase<detail::AsObject<A>, K, A, A>(std::move(merger)),
-                     materialized, named);
+    return this->add(std::move(initializer), detail::erase_aggregator<A, K, A>(std::move(merger)), materialized, named);
   }
 };
 
@@ -203,7 +202,7 @@ class CogroupedKStream : public detail::Cogrouping<K, A, K> {
   template <typename V, detail::Returns<A, K, V, A> F>
   [[nodiscard]] CogroupedKStream cogroup(const KGroupedStream<K, V>& grouped, F aggregator) const {
     std::vector<detail::CogroupInput> inputs = this->inputs_;
-    inputs.push_back({grouped.node(), detail::erase<detail::AsObject<A>, K, V, A>(std::move(aggregator))});
+    inputs.push_back({grouped.node(), detail::erase_aggregator<A, K, V>(std::move(aggregator))});
     return CogroupedKStream(std::move(inputs));
   }
   // Folds the values of all streams into one aggregate for each key.
@@ -277,10 +276,9 @@ class KGroupedTable {
   template <detail::Returns<V, K, V, V> Adder, detail::Returns<V, K, V, V> Subtractor>
   KTable<K, V> reduce(Adder adder, Subtractor subtractor, const Materialized<K, V>& materialized = {},
                       const Named& named = {}) const {
-    return add(
-        {detail::Aggregation::Kind::kReduce, nullptr, detail::erase<detail::AsObject<V>, K, V, V>(std::move(adder)),
-         detail::erase<detail::AsObject<V>, K, V, V>(std::move(subtractor))},
-        materialized, named);
+    return add({detail::Aggregation::Kind::kReduce, nullptr, detail::erase_aggregator<V, K, V>(std::move(adder)),
+                detail::erase_aggregator<V, K, V>(std::move(subtractor))},
+               materialized, named);
   }
   // Folds the values of each group into an aggregate with two aggregators; `subtractor` must undo `adder`. A group that
   // becomes empty stays in the result unless `subtractor` returns null.
@@ -288,10 +286,10 @@ class KGroupedTable {
             detail::Returns<A, K, V, A> Adder, detail::Returns<A, K, V, A> Subtractor>
   KTable<K, A> aggregate(Initializer initializer, Adder adder, Subtractor subtractor,
                          const Materialized<K, A>& materialized = {}, const Named& named = {}) const {
-    return add({detail::Aggregation::Kind::kAggregate, detail::erase_initializer<A>(std::move(initializer)),
-                detail::erase<detail::AsObject<A>, K, V, A>(std::move(adder)),
-                detail::erase<detail::AsObject<A>, K, V, A>(std::move(subtractor))},
-               materialized, named);
+    return add(
+        {detail::Aggregation::Kind::kAggregate, detail::erase_initializer<A>(std::move(initializer)),
+         detail::erase_aggregator<A, K, V>(std::move(adder)), detail::erase_aggregator<A, K, V>(std::move(subtractor))},
+        materialized, named);
   }
 
  private:

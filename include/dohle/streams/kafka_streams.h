@@ -182,6 +182,13 @@ class KafkaStreams {
       return partition.range(Nullable<K>(from.get()), Nullable<K>(to.get()));
     });
   }
+  // The entries of a key-value store whose serialized key starts with `prefix`, ordered and copied as by range().
+  template <typename K, typename V>
+  [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> prefix_scan(std::string_view store, std::string_view prefix,
+                                                                  const QueryOptions& options = {}) const {
+    return collect<KeyValueStore<K, V>>(store, options,
+                                        [&](const auto& partition) { return partition.prefix_scan(prefix); });
+  }
   // The windows of `key` in a window store that start from `from_ms` to `to_ms`, both included.
   template <typename K, typename V>
   [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> fetch(std::string_view store, const K& key, std::int64_t from_ms,

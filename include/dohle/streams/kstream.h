@@ -220,9 +220,9 @@ class KStream {
   template <typename OtherK, typename OtherV, detail::Returns<OtherK, K, V> Selector,
             detail::TakesJoinedValues<detail::kInner, K, V, OtherV> F>
   auto join(const GlobalKTable<OtherK, OtherV>& table, Selector selector, F joiner, const Named& named = {}) const {
-    return KStream<K, detail::JoinOutput<F, detail::kInner, K, V, OtherV>>(detail::add_global_join(
-        *node_, table.node(), detail::erase<detail::AsObject<OtherK>, K, V>(std::move(selector)),
-        detail::join_of<detail::kInner, K, V, OtherV>(std::move(joiner)), named));
+    return KStream<K, detail::JoinOutput<F, detail::kInner, K, V, OtherV>>(
+        detail::add_global_join(*node_, table.node(), detail::erase_key_selector<OtherK, K, V>(std::move(selector)),
+                                detail::join_of<detail::kInner, K, V, OtherV>(std::move(joiner)), named));
   }
   // Like join(), but joins with null if the table has no value or the selector returns null. The joiner must take the
   // table's value as Nullable.
@@ -230,10 +230,24 @@ class KStream {
             detail::TakesJoinedValues<detail::kLeft, K, V, OtherV> F>
   auto left_join(const GlobalKTable<OtherK, OtherV>& table, Selector selector, F joiner,
                  const Named& named = {}) const {
-    return KStream<K, detail::JoinOutput<F, detail::kLeft, K, V, OtherV>>(detail::add_global_join(
-        *node_, table.node(), detail::erase<detail::AsObject<OtherK>, K, V>(std::move(selector)),
-        detail::join_of<detail::kLeft, K, V, OtherV>(std::move(joiner)), named));
+    return KStream<K, detail::JoinOutput<F, detail::kLeft, K, V, OtherV>>(
+        detail::add_global_join(*node_, table.node(), detail::erase_key_selector<OtherK, K, V>(std::move(selector)),
+                                detail::join_of<detail::kLeft, K, V, OtherV>(std::move(joiner)), named));
   }
+
+  // Joiners that cannot take a missing value.
+  template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(const KStream<K, OtherV>&, JoinerMustTakeRightValueAsNullable, const JoinWindows&,
+                 const StreamJoined<K, V, OtherV>& = {}) const = delete;
+  template <typename OtherV, detail::LacksNullable<detail::kOuter, K, V, OtherV> JoinerMustTakeBothValuesAsNullable>
+  void outer_join(const KStream<K, OtherV>&, JoinerMustTakeBothValuesAsNullable, const JoinWindows&,
+                  const StreamJoined<K, V, OtherV>& = {}) const = delete;
+  template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(const KTable<K, OtherV>&, JoinerMustTakeRightValueAsNullable, const Joined<K, V>& = {}) const = delete;
+  template <typename OtherK, typename OtherV, typename Selector,
+            detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(const GlobalKTable<OtherK, OtherV>&, Selector, JoinerMustTakeRightValueAsNullable,
+                 const Named& = {}) const = delete;
 
   // For the library.
   [[nodiscard]] detail::StreamNode& node() const { return *node_; }

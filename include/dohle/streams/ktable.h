@@ -4,6 +4,7 @@
 
 #include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -103,6 +104,25 @@ class KTable {
     using NewV = detail::Output<F, K, V>;
     return apply<NewV, NewV>(detail::Stateless::kMapValues, std::move(mapper), materialized, true, named);
   }
+  // Replaces each value with the result of the ValueTransformer that `supplier` returns, which also sees deletions.
+  // `stores` is as in KStream::process(). Unless the result has a store, the transformer is also called for old values
+  // and for the lookups of joins; give one that writes to a store a `materialized` with a name.
+  template <typename Supplier, typename T = detail::Supplied<Supplier>>
+    requires std::same_as<typename T::InputKey, K> && std::same_as<typename T::InputValue, V>
+  auto transform_values(Supplier supplier, std::initializer_list<std::string> stores = {},
+                        const Named& named = {}) const {
+    using NewV = typename T::OutputValue;
+    return KTable<K, NewV>(detail::add_table_transform(*node_, std::move(supplier), stores,
+                                                       detail::materialization(Materialized<K, NewV>(), false), named));
+  }
+  // Uses `materialized` as filter() does.
+  template <typename Supplier, typename T = detail::Supplied<Supplier>>
+    requires std::same_as<typename T::InputKey, K> && std::same_as<typename T::InputValue, V>
+  auto transform_values(Supplier supplier, std::initializer_list<std::string> stores,
+                        const Materialized<K, typename T::OutputValue>& materialized, const Named& named = {}) const {
+    return KTable<K, typename T::OutputValue>(
+        detail::add_table_transform(*node_, std::move(supplier), stores, detail::materialization(materialized), named));
+  }
 
   // Returns the updates as records; a deletion has a null value. If the table's store is cached, the stream has only
   // the updates that leave the cache. See Materialized::caching.
@@ -189,6 +209,25 @@ class KTable {
     return join_foreign<detail::kLeft>(other, std::move(extractor), std::move(joiner), joined, materialized);
   }
 
+  // Joiners that cannot take a missing value.
+  template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(const KTable<K, OtherV>&, JoinerMustTakeRightValueAsNullable, const Named& = {}) const = delete;
+  template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(const KTable<K, OtherV>&, JoinerMustTakeRightValueAsNullable,
+                 const Materialized<K, detail::Output<JoinerMustTakeRightValueAsNullable, K, V, OtherV>>&,
+                 const Named& = {}) const = delete;
+  template <typename OtherV, detail::LacksNullable<detail::kOuter, K, V, OtherV> JoinerMustTakeBothValuesAsNullable>
+  void outer_join(const KTable<K, OtherV>&, JoinerMustTakeBothValuesAsNullable, const Named& = {}) const = delete;
+  template <typename OtherV, detail::LacksNullable<detail::kOuter, K, V, OtherV> JoinerMustTakeBothValuesAsNullable>
+  void outer_join(const KTable<K, OtherV>&, JoinerMustTakeBothValuesAsNullable,
+                  const Materialized<K, detail::Output<JoinerMustTakeBothValuesAsNullable, K, V, OtherV>>&,
+                  const Named& = {}) const = delete;
+  template <typename OtherK, typename OtherV, typename Extractor,
+            detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
+  void left_join(
+      const KTable<OtherK, OtherV>&, Extractor, JoinerMustTakeRightValueAsNullable, const TableJoined<K, OtherK>& = {},
+      const Materialized<K, detail::Output<JoinerMustTakeRightValueAsNullable, K, V, OtherV>>& = {}) const = delete;
+
   // The name of its store for interactive queries. Empty if no name was given, except for a join by key with a
   // Materialized, which returns the generated name. The reference is valid as long as the builder.
   [[nodiscard]] const std::string& queryable_store_name() const { return detail::queryable_name(*node_); }
@@ -217,7 +256,7 @@ class KTable {
   KTable<K, NewV> join_foreign(const KTable<OtherK, OtherV>& other, Extractor extractor, F joiner,
                                const TableJoined<K, OtherK>& joined, const Materialized<K, NewV>& materialized) const {
     return KTable<K, NewV>(detail::add_foreign_key_join(
-        *node_, other.node(), detail::erase<detail::AsObject<OtherK>, K, V>(std::move(extractor)),
+        *node_, other.node(), detail::erase_key_selector<OtherK, K, V>(std::move(extractor)),
         detail::join_of<kJoin, K, V, OtherV>(std::move(joiner)), joined.name,
         detail::key_partitioner<K>(joined.partitioner), detail::key_partitioner<OtherK>(joined.other_partitioner),
         detail::materialization(materialized)));

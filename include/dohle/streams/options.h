@@ -48,9 +48,10 @@ struct Materialized {
   bool caching = true;                     // forwards only a key's latest update, at commit or eviction
   bool logging = true;                     // false: no changelog, so the state does not survive a move of its task
   Settings log_config = {};                // topic settings of the changelog
-  std::optional<Duration> retention = {};  // of windows; by default, and at least, until they close
+  std::optional<Duration> retention = {};  // only with windows; by default, and at least, until they close
   // Makes the store versioned, with this much history. A versioned store is never cached, and is invalid with windows.
   std::optional<Duration> history_retention = {};
+  CustomStoreSupplier custom_store = {};  // overrides `store_type`
 };
 
 // How records are grouped, and written to a repartition topic if they need one.

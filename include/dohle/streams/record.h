@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <dohle/record.h>
+#include <dohle/streams/narrowing.h>
 #include <dohle/version.h>
 
 namespace dohle::DOHLE_V1::streams {
@@ -53,7 +54,8 @@ class Nullable {
 };
 
 // A parameter that accepts a T, anything that converts to T, a std::optional<T>, a Nullable<T> or std::nullopt. It
-// refers to the caller's argument, so use it only as a parameter type, never for a variable or member.
+// refers to the caller's argument, so use it only as a parameter type, never for a variable or member. A floating-point
+// number for an integer does not compile, and an integer outside the range of a signed T throws.
 template <typename T>
 class NullableArgument {
  public:
@@ -63,7 +65,12 @@ class NullableArgument {
   NullableArgument(Nullable<T> object) : object_(object.get()) {}
   template <std::convertible_to<T> U>
     requires(!std::same_as<std::remove_cvref_t<U>, T>)
-  NullableArgument(U&& object) : converted_(std::in_place, std::forward<U>(object)), object_(&*converted_) {}
+  NullableArgument(U&& object) {
+    static_assert(detail::kLoss<std::decay_t<U>, T> != detail::Loss::kFraction,
+                  "a floating-point number would be truncated to an integer: change the type, or cast it");
+    detail::check_range<T>(object);
+    object_ = &converted_.emplace(std::forward<U>(object));
+  }
   NullableArgument(const NullableArgument&) = delete;
   NullableArgument& operator=(const NullableArgument&) = delete;
 

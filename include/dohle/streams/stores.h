@@ -18,6 +18,7 @@
 #include <utility>
 
 #include <dohle/record.h>
+#include <dohle/streams/custom_store.h>
 #include <dohle/streams/record.h>
 #include <dohle/streams/serde.h>
 #include <dohle/version.h>
@@ -68,7 +69,9 @@ struct StoreDefinition {
   bool logs_headers = false;  // of the record being processed; only without a cache
   DataType key = {};
   DataType value = {};
-  std::string source_topic = {};  // the input that serves as its changelog; `logging` is then false
+  std::string source_topic = {};          // the input that serves as its changelog; `logging` is then false
+  CustomStoreSupplier custom_store = {};  // `type` is then kInMemory
+  std::int32_t partition = 0;             // for `custom_store`; set by the task that opens the store
 
   [[nodiscard]] bool has_changelog() const { return logging || !source_topic.empty(); }
 };
@@ -81,6 +84,7 @@ struct StoreQuery {
   std::int64_t from_ms = 0;  // a window's start, or a session's end
   std::int64_t to_ms = kEndOfTimeMs;
   std::int64_t latest_start_ms = kEndOfTimeMs;  // of a session
+  Bytes prefix = {};                            // of the serialized keys of a key-value store, in place of the bounds
 };
 
 struct RawEntry {
@@ -225,6 +229,8 @@ class KeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kKeyVa
   [[nodiscard]] StoreRange<K, V> reverse_range(NullableArgument<K> from, NullableArgument<K> to) const {
     return this->scan({from.get(), to.get(), true});
   }
+  // The entries whose serialized key starts with `prefix`, in ascending order.
+  [[nodiscard]] StoreRange<K, V> prefix_scan(std::string_view prefix) const { return this->scan({.prefix = prefix}); }
   // All entries in ascending order.
   [[nodiscard]] StoreRange<K, V> all() const { return this->scan({}); }
   // All entries in descending order.
@@ -330,6 +336,7 @@ struct StoreOptions {
   bool caching = false;      // writes reach the store and its changelog at commit or eviction, merged by key
   bool logging = true;       // false: no changelog, so the state does not survive a move of its task
   Settings log_config = {};  // topic settings of the changelog
+  CustomStoreSupplier custom_store = {};  // overrides `store_type`
 };
 
 // Declares a store, for Topology::add_state_store() and StreamsBuilder::add_state_store(). Its changelog is the topic
@@ -373,13 +380,14 @@ class StoreBuilder {
   StoreBuilder(std::string name, detail::StoreKind kind, Duration retention, const StoreOptions<K, V>& options)
       : definition_{.name = std::move(name),
                     .kind = kind,
-                    .type = options.store_type,
+                    .type = options.custom_store ? StoreType::kInMemory : options.store_type,
                     .caching = options.caching,
                     .logging = options.logging,
                     .log_config = options.log_config,
                     .retention_ms = retention.count(),
                     .key = options.key_serde.type(),
-                    .value = options.value_serde.type()} {}
+                    .value = options.value_serde.type(),
+                    .custom_store = options.custom_store} {}
 
   detail::StoreDefinition definition_;
 };

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include <dohle/result.h>
+#include <dohle/streams/exception_handlers.h>
 #include <dohle/streams/processor.h>
 #include <dohle/streams/record.h>
 #include <dohle/streams/serde.h>
@@ -45,7 +46,7 @@ template <typename K, typename V>
 using TopicNameExtractor = std::function<std::string(const Record<K, V>& record)>;
 
 // Where to start in a partition without a valid committed offset. kDefault follows `auto.offset.reset`, and kNone fails
-// with kOffsetOutOfRange. Global stores ignore it.
+// with kOffsetOutOfRange. A global store is always loaded from the beginning, so kLatest and kNone are invalid for it.
 enum class AutoOffsetReset : std::uint8_t { kDefault, kEarliest, kLatest, kNone };
 
 // How to read a topic. A serde that is not set is Serializer<T>. A record that cannot be deserialized goes to
@@ -207,6 +208,9 @@ class Topology {
     add_raw_global_store(store, source_name, detail::source_definition({std::move(topic)}, consumed), processor_name,
                          std::move(supplier));
   }
+
+  // Replaces the callbacks that decide about failed records.
+  void set_exception_handlers(ExceptionHandlers handlers);
 
   // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, and for repartition topics
   // that must be co-partitioned but were given different partition counts. It does not contact a broker, so it cannot

@@ -60,5 +60,7 @@ class StateBackend {
 // Both charge what they hold to `budget`, which must outlive them. Neither is thread-safe.
 [[nodiscard]] std::unique_ptr<ByteStore> make_memory_store(MemoryBudget& budget);
 [[nodiscard]] std::unique_ptr<StateBackend> make_memory_backend(MemoryBudget& budget);
+// An empty store for a definition of type kInMemory: the user's custom store, or a memory store. Throws TaskFailure.
+[[nodiscard]] std::unique_ptr<ByteStore> make_volatile_store(const StoreDefinition& store, MemoryBudget& budget);
 
 }  // namespace dohle::v1::streams::detail

@@ -76,10 +76,12 @@ class MemoryBackend final : public StateBackend {
  public:
   explicit MemoryBackend(MemoryBudget& budget) : budget_(budget) {}
 
-  Result<ByteStore*> open(const StoreDefinition& store) override {
+  Result<ByteStore*> open(const StoreDefinition& store) override try {
     std::unique_ptr<ByteStore>& bytes = stores_[store.name];
-    if (!bytes) bytes = make_memory_store(budget_);
+    if (!bytes) bytes = make_volatile_store(store, budget_);
     return bytes.get();
+  } catch (const TaskFailure& failure) {
+    return failure.error;
   }
   [[nodiscard]] std::optional<std::int64_t> committed_offset(const std::string& store) const override {
     const auto found = offsets_.find(store);

@@ -22,7 +22,8 @@ struct OutputRecord {
   bool is_changelog = false;
 };
 
-// An error from any call fails the task.
+// An error from any call fails the task, except kMessageTooLarge for a record that is_too_large(): that one has not
+// been sent, and the collector remains usable.
 class RecordCollector {
  public:
   virtual ~RecordCollector() = default;

@@ -43,6 +43,8 @@ Error missing_serde() { return {ErrorCode::kInvalidConfig, "The type has no dohl
 
 }  // namespace
 
+void fail_out_of_range() { fail_record("An integer is outside the range of the type that it is converted to"); }
+
 void fail_record(const std::string& message) { throw std::runtime_error(message); }
 
 void fail_serde(const Error& error) {

@@ -14,19 +14,31 @@ namespace {
 constexpr std::string_view kDeserializationHandler = "deserialization.exception.handler";
 constexpr std::string_view kOldDeserializationHandler = "default.deserialization.exception.handler";
 constexpr std::string_view kProcessingHandler = "processing.exception.handler";
+constexpr std::string_view kProductionHandler = "production.exception.handler";
+constexpr std::string_view kOldProductionHandler = "default.production.exception.handler";
 constexpr std::string_view kOptimization = "topology.optimization";
 constexpr std::string_view kTimestampExtractor = "default.timestamp.extractor";
 
 // Also accepts the names of Java's built-in handlers.
 Result<> read_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
   const std::string value = ascii_lower(text);
-  if (value == "fail" || value.starts_with("org.apache.kafka.streams.errors.logandfail")) {
+  if (value == "fail" || value.starts_with("org.apache.kafka.streams.errors.logandfail") ||
+      value == "org.apache.kafka.streams.errors.defaultproductionexceptionhandler") {
     out = ErrorPolicy::kFail;
   } else if (value == "skip" || value.starts_with("org.apache.kafka.streams.errors.logandcontinue")) {
     out = ErrorPolicy::kSkip;
   } else if (!value.empty()) {
     return Error{ErrorCode::kInvalidConfig, fmt::format("{} must be 'fail' or 'skip', not '{}'", name, text)};
   }
+  return {};
+}
+
+// Java has no built-in handler that skips, so the settings of a Java application often name a class of its own.
+Result<> read_production_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
+  Result<> read = read_policy(name, text, out);
+  if (read || !text.contains('.')) return read;
+  dohle::log::warn("streams", "{}={} has no effect, since it is not built in; use Topology::set_exception_handlers()",
+                   name, text);
   return {};
 }
 
@@ -48,7 +60,7 @@ DefaultTimestamp read_default_timestamp(const std::string& value) {
 
 // Settings that need more than the table to be interpreted.
 struct TaskClassNames {
-  std::string old_deserialization, deserialization, processing, extractor;
+  std::string old_deserialization, deserialization, processing, old_production, production, extractor;
 };
 
 ConfigKeys task_keys(TaskConfig& config, TaskClassNames& names) {
@@ -56,6 +68,8 @@ ConfigKeys task_keys(TaskConfig& config, TaskClassNames& names) {
       config_key(kOldDeserializationHandler, names.old_deserialization, "Deprecated name of the next."),
       config_key(kDeserializationHandler, names.deserialization, "'fail' or 'skip' for an unreadable record."),
       config_key(kProcessingHandler, names.processing, "'fail' or 'skip' when a processor fails."),
+      config_key(kOldProductionHandler, names.old_production, "Deprecated name of the next."),
+      config_key(kProductionHandler, names.production, "'fail' or 'skip' for a result that is too large."),
       config_key(kTimestampExtractor, names.extractor, "One of Java's built-in extractors."),
       config_key("max.task.idle.ms", config.max_task_idle_ms, -1, INT64_MAX, "Wait for an empty input."),
       config_key("stream.time.idle.ms", config.stream_time_idle_ms, -1, INT64_MAX, "Idle time that closes windows."),
@@ -81,7 +95,9 @@ Result<TaskConfig> TaskConfig::parse(const Settings& settings) {
        {read_settings(settings, task_keys(config, names)),
         read_policy(kOldDeserializationHandler, names.old_deserialization, config.on_deserialization_error),
         read_policy(kDeserializationHandler, names.deserialization, config.on_deserialization_error),
-        read_policy(kProcessingHandler, names.processing, config.on_processing_error)}) {
+        read_policy(kProcessingHandler, names.processing, config.on_processing_error),
+        read_production_policy(kOldProductionHandler, names.old_production, config.on_production_error),
+        read_production_policy(kProductionHandler, names.production, config.on_production_error)}) {
     if (!read) return read.error();
   }
   config.default_timestamp = read_default_timestamp(names.extractor);

@@ -22,6 +22,7 @@ struct TaskConfig {
   std::int64_t join_emit_interval_ms = 1000;
   ErrorPolicy on_deserialization_error = ErrorPolicy::kFail;              // deserialization.exception.handler
   ErrorPolicy on_processing_error = ErrorPolicy::kFail;                   // processing.exception.handler
+  ErrorPolicy on_production_error = ErrorPolicy::kFail;                   // production.exception.handler
   std::string dead_letter_topic;                                          // errors.dead.letter.queue.topic.name
   DefaultTimestamp default_timestamp = DefaultTimestamp::kFailOnInvalid;  // default.timestamp.extractor
 

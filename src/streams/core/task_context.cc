@@ -21,14 +21,17 @@ std::string describe_origin(const Origin& origin) {
 
 }  // namespace
 
-void TaskContext::send(const OutputRecord& output) const {
+void TaskContext::send(const OutputRecord& output) {
   const Result<> sent = required(collector).send(output);
   if (sent) return;
   Error error = sent.error();
   // Other errors may belong to an earlier record.
-  if (origin.topic != nullptr && collector->is_too_large(output))
-    error.message += "; caused by " + describe_origin(origin);
-  throw TaskFailure{std::move(error)};
+  if (error.code != ErrorCode::kMessageTooLarge || !collector->is_too_large(output)) throw TaskFailure{error};
+  error.message += "; caused by " + describe_origin(origin);
+  // A store must not differ from its changelog.
+  if (output.is_changelog) throw TaskFailure{error};
+  decide(&ExceptionHandlers::production, config.on_production_error, "ProductionError",
+         {.cause = sent.error().message, .output_topic = output.topic}, error);
 }
 
 std::int32_t TaskContext::partition_count(std::string_view topic) const {
@@ -43,19 +46,40 @@ const std::string* TaskContext::intern(std::string_view topic) {
 }
 
 void TaskContext::handle_error(std::string_view node, std::string_view cause) {
-  ++metrics.failed_records;
   const std::string subject = describe_origin(origin);
-  const std::string message = node.empty()
-                                  ? fmt::format("Task {} cannot deserialize {}: {}", name(), subject, cause)
-                                  : fmt::format("Task {} cannot process {} in {}: {}", name(), subject, node, cause);
-  if (!config.dead_letter_topic.empty() && collector != nullptr) {
-    send_dead_letter(node.empty() ? "DeserializationError" : "ProcessingError", cause);
+  if (node.empty()) {
+    decide(&ExceptionHandlers::deserialization, config.on_deserialization_error, "DeserializationError",
+           {.cause = cause},
+           {ErrorCode::kInvalidRecord, fmt::format("Task {} cannot deserialize {}: {}", name(), subject, cause)});
+  } else {
+    decide(
+        &ExceptionHandlers::processing, config.on_processing_error, "ProcessingError", {.cause = cause, .node = node},
+        {ErrorCode::kInvalidRecord, fmt::format("Task {} cannot process {} in {}: {}", name(), subject, node, cause)});
   }
-  if ((node.empty() ? config.on_deserialization_error : config.on_processing_error) == ErrorPolicy::kFail) {
-    throw TaskFailure{{ErrorCode::kInvalidRecord, message}};
+}
+
+void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, ErrorPolicy policy, std::string_view stage,
+                         FailedRecord failed, const Error& error) {
+  ++metrics.failed_records;
+  if (!config.dead_letter_topic.empty() && collector != nullptr) send_dead_letter(stage, failed.cause);
+  if (handlers != nullptr && handlers->*handler) {
+    failed.task_id = id;
+    failed.headers = origin.input != nullptr ? origin.input->headers : record->headers;
+    if (origin.topic != nullptr) failed.origin = RecordOrigin{*origin.topic, origin.partition, origin.offset};
+    if (origin.input != nullptr) {
+      failed.key = origin.input->key;
+      failed.value = origin.input->value;
+    }
+    try {
+      policy = (handlers->*handler)(failed) == HandlerResponse::kSkip ? ErrorPolicy::kSkip : ErrorPolicy::kFail;
+    } catch (const std::exception& failure) {
+      throw TaskFailure{
+          {error.code, fmt::format("{}; the exception handler threw: {}", error.message, failure.what())}};
+    }
   }
+  if (policy == ErrorPolicy::kFail) throw TaskFailure{error};
   ++metrics.dropped_records;
-  dohle::log::warn("streams", "{}; skipping it", message);
+  dohle::log::warn("streams", "{}; skipping it", error.message);
 }
 
 // The original bytes, with the headers of KIP-1034.
@@ -83,7 +107,7 @@ void TaskContext::send_dead_letter(std::string_view stage, std::string_view caus
     letter.key = letter.value = letter.partition_key = {};
     letter.headers = letter.headers.subspan(original.size());
   }
-  send(letter);
+  if (const Result<> sent = collector->send(letter); !sent) throw TaskFailure{sent.error()};
 }
 
 }  // namespace dohle::v1::streams::detail

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include <dohle/streams/exception_handlers.h>
 #include <dohle/streams/processor.h>
 
 #include "backend/byte_store.h"
@@ -69,8 +70,8 @@ class TaskContext {
   // For messages.
   [[nodiscard]] std::string name() const { return id.subtopology < 0 ? "global" : id.to_string(); }
 
-  // Both throw TaskFailure.
-  void send(const OutputRecord& output) const;
+  // Both throw TaskFailure. A result that is too large goes to the production handler.
+  void send(const OutputRecord& output);
   [[nodiscard]] std::int32_t partition_count(std::string_view topic) const;
 
   // Applies the error policy to the current record: logs, writes the dead letter, and throws TaskFailure unless the
@@ -94,6 +95,7 @@ class TaskContext {
   const TaskConfig config;
   RecordCollector* collector;  // null while the task is a standby
   MemoryBudget& budget;
+  const ExceptionHandlers* handlers = nullptr;  // null: the settings decide
 
   Origin origin;
   const RawRecord* record = &kNoRecord;  // as the current node received it
@@ -109,6 +111,9 @@ class TaskContext {
 
  private:
   static constexpr RawRecord kNoRecord = {};
+  // Applies `handler`, or else `policy`, as described at handle_error().
+  void decide(ExceptionHandler ExceptionHandlers::* handler, ErrorPolicy policy, std::string_view stage,
+              FailedRecord failed, const Error& error);
   void send_dead_letter(std::string_view stage, std::string_view cause) const;
 
   std::set<std::string, std::less<>> topics_;

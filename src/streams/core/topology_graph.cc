@@ -102,6 +102,10 @@ void TopologyGraph::connect(const std::string& processor, const std::string& sto
 void TopologyGraph::add_global_store(StoreDefinition store, const std::string& source_name, SourceDefinition source,
                                      const std::string& processor_name, ProcessorFactory factory) {
   if (store.kind != StoreKind::kKeyValue) fail(fmt::format("global store '{}' is not a key-value store", store.name));
+  if (source.offset_reset != AutoOffsetReset::kDefault && source.offset_reset != AutoOffsetReset::kEarliest) {
+    fail(fmt::format("global store '{}' is always loaded from the beginning of its topic; remove its offset_reset",
+                     store.name));
+  }
   store.logging = false;
   store.caching = false;
   add_store(store);
@@ -214,6 +218,8 @@ void Topology::connect_processor_and_state_stores(const std::string& processor,
                                                   std::initializer_list<std::string> stores) {
   for (const std::string& store : stores) graph_->connect(processor, store);
 }
+
+void Topology::set_exception_handlers(ExceptionHandlers handlers) { graph_->set_handlers(std::move(handlers)); }
 
 Result<> Topology::validate() const { return graph_->validate(); }
 

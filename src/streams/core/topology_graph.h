@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <dohle/streams/topology.h>
@@ -42,6 +43,7 @@ class TopologyGraph {
   // The store holds the records of `source` as they are, and is restored from its topic.
   void use_source_as_changelog(const std::string& store, const SourceDefinition& source);
   void mark_optimized() { is_optimized_ = true; }
+  void set_handlers(ExceptionHandlers handlers) { handlers_ = std::move(handlers); }
   void fail(std::string message);
 
   [[nodiscard]] const std::vector<NodeDefinition>& nodes() const { return nodes_; }
@@ -54,6 +56,7 @@ class TopologyGraph {
   [[nodiscard]] std::vector<std::vector<std::size_t>> node_groups() const;
   [[nodiscard]] Result<> validate() const;
   [[nodiscard]] bool is_optimized() const { return is_optimized_; }
+  [[nodiscard]] const ExceptionHandlers& handlers() const { return handlers_; }
 
  private:
   bool add_node(NodeDefinition node, const std::vector<std::string>& parents);
@@ -66,6 +69,7 @@ class TopologyGraph {
   std::set<std::string> source_topics_;
   std::map<std::string, std::int32_t> repartition_topics_;
   std::vector<std::set<std::string>> copartitioned_;
+  ExceptionHandlers handlers_;
   std::optional<Error> error_;
   bool is_optimized_ = false;
 };

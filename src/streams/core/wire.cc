@@ -1,20 +1,8 @@
 #include "core/wire.h"
 
-#include <utility>
 #include <vector>
 
 namespace dohle::v1::streams::detail {
-
-Scratch::Slot* Scratch::allocate() {
-  // A slot belongs to the list it was last returned to, so a Scratch may move to another thread with its task.
-  struct Reaper {
-    ~Reaper() {
-      while (free_ != nullptr) delete std::exchange(free_, free_->next);
-    }
-  };
-  static thread_local const Reaper reaper;
-  return new Slot;
-}
 
 void append_sized(std::string& out, Bytes bytes) {
   append_number<std::int32_t>(out, bytes.is_null() ? -1 : static_cast<std::int32_t>(bytes.size()));

@@ -36,7 +36,7 @@ class Scratch {
   static constexpr std::size_t kMaxPooledBytes = std::size_t{256} << 10U;
   static Slot* allocate();
 
-  static inline thread_local Slot* free_ = nullptr;
+  static constinit thread_local Slot* free_;
   Slot* slot_;
 };
 

@@ -54,6 +54,8 @@ TableNode& new_aggregate(const Flow& input, const Windowing& windows, Materializ
     table.key = {windows.access->id,
                  windowed_codec(store.key.codec, *windows.access, is_session ? -1 : windows.size_ms)};
     table.window_grace_ms = add_ms(windows.grace_ms, is_session ? windows.size_ms : 0);
+  } else {
+    dsl.reject_retention(options);
   }
   dsl.add_store(store);
   if (is_queryable) table.queryable_name = store.name;

@@ -70,6 +70,12 @@ void DslGraph::check_name(const std::string& name) {
   fail(fmt::format("'{}' is not a legal name; use up to 249 letters, digits, '.', '_' and '-'", name));
 }
 
+void DslGraph::reject_retention(const Materialization& options) {
+  if (!options.retention) return;
+  fail(fmt::format("{} has a retention but no windows, so nothing would expire; remove it, or use windowed_by()",
+                   options.store.name.empty() ? "a table" : "store '" + options.store.name + "'"));
+}
+
 void DslGraph::fail(std::string message) {
   if (!error_) error_ = std::move(message);
 }

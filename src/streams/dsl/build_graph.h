@@ -89,6 +89,8 @@ class DslGraph {
   // Draws a number if the store has no name. Returns whether it had one.
   bool name_store(StoreDefinition& store, std::string_view prefix);
   void check_name(const std::string& name);
+  // For a table without windows.
+  void reject_retention(const Materialization& options);
 
   Step* add_step(std::string name, std::vector<Step*> parents, Step::Writer write);
   // A processor that is connected to `stores`.

@@ -179,6 +179,7 @@ TableNode* add_table_join(TableNode& left, TableNode& right, const Join& join, M
                           const Named& named) {
   DslGraph& dsl = *left.dsl;
   StoreDefinition& store = options.store;
+  dsl.reject_retention(options);
   if (options.is_given) dsl.name_store(store, "KTABLE-MERGE-");
   const std::string name = dsl.name_or_generate(named.name(), "KTABLE-MERGE-");
   const std::string left_name = dsl.name_or_generate(named.name(), "KTABLE-JOINTHIS-", "-join-this");
@@ -238,6 +239,7 @@ TableNode* add_foreign_key_join(TableNode& left, TableNode& right, const Functio
   const std::string resolve =
       draw("FK-JOIN-SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR", "subscription-response-resolver");
   const std::string result = draw("FK-JOIN-OUTPUT", "result");
+  dsl.reject_retention(options);
   const bool is_queryable = dsl.name_store(options.store, "KTABLE-FK-JOIN-OUTPUT-");
   if (!left.value.codec || !right.value.codec)
     dsl.fail(fmt::format("'{}' needs the value serdes of both tables", result));

@@ -1,11 +1,44 @@
 // The calls that create a table from a topic, a stream or one other table.
+#include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "dsl/build_graph.h"
 
 namespace dohle::v1::streams::detail {
+namespace {
+
+// A table that is computed from `input` row by row, without its step. It has a view only if it has a store.
+TableNode& new_derived_table(TableNode& input, Materialization& options, const Named& named, std::string_view prefix) {
+  DslGraph& dsl = *input.dsl;
+  dsl.reject_retention(options);
+  StoreDefinition& store = options.store;
+  const bool has_store = !store.name.empty();
+  if (options.is_given && !has_store) dsl.skip_number();
+  if (store.kind == StoreKind::kVersioned && !has_store)
+    dsl.fail("a versioned store after a filter or mapper needs a name");
+  // NOLINTNEXTLINE(cppcoreguidelines-slicing): only the flow is taken from the node
+  TableNode& table = dsl.new_table(input);
+  table.name = dsl.name_or_generate(named.name(), prefix);
+  table.key = store.key = inherit(store.key, input.key);
+  table.value = store.value = inherit(store.value, input.value);
+  table.queryable_name = store.name;
+  table.is_versioned = options.is_given ? store.kind == StoreKind::kVersioned : input.is_versioned;
+  table.output = {store.name, false, input.is_versioned};
+  if (has_store) {
+    dsl.add_store(store);
+    table.view = [store] { return store_view(store); };
+  }
+  table.prepare_old_values = [&table, &input, has_store](bool force) {
+    if (has_store || input.send_old_values(force)) table.output.sends_old_values = true;
+    return table.output.sends_old_values;
+  };
+  return table;
+}
+
+}  // namespace
 
 TableNode& add_table_source(const Flow& input, const std::string& name, const StoreDefinition& store,
                             bool is_queryable) {
@@ -34,6 +67,7 @@ TableNode& add_table_source(const Flow& input, const std::string& name, const St
 
 TableNode* add_table(DslGraph& dsl, const std::string& name, SourceDefinition source, Materialization options,
                      bool is_global) {
+  dsl.reject_retention(options);
   StoreDefinition& store = options.store;
   store.key = inherit(store.key, source.key);
   store.value = inherit(store.value, source.value);
@@ -61,6 +95,7 @@ TableNode* add_table(DslGraph& dsl, const std::string& name, SourceDefinition so
 
 TableNode* add_to_table(StreamNode& input, Materialization options, const Named& named) {
   DslGraph& dsl = *input.dsl;
+  dsl.reject_retention(options);
   StoreDefinition& store = options.store;
   store.key = inherit(store.key, input.key);
   store.value = inherit(store.value, input.value);
@@ -73,30 +108,25 @@ TableNode* add_to_table(StreamNode& input, Materialization options, const Named&
 
 TableNode* add_table_operator(TableNode& input, Stateless kind, const FunctionPtr& function, Materialization options,
                               const Named& named) {
-  DslGraph& dsl = *input.dsl;
-  StoreDefinition& store = options.store;
-  const bool has_store = !store.name.empty();
-  if (options.is_given && !has_store) dsl.skip_number();
-  if (store.kind == StoreKind::kVersioned && !has_store)
-    dsl.fail("a versioned store after a filter or mapper needs a name");
-  // NOLINTNEXTLINE(cppcoreguidelines-slicing): only the flow is taken from the node
-  TableNode& table = dsl.new_table(input);
-  table.name =
-      dsl.name_or_generate(named.name(), kind == Stateless::kMapValues ? "KTABLE-MAPVALUES-" : "KTABLE-FILTER-");
-  table.key = store.key = inherit(store.key, input.key);
-  table.value = store.value = inherit(store.value, input.value);
-  table.queryable_name = store.name;
-  table.is_versioned = options.is_given ? store.kind == StoreKind::kVersioned : input.is_versioned;
+  const bool is_filter = kind != Stateless::kMapValues;
+  TableNode& table = new_derived_table(input, options, named, is_filter ? "KTABLE-FILTER-" : "KTABLE-MAPVALUES-");
   // Old values let a filter omit tombstones, so it uses them if they cost no store.
-  table.output = {store.name, kind != Stateless::kMapValues && input.send_old_values(false), input.is_versioned};
-  if (has_store) dsl.add_store(store);
-  table.prepare_old_values = [&table, &input, has_store](bool force) {
-    if (has_store || input.send_old_values(force)) table.output.sends_old_values = true;
-    return table.output.sends_old_values;
-  };
-  table.view = [=, &input] { return has_store ? store_view(store) : computed_view(kind, function, input.view()); };
-  table.step = dsl.add_table_processor(table.name, {input.step}, table, [=](const TableOutput& output) {
+  table.output.sends_old_values = is_filter && input.send_old_values(false);
+  if (!table.view) table.view = [=, &input] { return computed_view(kind, function, input.view()); };
+  table.step = input.dsl->add_table_processor(table.name, {input.step}, table, [=](const TableOutput& output) {
     return table_operator(kind, function, output);
+  });
+  return &table;
+}
+
+TableNode* add_table_transform(TableNode& input, const TransformerFactory& factory,
+                               const std::vector<std::string>& stores, Materialization options, const Named& named) {
+  TableNode& table = new_derived_table(input, options, named, "KTABLE-TRANSFORMVALUES-");
+  if (!table.view) table.view = [=, &input] { return transformed_view(factory, stores, input.view()); };
+  table.step = input.dsl->add_step(table.name, {input.step}, [=, &table](TopologyGraph& graph, const Step& step) {
+    graph.add_processor(step.name, table_transform(factory, table.output), step.parent_names());
+    if (!table.output.store.empty()) graph.connect(step.name, table.output.store);
+    for (const std::string& store : stores) graph.connect(step.name, store);
   });
   return &table;
 }

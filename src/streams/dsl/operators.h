@@ -31,6 +31,11 @@ namespace dohle::v1::streams::detail {
                                                  std::int64_t wait_ms, const WindowedAccess* access);
 [[nodiscard]] TableView suppressed_view(const std::string& store, const TableView& input);
 
+// transform_operators.cc. `stores` are those that the transformer uses.
+[[nodiscard]] ProcessorFactory table_transform(const TransformerFactory& factory, const TableOutput& output);
+[[nodiscard]] TableView transformed_view(const TransformerFactory& factory, const std::vector<std::string>& stores,
+                                         const TableView& input);
+
 // aggregate_operators.cc and window_operators.cc. The types are those of the input.
 [[nodiscard]] Aggregation count_aggregation();
 [[nodiscard]] ProcessorFactory stream_aggregate(const Aggregation& aggregation, const TableOutput& output);

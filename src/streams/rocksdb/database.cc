@@ -1,11 +1,16 @@
 #include "rocksdb/database.h"
 
 #include <algorithm>
+#include <array>
+#include <cstdarg>
+#include <cstdio>
 #include <memory>
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -15,6 +20,27 @@ namespace {
 
 // For memtables, the block cache and ScanMemory, and a quarter for batches, compactions and fragmentation.
 std::int64_t reserved_bytes(const MemoryBudget& budget) { return budget.total_bytes() / 4 * 3; }
+
+// RocksDB's own logger writes to the state disk. After a failed write it fails an assertion, which Debian's build has.
+class ForwardingLogger final : public rocksdb::Logger {
+ public:
+  ForwardingLogger() : Logger(rocksdb::WARN_LEVEL) {}
+  void LogHeader(const char* /*format*/, va_list /*arguments*/) override {}
+  using Logger::Logv;
+  __attribute__((format(printf, 2, 0))) void Logv(const char* format, va_list arguments) override {
+    std::array<char, 512> line{};
+    (void)std::vsnprintf(line.data(), line.size(), format, arguments);
+    log::debug("streams", "RocksDB: {}", line.data());
+  }
+};
+
+// A failed database is closed, and opened again at an earlier commit. RocksDB's recovery would race with that.
+class NoAutomaticRecovery final : public rocksdb::EventListener {
+  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason /*reason*/, rocksdb::Status /*error*/,
+                            bool* auto_recovery) override {
+    *auto_recovery = false;
+  }
+};
 
 }  // namespace
 
@@ -39,8 +65,9 @@ DatabasePool::DatabasePool(MemoryBudget& memory) : budget(memory), scan_memory_{
   options.compression = rocksdb::kLZ4Compression;
   options.level_compaction_dynamic_level_bytes = true;
   options.max_open_files = 256;
-  options.info_log_level = rocksdb::WARN_LEVEL;
-  options.keep_log_file_num = 2;
+  options.info_log = std::make_shared<ForwardingLogger>();
+  options.listeners.push_back(std::make_shared<NoAutomaticRecovery>());
+  options.max_bgerror_resume_count = 0;
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   options.allow_fallocate = false;

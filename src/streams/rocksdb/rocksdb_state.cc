@@ -198,7 +198,7 @@ class RocksDbState final : public LocalState {
   Result<ByteStore*> open(const StoreDefinition& store) override try {
     if (store.type == StoreType::kInMemory) {
       std::unique_ptr<ByteStore>& rows = in_memory_[store.name];
-      if (!rows) rows = make_memory_store(pool_->budget);
+      if (!rows) rows = make_volatile_store(store, pool_->budget);
       return rows.get();
     }
     if (!database_.is_open()) open_or_rebuild();

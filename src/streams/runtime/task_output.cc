@@ -150,6 +150,11 @@ void TaskOutput::keep(const OutputRecord& record) {
 
 Result<> TaskOutput::send(const OutputRecord& record) {
   if (error_) return *error_;
+  if (const auto checked = producer_.check(to_producer_record(record));
+      !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge) {
+    return Error{ErrorCode::kMessageTooLarge,
+                 fmt::format("Cannot write to {}: {}", record.topic, checked.error().message)};
+  }
   if (const auto begun = begin_transaction(); !begun) return fail(record.topic, begun.error());
   ++sent_records_;
   // A record that is too large is rejected now, while its cause is known.

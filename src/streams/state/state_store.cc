@@ -62,6 +62,9 @@ PutResult StateStore::put(const void* key, Window at, const void* value, std::op
 }
 
 std::unique_ptr<RawCursor> StateStore::scan(const StoreQuery& query) {
+  if (!query.prefix.is_null()) {
+    return std::make_unique<ObjectCursor>(*this, ByteQuery{.from_key = query.prefix, .is_prefix = true});
+  }
   const Serialized from(key_codec(), changelog_topic_, query.from_key);
   const Serialized to(key_codec(), changelog_topic_, query.to_key);
   return std::make_unique<ObjectCursor>(
@@ -87,6 +90,10 @@ void StateStore::restore(const ConsumerRecord& record) {
 void StateStore::bounds(const ByteQuery& query, std::int64_t /*segment*/, std::string& from, std::string& to) const {
   from = query.from_key.text();
   if (!query.to_key.is_null()) to.append(query.to_key.text()).push_back('\0');
+  if (!query.is_prefix) return;
+  // The first key after all those with the prefix. There is none if the prefix has only 0xff bytes.
+  to.assign(from, 0, from.find_last_not_of('\xff') + 1);
+  if (!to.empty()) to.back() = static_cast<char>(static_cast<unsigned char>(to.back()) + 1);
 }
 
 void StateStore::store_row(std::string_view row, Bytes value, std::int64_t timestamp_ms) {

@@ -32,7 +32,8 @@ struct ByteQuery {
   std::int64_t from_ms = 0;
   std::int64_t to_ms = kEndOfTimeMs;
   std::int64_t latest_start_ms = kEndOfTimeMs;
-  bool by_time = false;  // through the time index: all keys, in time order, including expired ones that are kept
+  bool by_time = false;    // through the time index: all keys, in time order, including expired ones that are kept
+  bool is_prefix = false;  // of a key-value store: all keys that start with `from_key`
 };
 
 // The store's key for a row.

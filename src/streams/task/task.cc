@@ -34,7 +34,9 @@ Result<> Task::run(const Work& work) {
 
 Task::Task(std::shared_ptr<const TopologyPlan> plan, TaskId id, const TaskConfig& config,
            const TaskEnvironment& environment)
-    : plan_(std::move(plan)), context_(id, plan_->application_id, config, environment.collector, *environment.budget) {}
+    : plan_(std::move(plan)), context_(id, plan_->application_id, config, environment.collector, *environment.budget) {
+  context_.handlers = &plan_->graph.handlers();
+}
 
 Task::~Task() { close(); }
 
@@ -75,7 +77,9 @@ Result<std::unique_ptr<Task>> Task::open(std::shared_ptr<const TopologyPlan> pla
 
 StateStore& Task::open_store(const std::string& name, StateBackend& backend) {
   const StoreDefinition& definition = plan_->graph.stores().at(name);
-  const Result<ByteStore*> rows = backend.open(definition);
+  StoreDefinition placed = definition;
+  placed.partition = plan_->graph.is_global_store(name) ? -1 : id().partition;
+  const Result<ByteStore*> rows = backend.open(placed);
   if (!rows) throw TaskFailure{rows.error()};
   const std::string topic = plan_->changelog_topic(name);
   std::unique_ptr<StateStore> store;
@@ -177,6 +181,13 @@ void Task::close() {
       if (nodes_[i]->processor() != nullptr) nodes_[i]->processor()->close();
     } catch (...) {
       dohle::log::warn("streams", "Task {}: processor {} threw while closing", context_.name(), nodes_[i]->name());
+    }
+  }
+  for (const auto& close_object : std::exchange(resources_.on_close, {})) {
+    try {
+      close_object();
+    } catch (...) {
+      dohle::log::warn("streams", "Task {}: a transformer threw while closing", context_.name());
     }
   }
   if (std::exchange(is_caching_, false)) context_.budget.count_caching_task(-1);

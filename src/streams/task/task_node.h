@@ -45,6 +45,7 @@ struct TaskResources {
   PunctuationQueue by_stream_time;
   PunctuationQueue by_wall_clock;
   std::map<std::string, std::shared_ptr<void>> shared;  // state that several operators share, by a name of theirs
+  std::vector<std::function<void()>> on_close;          // for users' objects that belong to no node
 };
 
 class Operator;

@@ -1,0 +1,41 @@
+// Your own storage under a state store, in place of RocksDB or the built-in map: set `custom_store` in Materialized or
+// StoreOptions.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <dohle/version.h>
+
+namespace dohle::DOHLE_V1::streams {
+
+// An ordered map of bytes that holds one partition of a store of any kind. The library adds serdes, cache, windows and
+// the changelog. Keys are ordered as unsigned bytes, and keys and values may be empty. The keys of a plain key-value
+// store are the serialized keys; treat all other bytes as opaque.
+//
+// Calls come from one thread at a time, and their arguments are valid only during the call. An exception fails the task
+// with kKafkaStorageError.
+class CustomStore {
+ public:
+  // Returns false to stop. It does not call the store.
+  using Visitor = std::function<bool(std::string_view key, std::string_view value)>;
+
+  virtual ~CustomStore() = default;
+  [[nodiscard]] virtual std::optional<std::string> get(std::string_view key) = 0;
+  virtual void put(std::string_view key, std::string_view value) = 0;
+  // Does nothing if the key is absent.
+  virtual void remove(std::string_view key) = 0;
+  // Visits the entries with `from` <= key < `to`, in descending order if `backward`. An empty `to` is no bound.
+  virtual void scan(std::string_view from, std::string_view to, bool backward, const Visitor& visit) = 0;
+};
+
+// Returns a new, empty store for a partition, which is -1 for a global store. The library then fills it from the
+// changelog, as it does an in-memory store; a store that is not empty fails the task. All stream threads call it
+// concurrently.
+using CustomStoreSupplier = std::function<std::unique_ptr<CustomStore>(std::int32_t partition)>;
+
+}  // namespace dohle::DOHLE_V1::streams

@@ -1,0 +1,21 @@
+// The thread-local part of Scratch. It is compiled as position-independent code, for shared libraries.
+#include <utility>
+
+#include "core/wire.h"
+
+namespace dohle::v1::streams::detail {
+
+constinit thread_local Scratch::Slot* Scratch::free_ = nullptr;
+
+Scratch::Slot* Scratch::allocate() {
+  // A slot belongs to the list it was last returned to, so a Scratch may move to another thread with its task.
+  struct Reaper {
+    ~Reaper() {
+      while (free_ != nullptr) delete std::exchange(free_, free_->next);
+    }
+  };
+  static thread_local const Reaper reaper;
+  return new Slot;
+}
+
+}  // namespace dohle::v1::streams::detail

@@ -1,0 +1,115 @@
+#include "rocksdb/database.h"
+
+#include <atomic>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <rocksdb/file_system.h>
+#include <rocksdb/write_batch.h>
+#include <runtime/live/system.h>
+
+namespace dohle::v1::streams::detail {
+namespace {
+
+// A disk on which every write fails, from some operation on.
+class FailingDisk final : public rocksdb::FileSystemWrapper {
+ public:
+  FailingDisk(int good_operations, rocksdb::IOStatus failure)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()), left_(good_operations), failure_(std::move(failure)) {}
+  [[nodiscard]] const char* Name() const override { return "FailingDisk"; }
+  [[nodiscard]] bool has_failed() const { return left_ < 0; }
+
+  rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override {
+    if (--left_ < 0) return failure_;
+    rocksdb::IOStatus status = target()->NewWritableFile(name, options, file, debug);
+    if (status.ok()) *file = std::make_unique<File>(std::move(*file), *this);
+    return status;
+  }
+  // RocksDB's own logger, on this disk.
+  rocksdb::IOStatus NewLogger(const std::string& name, const rocksdb::IOOptions& options,
+                              std::shared_ptr<rocksdb::Logger>* logger, rocksdb::IODebugContext* debug) override {
+    return FileSystem::NewLogger(name, options, logger, debug);  // NOLINT(bugprone-parent-virtual-call)
+  }
+
+ private:
+  class File final : public rocksdb::FSWritableFileOwnerWrapper {
+   public:
+    File(std::unique_ptr<FSWritableFile> file, FailingDisk& disk)
+        : FSWritableFileOwnerWrapper(std::move(file)), disk_(disk) {}
+    using FSWritableFileOwnerWrapper::Append;
+    rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
+                             rocksdb::IODebugContext* debug) override {
+      return --disk_.left_ < 0 ? disk_.failure_ : target()->Append(data, options, debug);
+    }
+    rocksdb::IOStatus Sync(const rocksdb::IOOptions& /*options*/, rocksdb::IODebugContext* /*debug*/) override {
+      return --disk_.left_ < 0 ? disk_.failure_ : rocksdb::IOStatus::OK();
+    }
+
+   private:
+    FailingDisk& disk_;
+  };
+
+  std::atomic<int> left_;
+  const rocksdb::IOStatus failure_;
+};
+
+// Enough commits for flushes and a compaction. Each writes its number under two keys.
+std::optional<Error> write_commits(Database& database) try {
+  for (int commit = 0; commit < 6; ++commit) {
+    if (!database.is_open()) database.open();
+    rocksdb::WriteBatch batch;
+    for (const char* key : {"a", "z"}) database.check(batch.Put(key, std::to_string(commit)));
+    database.write(batch);
+    database.flush();
+    if (commit % 3 == 2) database.close();
+  }
+  // A failure while closing is only logged, so it has to show when the database is used again.
+  database.open();
+  return std::nullopt;
+} catch (const TaskFailure& failure) {
+  return failure.error;
+}
+
+TEST(DatabaseTest, ReportsADiskThatFailsAtAnyOperationAndOpensAtSomeCommit) {
+  const std::string path = ::testing::TempDir() + "dohle-disk-" + runtime::make_system_random()->uuid().to_string();
+  MemoryBudget budget(1 << 20, 0);
+  int reported = 0;
+  for (const rocksdb::IOStatus& failure : {rocksdb::IOStatus::NoSpace("full"), rocksdb::IOStatus::IOError("bad")}) {
+    for (int good_operations = 0;; ++good_operations) {
+      const auto disk = std::make_shared<FailingDisk>(good_operations, failure);
+      const std::unique_ptr<rocksdb::Env> environment = rocksdb::NewCompositeEnv(disk);
+      DatabasePool failing(budget);
+      failing.options.env = environment.get();
+      Database database(failing, path);
+      const std::optional<Error> error = write_commits(database);
+      database.close();
+      if (error) {
+        ++reported;
+        EXPECT_EQ(error->code, ErrorCode::kKafkaStorageError);
+        EXPECT_FALSE(database.is_corrupt()) << error->message;
+      }
+      DatabasePool repaired(budget);
+      Database reopened(repaired, path);
+      reopened.open();
+      std::string first;
+      std::string last;
+      const bool has_first = reopened.get("a", first);
+      EXPECT_EQ(reopened.get("z", last), has_first);
+      EXPECT_EQ(first, last);
+      reopened.close();
+      std::filesystem::remove_all(path);
+      if (!disk->has_failed()) break;
+    }
+  }
+  EXPECT_GT(reported, 40);
+}
+
+}  // namespace
+}  // namespace dohle::v1::streams::detail
