@@ -158,6 +158,7 @@ Task<Answer<GroupMembership::Step>> GroupMembership::join_once(std::uint64_t tic
   if (ticket != ticket_) co_return Step::kDone;
   if (!coordinator) co_return std::unexpected(coordinator.error());
   joins_at_ = *coordinator;
+  const runtime::MonotonicTime sent = cluster_.now();
   auto reply = co_await cluster_.send(*coordinator, join_request(), patient_options());
   if (ticket != ticket_) co_return Step::kDone;
   if (!reply) co_return std::unexpected(std::move(reply).error());
@@ -170,6 +171,7 @@ Task<Answer<GroupMembership::Step>> GroupMembership::join_once(std::uint64_t tic
   if (code != ErrorCode::kNone) co_return step_after(code);
   identity_ = {joined.member_id.str(), joined.generation_id, joined.protocol_name ? joined.protocol_name->str() : "",
                joined.leader == joined.member_id};
+  confirmed_(sent);
   co_return co_await sync(ticket, *coordinator, joined);
 }
 
@@ -203,11 +205,13 @@ Task<Answer<GroupMembership::Step>> GroupMembership::sync(std::uint64_t ticket, 
       assigned.assignment = Blob(std::move(bytes));
     }
   }
+  const runtime::MonotonicTime sent = cluster_.now();
   auto reply = co_await cluster_.send(coordinator, std::move(request), patient_options());
   if (ticket != ticket_) co_return Step::kDone;
   if (!reply) co_return std::unexpected(std::move(reply).error());
   const ErrorCode code = protocol::error_code_from(reply->body.error_code);
   if (code != ErrorCode::kNone) co_return step_after(code);
+  confirmed_(sent);
   const Bytes assigned = reply->body.assignment.get();
   outcome_.emplace(std::vector<std::uint8_t>(assigned.begin(), assigned.end()));
   reason_.clear();
@@ -244,6 +248,7 @@ Task<bool> GroupMembership::beat_once(std::uint64_t ticket) {
   request.generation_id = identity_.generation;
   request.member_id = Text(identity_.member_id);
   request.group_instance_id = instance_id();
+  const runtime::MonotonicTime sent = cluster_.now();
   const auto reply = co_await cluster_.send(*coordinator, std::move(request));
   if (ticket != ticket_) co_return false;
   if (!reply) {
@@ -251,6 +256,7 @@ Task<bool> GroupMembership::beat_once(std::uint64_t ticket) {
     co_return true;
   }
   const ErrorCode code = protocol::error_code_from(reply->body.error_code);
+  if (code == ErrorCode::kNone || code == ErrorCode::kRebalanceInProgress) confirmed_(sent);
   switch (code) {
     case ErrorCode::kNone:
       co_return true;

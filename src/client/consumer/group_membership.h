@@ -39,6 +39,9 @@ class GroupMembership {
   // True once after the group dropped this member: what it owned belongs to others.
   [[nodiscard]] bool take_expelled() { return std::exchange(expelled_, false); }
 
+  // `listener` gets the send time of each join, sync and heartbeat request that the coordinator has accepted.
+  void on_confirmed(std::function<void(runtime::MonotonicTime)> listener) { confirmed_ = std::move(listener); }
+
   // The member lives: called by poll().
   void heard() { last_poll_ = cluster_.now(); }
   [[nodiscard]] const GroupIdentity& identity() const { return identity_; }
@@ -72,6 +75,7 @@ class GroupMembership {
   GroupConfig config_;
   GroupProtocol& protocol_;
   std::function<void()> wake_;
+  std::function<void(runtime::MonotonicTime)> confirmed_ = [](runtime::MonotonicTime) {};
   GroupIdentity identity_;
   std::int32_t last_generation_ = -1;
   std::string reason_;

@@ -17,6 +17,7 @@ class GroupParticipant::Impl {
         listener_(std::move(listener)),
         backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
         group_(cluster, std::move(config), protocol, [this] { alarm_.ring(); }) {
+    group_.on_confirmed([this](runtime::MonotonicTime sent) { listener_.confirmed(group_.identity(), sent); });
     runtime::spawn(run());
   }
 

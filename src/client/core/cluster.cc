@@ -220,7 +220,8 @@ Task<Answer<Reply<typename Request::Response>>> Cluster::ask_for_metadata(Reques
 }
 
 void Cluster::forget_nodes() {
-  log::info("client", "No known node returns metadata; rebootstrapping.");
+  log::at(config_.on_connect_attempt ? log::Level::kDebug : log::Level::kInfo, "client",
+          "No known node returns metadata; rebootstrapping.");
   metadata_.nodes.clear();
   ++metadata_.updates;
   unanswered_since_ = now();

@@ -72,9 +72,11 @@ Task<Answer<>> NodeConnection::connect() {
               made.error().message);
     co_return std::unexpected(Cluster::failure_of(made.error(), node_));
   }
+  if (config_->on_connect_attempt) config_->on_connect_attempt(endpoint_, made.has_value(), shard_->clock().now().ms());
   if (!made) {
-    log::warn("client", "Connection to node {} ({}) could not be established. Node may not be available.", node_,
-              endpoint_.to_string());
+    log::at(config_->on_connect_attempt ? log::Level::kDebug : log::Level::kWarn, "client",
+            "Connection to node {} ({}) could not be established. Node may not be available.", node_,
+            endpoint_.to_string());
     co_return failure(ErrorCode::kNetworkException,
                       fmt::format("Connection to node {} ({}) could not be established", node_, endpoint_.to_string()));
   }

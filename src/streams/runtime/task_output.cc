@@ -150,6 +150,7 @@ void TaskOutput::keep(const OutputRecord& record) {
 
 Result<> TaskOutput::send(const OutputRecord& record) {
   if (error_) return *error_;
+  // Before the producer sees it, which would fail the transaction.
   if (const auto checked = producer_.check(to_producer_record(record));
       !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge) {
     return Error{ErrorCode::kMessageTooLarge,
@@ -157,9 +158,7 @@ Result<> TaskOutput::send(const OutputRecord& record) {
   }
   if (const auto begun = begin_transaction(); !begun) return fail(record.topic, begun.error());
   ++sent_records_;
-  // A record that is too large is rejected now, while its cause is known.
-  const bool waits = (is_holding_ || !backlog_.empty()) && !is_too_large(record);
-  const auto sent = waits ? std::nullopt : try_send(record);
+  const auto sent = is_holding_ || !backlog_.empty() ? std::nullopt : try_send(record);
   if (!sent) keep(record);
   if (sent && !*sent) return fail(record.topic, sent->error());
   return {};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -43,6 +44,9 @@ struct ClientConfig {
   std::int64_t reconnect_backoff_ms = 50;
   std::int64_t reconnect_backoff_max_ms = 1'000;
   std::shared_ptr<const SecurityConfig> security;  // null: PLAINTEXT
+  // Replaces the log line for each node that cannot be reached. Called on the client's shard after each attempt to
+  // connect, with the monotonic time.
+  std::function<void(const runtime::Endpoint&, bool is_connected, std::int64_t now_ms)> on_connect_attempt = {};
 
   // Takes the keys it knows; others are left to whoever reads them. kInvalidConfig names the key, the value and what is
   // allowed. With TLS or SASL it reads files, and blocks meanwhile.

@@ -26,6 +26,9 @@ class GroupParticipant {
     std::function<void()> lost = [] {};
     // It cannot join, and goes on trying.
     std::function<void(const KafkaError&)> refused = [](const auto&) {};
+    // The coordinator has accepted a request that was sent at this time, so the session lasts at least its timeout
+    // from then. A new generation is reported here before its assignment.
+    std::function<void(const GroupIdentity&, runtime::MonotonicTime sent)> confirmed = [](const auto&, auto) {};
   };
   // Joins at once. `cluster` and `protocol` outlive it.
   GroupParticipant(Cluster& cluster, GroupConfig config, GroupProtocol& protocol, Listener listener);
