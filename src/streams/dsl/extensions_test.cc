@@ -243,7 +243,7 @@ TEST_F(Extensions, ACustomStoreHoldsWindowsAndIsRestored) {
   EXPECT_LT(rows.size(), 5);
   EXPECT_THAT(pipe("in", "poison", "", 1'000'000).error().message, HasSubstr("Custom store counts failed: out of"));
   clears = false;
-  EXPECT_THAT(driver_->restart().error().message, HasSubstr("not empty"));
+  EXPECT_THAT(TopologyTestDriver::open(builder_.build()).error().message, HasSubstr("not empty"));
   driver_.reset();
 }
 

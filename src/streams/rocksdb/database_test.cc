@@ -77,12 +77,13 @@ std::optional<Error> write_commits(Database& database) try {
   return failure.error;
 }
 
-TEST(DatabaseTest, ReportsADiskThatFailsAtAnyOperationAndOpensAtSomeCommit) {
+TEST(DatabaseTest, ReportsADiskThatFailsAndOpensAtSomeCommit) {
   const std::string path = ::testing::TempDir() + "dohle-disk-" + runtime::make_system_random()->uuid().to_string();
   MemoryBudget budget(1 << 20, 0);
   int reported = 0;
+  // RocksDB sleeps for a second after a failed flush, so only every seventh operation is tried.
   for (const rocksdb::IOStatus& failure : {rocksdb::IOStatus::NoSpace("full"), rocksdb::IOStatus::IOError("bad")}) {
-    for (int good_operations = 0;; ++good_operations) {
+    for (int good_operations = failure.IsNoSpace() ? 0 : 3;; good_operations += 7) {
       const auto disk = std::make_shared<FailingDisk>(good_operations, failure);
       const std::unique_ptr<rocksdb::Env> environment = rocksdb::NewCompositeEnv(disk);
       DatabasePool failing(budget);
@@ -108,7 +109,7 @@ TEST(DatabaseTest, ReportsADiskThatFailsAtAnyOperationAndOpensAtSomeCommit) {
       if (!disk->has_failed()) break;
     }
   }
-  EXPECT_GT(reported, 40);
+  EXPECT_GT(reported, 5);
 }
 
 }  // namespace
