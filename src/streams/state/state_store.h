@@ -32,7 +32,8 @@ struct ByteQuery {
   std::int64_t from_ms = 0;
   std::int64_t to_ms = kEndOfTimeMs;
   std::int64_t latest_start_ms = kEndOfTimeMs;
-  bool by_time = false;  // through the time index: all keys, in time order, including expired ones that are kept
+  bool by_time = false;    // through the time index: all keys, in time order, including expired ones that are kept
+  bool is_prefix = false;  // of a key-value store: all keys that start with `from_key`
 };
 
 // The store's key for a row.
@@ -73,6 +74,8 @@ class StateStore : public RawStore {
   // Publishes all that is held back, and brings the backend up to date.
   virtual void flush();
 
+  // Of a window or session store: the latest start or end, respectively, from which it measures its retention.
+  [[nodiscard]] virtual std::int64_t observed_ms() const { return kNoTimeMs; }
   // For a time index: keeps what has expired from `time_ms` on, because it has not been emitted.
   virtual void retain_from(std::int64_t /*time_ms*/) {}
   void make_read_only() { is_read_only_ = true; }

@@ -20,6 +20,7 @@ def each_difference_of_records_is_named():
     create(b, 'old.abcde', 'abcde')
     verify('abcde', 0, 'Verified', '--verify', '--source-alias', 'old')
     verify('typo', 2, 'typo matches no topic')
+    verify('', 2, 'matches no topic')
 
 
 def a_group_may_repeat_records_but_not_skip_them():
@@ -79,6 +80,19 @@ def a_loss_is_reported_until_it_is_acknowledged():
         mirror.wait_for(SAFE)
 
 
+def a_rejected_record_stops_only_its_partition_and_its_loss_is_reported():
+    a.create('r-stuck', 1)
+    a.produce('r-stuck', ['first', 'x' * 5000])
+    b.create('r-stuck', 1, 'max.message.bytes=1000')
+    create(a, 'r-other', 'a')
+    with Migration(a, b, '--topics', 'r-.*', '--exclude-configs', 'max.message.bytes') as mirror:
+        mirror.wait_for('r-stuck-0 cannot be copied from offset 1')
+        append(a, 'r-other', 'b')
+        eventually(lambda: b.contents('r-other') == a.contents('r-other'))
+        a.tool('topics', '--delete', '--topic', 'r-stuck')
+        mirror.wait_for('Offsets 1 to 1 of r-stuck-0 were deleted')
+
+
 def a_promotion_verifies_first():
     create(a, 'kept', 'abc')
     a.commit('kept', 'kept', {0: 2})
@@ -93,4 +107,5 @@ def a_promotion_verifies_first():
 
 
 run_cases(each_difference_of_records_is_named, a_group_may_repeat_records_but_not_skip_them, a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target,
-          expired_records_are_required_unless_they_are_ignored, a_loss_is_reported_until_it_is_acknowledged, a_promotion_verifies_first)
+          expired_records_are_required_unless_they_are_ignored, a_loss_is_reported_until_it_is_acknowledged,
+          a_rejected_record_stops_only_its_partition_and_its_loss_is_reported, a_promotion_verifies_first)

@@ -446,6 +446,7 @@ Task<void> MirrorCheckpointTask::commit_on_target() {
   }
   GroupOffsets present = co_await read_group_offsets(*target_, std::move(groups), false);
   std::vector<std::string> names;
+  names.reserve(present.offsets.size());
   for (const auto& [group, offsets] : present.offsets) names.push_back(group);
   const auto commit = [&](const std::string& group) {
     return commit_group(group, plan_commit(group, present.offsets.at(group)));
@@ -498,7 +499,7 @@ Task<Result<std::vector<SourceRecord>>> MirrorCheckpointTask::work() {
     co_await commit_on_target();
     if (translated) group_sync_.done(now_ms);
   }
-  update_warning();
+  if (!context_.interruption.is_cancelled()) update_warning();
   if (!translated) co_return fail(translated.error());
   std::vector<SourceRecord> records;
   if (emission_.is_due(now_ms)) {

@@ -289,7 +289,16 @@ void MirrorSourceTask::assign(const TopicSync::Topics& topics) {
     }
   }
   consumer_->assign(own);
-  for (auto& [key, partition] : partitions_) partition.is_assigned &= std::ranges::binary_search(own, key);
+  for (auto& [key, partition] : partitions_) {
+    if (!partition.is_assigned || std::ranges::binary_search(own, key)) continue;
+    partition.is_assigned = false;
+    // Batches that have been fetched are still sent, unless the target is rejecting them.
+    const bool is_rejected = !partition.forwarding.rejection.empty();
+    const std::int64_t next = is_rejected ? partition.forwarding.next : partition.position.next;
+    const bool has_lag = partition.measured_end != INT64_MAX && partition.measured_end > next;
+    if (has_lag && next >= 0 && source_->cluster().metadata().topic(key.topic) == nullptr)
+      warn_of_deletion(partition, next, partition.measured_end);
+  }
   for (const TopicPartition& key : own) {
     CopiedPartition& partition = partitions_[key];
     const TopicSync::Topic& topic = topics.at(key.topic);

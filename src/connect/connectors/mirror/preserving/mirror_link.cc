@@ -1,7 +1,8 @@
 #include "connectors/mirror/preserving/mirror_link.h"
 
-#include <charconv>
+#include <algorithm>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::connect::mirror {
@@ -10,10 +11,7 @@ namespace {
 // 0 unless `link` names that topic.
 std::int64_t link_generation(std::string_view link, std::string_view identity) {
   if (!link.starts_with(identity) || !link.substr(identity.size()).starts_with('/')) return 0;
-  const std::string_view digits = link.substr(identity.size() + 1);
-  std::int32_t generation = 0;
-  const char* const end = digits.data() + digits.size();
-  return std::from_chars(digits.data(), end, generation).ptr == end && generation > 0 ? generation : 0;
+  return std::max(parse_number<std::int32_t>(link.substr(identity.size() + 1)).value_or(0), 0);
 }
 
 }  // namespace

@@ -339,8 +339,8 @@ Task<Result<>> ClusterVerifier::look_for_changes(std::vector<std::string> copies
 Task<Result<>> ClusterVerifier::compare_clusters() {
   constexpr std::size_t kConcurrentComparisons = 8;
   DOHLE_CO_ASSIGN(const std::vector<std::string> topics, co_await list_topics());
-  if (const auto pattern = policy_.unmatched_topic_pattern(topics))
-    result_.unknowns.push_back(*pattern + " matches no topic of the source");
+  if (const auto pattern = policy_.unmatched_topic_pattern(topics); pattern || topics.empty())
+    result_.unknowns.push_back(pattern.value_or("The empty filter") + " matches no topic of the source");
   if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
     co_return failed_to("reach the target", listed.error());
   note_omitted_topics();
