@@ -8,14 +8,14 @@ import random
 
 from checker import violations
 from clusters import WORK, Cluster, Migration, eventually, run_cases
-from steps import SAFE, abort_transaction, committed, delete_records, expect, restore, save
+from steps import DAY, NOW, SAFE, abort_transaction, append, committed, delete_records, expect, restore, save
 
 SEED = int(os.environ['DOHLE_SEED'])
 # clusters.py draws from the global generator as often as timing decides.
 choices = random.Random(SEED)
 IS_LOSSY, KEEPS_OFFSETS = SEED % 2 == 0, SEED % 3 == 0
 CLEANER = ('log.cleaner.backoff.ms=200', 'log.retention.check.interval.ms=500', 'log.initial.task.delay.ms=0')
-STRICT = ['log.retention.ms=1', 'log.retention.bytes=1', 'message.max.bytes=2000', 'log.message.timestamp.before.max.ms=1', 'log.message.timestamp.type=LogAppendTime',
+STRICT = ['log.retention.ms=1', 'log.retention.bytes=1', 'message.max.bytes=2000', 'log.message.timestamp.before.max.ms=600000', 'log.message.timestamp.type=LogAppendTime',
           'log.cleaner.delete.retention.ms=1']
 a = Cluster('a', *CLEANER, *choices.sample(['log.retention.ms=-1', 'log.message.timestamp.type=LogAppendTime', 'compression.type=gzip'], 1))
 b = Cluster('b', *CLEANER, *choices.sample(STRICT, 2))
@@ -99,6 +99,7 @@ def the_checker_agrees_whenever_the_mirror_says_safe():
     a.create('marker', 1)
     for topic, configs in TOPICS.items():
         a.create(topic, 2, *configs)
+        append(a, topic, 'old', timestamp=NOW - DAY)
         produce(topic)
         take('commit', topic)
     restart_mirror()
