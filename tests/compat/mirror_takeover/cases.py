@@ -36,6 +36,9 @@ def java_begins():
     mirror = copy_with(*JAVA, 'org.apache.kafka.connect.mirror.MirrorMaker', FILE, '--clusters', 'b')
     eventually(has_stored_offsets)
     stop(mirror)
+    verified = subprocess.run([DOHLE, 'mirror', '--from', a.address, '--to', b.address, '--verify', '--source-alias', 'a', '--topics', 'orders'],
+                              capture_output=True, text=True, check=False)
+    assert verified.returncode == 0 and 'Verified 1000 records' in verified.stdout, verified
 
 
 def dohle_continues_and_java_reads_its_checkpoints():
