@@ -6,7 +6,7 @@ set_source_files_properties(${sources} PROPERTIES COMPILE_DEFINITIONS DOHLE_LIBR
 # As in cmake/Library.cmake: thread-local variables must be defined in position-independent code, or no shared library can contain them.
 set_source_files_properties(core/scratch_pool.cc PROPERTIES COMPILE_OPTIONS "-fPIC;-ftls-model=initial-exec" SKIP_PRECOMPILE_HEADERS ON
                             SKIP_UNITY_BUILD_INCLUSION ON)
-dohle_optimize_for_size(core/topology*.cc core/task_config.cc dsl/build_*.cc)
+dohle_optimize_for_size(core/topology*.cc core/task_config.cc core/store_summary.cc dsl/build_*.cc group/*.cc)
 
 if(DOHLE_TESTS)
   target_include_directories(dohle_streams_testing PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -16,4 +16,5 @@ if(DOHLE_TESTS)
   target_link_libraries(streams_cases PRIVATE dohle_streams_testing)
   dohle_optimize_for_size(testing/case_*.cc)
 endif()
-dohle_optimize_for_size(runtime/streams_config.cc runtime/group_member.cc runtime/instance.cc runtime/state_directory.cc runtime/task_offsets.cc)
+dohle_optimize_for_size(runtime/streams_config.cc runtime/group_member.cc runtime/instance.cc runtime/state_directory.cc runtime/task_offsets.cc
+                        runtime/membership.cc runtime/classic_member.cc runtime/topology_upgrade.cc)

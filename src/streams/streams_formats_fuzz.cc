@@ -1,8 +1,10 @@
-// What a task reads that another program may have written: changelogs, repartition topics, commit metadata and JSON.
-// The first byte chooses the store or topic; the second is the size of the key; key and value follow.
+// What a task reads that another program may have written: changelogs, repartition topics, commit metadata and JSON;
+// and the messages of a classic group. The first byte chooses the store or topic; the second is the size of the key;
+// key and value follow.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,7 @@
 #include <dohle/streams/builder.h>
 #include <dohle/streams/json.h>
 
+#include "group/classic_messages.h"
 #include "task/commit_metadata.h"
 #include "task/task.h"
 
@@ -47,6 +50,13 @@ std::shared_ptr<const TopologyPlan> plan_with_every_format() {
   builder.stream<Text, std::map<Text, std::vector<std::optional<float>>>>(
       "json", {.value_serde = json_serde<std::map<Text, std::vector<std::optional<float>>>>()});
   return *plan_topology(builder.build(), {{"application.id", "fuzz"}});
+}
+
+// Whatever can be decoded is decoded the same after it has been encoded.
+template <typename Message>
+void check_round_trip(std::optional<Message> (*decode)(dohle::Bytes), std::string_view bytes) {
+  const std::optional<Message> message = decode(as_bytes(bytes));
+  DOHLE_CHECK(!message || decode(encode(*message, TopologyPlan())) == message);
 }
 
 void run_with(std::size_t target, Bytes key, Bytes value) {
@@ -87,6 +97,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string encoded = metadata.encode();
   DOHLE_CHECK(encoded.size() <= detail::CommitMetadata::kMaxBytes);
   DOHLE_CHECK(value.size() > detail::CommitMetadata::kMaxBytes || detail::CommitMetadata::decode(encoded) == metadata);
+  detail::check_round_trip(detail::decode_classic_subscription, value);
+  detail::check_round_trip(detail::decode_classic_assignment, value);
   detail::run_with(data[0], bytes.substr(0, data[1]), value.empty() ? dohle::v1::Bytes() : value);
   return 0;
 }

@@ -10,6 +10,7 @@
 //   const Topology topology = builder.build();
 #pragma once
 
+#include <concepts>
 #include <initializer_list>
 #include <memory>
 #include <string>
@@ -56,6 +57,11 @@ class StreamsBuilder {
   KStream<K, V> stream(std::vector<std::string> topics, const Consumed<K, V>& consumed = {}) {
     return KStream<K, V>(
         detail::add_stream(*dsl_, consumed.name, detail::source_definition(std::move(topics), consumed)));
+  }
+  // Reads the topics that match `pattern` as one stream.
+  template <typename K, typename V, std::same_as<TopicPattern> Pattern>
+  KStream<K, V> stream(const Pattern& pattern, const Consumed<K, V>& consumed = {}) {
+    return KStream<K, V>(detail::add_stream(*dsl_, consumed.name, detail::pattern_source(pattern, consumed)));
   }
 
   // Reads `topic` as a table: a record sets the value of its key, a null value deletes the key, and a record with a

@@ -43,8 +43,8 @@ using ExceptionHandler = std::function<HandlerResponse(const FailedRecord&)>;
 struct ExceptionHandlers {
   ExceptionHandler deserialization = {};
   ExceptionHandler processing = {};
-  // For a result that exceeds `max.request.size`. Skipping it leaves the other
-  // results of its input record in place. A changelog record is never skipped.
+  // For a result that exceeds `max.request.size` or, without compression, its topic's `max.message.bytes`. Skipping it
+  // leaves the other results of its input record in place. A changelog record is never skipped.
   ExceptionHandler production = {};
 };
 

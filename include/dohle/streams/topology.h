@@ -8,6 +8,7 @@
 //   topology.add_sink("sink", "counts", counts);
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -70,6 +71,14 @@ struct Produced {
   StreamPartitioner<K, V> partitioner = {};  // by default the hash of the serialized key
 };
 
+// Selects topics by a regular expression in Java's syntax, which must match the whole name. It never selects Kafka's
+// internal topics or the application's. Topics that are created later are read too. With a pattern, `group.protocol`
+// defaults to `classic`, which it needs.
+struct TopicPattern {
+  explicit TopicPattern(std::string regular_expression) : expression(std::move(regular_expression)) {}
+  std::string expression;
+};
+
 // A node that emits records of these types, as a parent for other nodes. It holds only the name, so it also works with
 // a copy of its topology.
 template <typename K, typename V>
@@ -89,6 +98,7 @@ struct SourceDefinition {
   DataType value = {};
   std::function<std::int64_t(const RawRecord&, std::int64_t)> timestamp_extractor = {};
   AutoOffsetReset offset_reset = AutoOffsetReset::kDefault;
+  std::optional<std::string> pattern = {};  // `topics` are then its present matches
 };
 
 struct SinkDefinition {
@@ -109,6 +119,13 @@ template <typename K, typename V>
       return extract(typed<K, V>(record), time);
     };
   }
+  return source;
+}
+
+template <typename K, typename V>
+[[nodiscard]] SourceDefinition pattern_source(const TopicPattern& pattern, const Consumed<K, V>& consumed) {
+  SourceDefinition source = source_definition({}, consumed);
+  source.pattern = pattern.expression;
   return source;
 }
 
@@ -154,6 +171,12 @@ class Topology {
   Node<K, V> add_source(const std::string& name, std::initializer_list<std::string> topics,
                         const Consumed<K, V>& consumed = {}) {
     add_raw_source(name, detail::source_definition(topics, consumed));
+    return {name};
+  }
+  // Adds a node that reads the topics that match `pattern`.
+  template <typename K, typename V, std::same_as<TopicPattern> Pattern>
+  Node<K, V> add_source(const std::string& name, const Pattern& pattern, const Consumed<K, V>& consumed = {}) {
+    add_raw_source(name, detail::pattern_source(pattern, consumed));
     return {name};
   }
 

@@ -2,6 +2,7 @@
 // starts from a commit continues as if it had never stopped.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string_view>
@@ -16,8 +17,13 @@ class OperatorTimes {
   // By the CRC-32C of the name.
   using Values = std::map<std::uint32_t, std::int64_t>;
 
-  // Before any claim().
-  void restore(const Values& committed) { committed_.insert(committed.begin(), committed.end()); }
+  // For each input, before any claim(). They differ if an input was committed by an earlier topology.
+  void restore(const Values& committed) {
+    for (const auto& [key, time_ms] : committed) {
+      std::int64_t& known_ms = committed_.try_emplace(key, time_ms).first->second;
+      known_ms = std::max(known_ms, time_ms);
+    }
+  }
 
   // A time that lives as long as this object. It starts at its committed value, or at `default_ms` if there is none, as
   // after a commit by Java. `name` should be that of a store, which survives a change of the topology. Operators that

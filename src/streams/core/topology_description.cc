@@ -68,6 +68,7 @@ class Describer {
     const NodeDefinition& node = nodes_[index];
     const std::string below = "\n      --> " + names(children_[index]);
     const std::string above = "\n      <-- " + names(parents_[index]);
+    if (node.source.pattern) return fmt::format("Source: {} (topics: {}){}", node.name, *node.source.pattern, below);
     if (node.kind == NodeDefinition::Kind::kSource) {
       return fmt::format("Source: {} (topics: [{}]){}", node.name,
                          fmt::join(in_java_set_order(node.source.topics), ", "), below);

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <numeric>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -54,13 +55,33 @@ bool TopologyGraph::add_node(NodeDefinition node, const std::vector<std::string>
 }
 
 void TopologyGraph::add_source(const std::string& name, SourceDefinition source) {
-  if (source.topics.empty()) fail(fmt::format("source '{}' has no topic", name));
+  std::optional<JavaRegex> pattern;
+  if (source.pattern) {
+    auto compiled = JavaRegex::compile(*source.pattern);
+    if (!compiled) return fail(fmt::format("source '{}' has an invalid pattern: {}", name, compiled.error().message));
+    pattern = std::move(*compiled);
+  }
+  if (source.topics.empty() && !pattern) fail(fmt::format("source '{}' has no topic", name));
   for (const std::string& topic : source.topics) {
     if (!is_legal_name(topic)) fail(fmt::format("'{}' is not a legal topic name", topic));
     if (!source_topics_.insert(topic).second) fail(fmt::format("topic '{}' is read by two sources", topic));
   }
   require_serdes(source.key, source.value, "source '" + name + "'");
-  add_node({.name = name, .kind = NodeDefinition::Kind::kSource, .source = std::move(source)}, {});
+  const bool is_added =
+      add_node({.name = name, .kind = NodeDefinition::Kind::kSource, .source = std::move(source)}, {});
+  if (is_added && pattern) patterns_.emplace(nodes_.size() - 1, std::move(*pattern));
+}
+
+std::vector<std::size_t> TopologyGraph::sources_matching(std::string_view topic) const {
+  std::vector<std::size_t> sources;
+  for (const auto& [node, pattern] : patterns_) {
+    if (pattern.matches_name(topic)) sources.push_back(node);
+  }
+  return sources;
+}
+
+void TopologyGraph::set_matched_topics(std::size_t source, std::vector<std::string> topics) {
+  nodes_[source].source.topics = std::move(topics);
 }
 
 void TopologyGraph::add_processor(const std::string& name, ProcessorFactory factory,
@@ -183,6 +204,13 @@ std::vector<std::vector<std::size_t>> TopologyGraph::node_groups() const {
 Result<> TopologyGraph::validate() const {
   if (error_) return *error_;
   if (nodes_.empty()) return Error{ErrorCode::kStreamsInvalidTopology, "Invalid topology: it has no source"};
+  for (const std::string& topic : source_topics_) {
+    const std::vector<std::size_t> sources = sources_matching(topic);
+    if (sources.empty() || repartition_topics_.contains(topic)) continue;
+    return Error{ErrorCode::kStreamsInvalidTopology,
+                 fmt::format("Invalid topology: topic '{}' has a source, and also matches the pattern of '{}'", topic,
+                             nodes_[sources.front()].name)};
+  }
   for (const auto& group : copartition_groups("")) {
     std::set<std::int32_t> counts;
     for (const std::string& topic : group) {

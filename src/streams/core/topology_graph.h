@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/java_regex.h>
 #include <dohle/streams/topology.h>
 
 namespace dohle::v1::streams::detail {
@@ -57,6 +58,11 @@ class TopologyGraph {
   [[nodiscard]] Result<> validate() const;
   [[nodiscard]] bool is_optimized() const { return is_optimized_; }
   [[nodiscard]] const ExceptionHandlers& handlers() const { return handlers_; }
+  // The source nodes whose pattern matches the whole of `topic`.
+  [[nodiscard]] std::vector<std::size_t> sources_matching(std::string_view topic) const;
+  [[nodiscard]] bool has_patterns() const { return !patterns_.empty(); }
+  // Makes a source with a pattern read these topics.
+  void set_matched_topics(std::size_t source, std::vector<std::string> topics);
 
  private:
   bool add_node(NodeDefinition node, const std::vector<std::string>& parents);
@@ -69,6 +75,7 @@ class TopologyGraph {
   std::set<std::string> source_topics_;
   std::map<std::string, std::int32_t> repartition_topics_;
   std::vector<std::set<std::string>> copartitioned_;
+  std::map<std::size_t, JavaRegex> patterns_;  // by source node
   ExceptionHandlers handlers_;
   std::optional<Error> error_;
   bool is_optimized_ = false;

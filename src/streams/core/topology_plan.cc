@@ -1,12 +1,16 @@
 #include "core/topology_plan.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <base/trim.h>
+#include <fmt/format.h>
 
 #include "core/task_config.h"
 #include "core/time_math.h"
@@ -86,6 +90,60 @@ std::string TopologyPlan::full_name(const std::string& topic) const {
 std::string TopologyPlan::changelog_topic(const std::string& store) const {
   const std::string& source = graph.stores().at(store).source_topic;
   return source.empty() ? application_id + "-" + store + "-changelog" : source;
+}
+
+std::vector<std::string> input_topics_of(const Subtopology& subtopology) {
+  std::vector<std::string> topics = subtopology.source_topics;
+  for (const InternalTopic& topic : subtopology.repartition_source_topics) topics.push_back(topic.name);
+  return topics;
+}
+
+bool TopologyPlan::reads(const std::string& topic) const {
+  return std::ranges::any_of(subtopologies, [&](const Subtopology& subtopology) {
+    return std::ranges::count(input_topics_of(subtopology), topic) > 0;
+  });
+}
+
+// The last two suffixes are those of foreign-key joins.
+bool TopologyPlan::is_internal_name(std::string_view topic) const {
+  if (!topic.starts_with(application_id + "-")) return false;
+  return topic.ends_with("-changelog") || topic.ends_with("-repartition") ||
+         (topic.ends_with("-topic") && (topic.contains("-SUBSCRIPTION-") || topic.contains("-subscription-")));
+}
+
+Result<std::optional<std::size_t>> TopologyPlan::pattern_source_of(const std::string& topic) const {
+  const std::vector<std::size_t> sources = graph.sources_matching(topic);
+  if (sources.empty() || is_internal_name(topic)) return std::optional<std::size_t>();
+  if (sources.size() == 1) return std::optional(sources.front());
+  return Error{ErrorCode::kStreamsInvalidTopology,
+               fmt::format("Topic {} matches the patterns of both {} and {}", topic, graph.nodes()[sources[0]].name,
+                           graph.nodes()[sources[1]].name),
+               true};
+}
+
+Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan& plan,
+                                                             const std::set<std::string>& topics) {
+  std::map<std::size_t, std::vector<std::string>> matches;
+  for (const std::string& topic : topics) {
+    const auto source = plan.pattern_source_of(topic);
+    if (!source) return source.error();
+    if (*source) matches[**source].push_back(topic);
+  }
+  auto resolved = std::make_shared<TopologyPlan>(plan);
+  for (Subtopology& subtopology : resolved->subtopologies) {
+    for (const std::size_t node : subtopology.nodes) {
+      const SourceDefinition& source = plan.graph.nodes()[node].source;
+      if (!source.pattern) continue;
+      for (const std::string& topic : source.topics) std::erase(subtopology.source_topics, topic);
+      for (const std::string& topic : matches[node]) {
+        subtopology.source_topics.push_back(topic);
+        if (source.offset_reset != AutoOffsetReset::kDefault) resolved->offset_resets[topic] = source.offset_reset;
+      }
+      resolved->graph.set_matched_topics(node, matches[node]);
+    }
+  }
+  resolved->copartition_groups = resolved->graph.copartition_groups(plan.application_id + "-");
+  return std::shared_ptr<const TopologyPlan>(std::move(resolved));
 }
 
 Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topology, const Settings& settings) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,10 +41,23 @@ struct TopologyPlan {
   // Adds the application id if `topic` is a repartition topic.
   [[nodiscard]] std::string full_name(const std::string& topic) const;
   [[nodiscard]] std::string changelog_topic(const std::string& store) const;
+  // Whether a sub-topology has `topic` among its inputs.
+  [[nodiscard]] bool reads(const std::string& topic) const;
+  // Whether the name is that of a changelog or repartition topic of this application, now or in an earlier version.
+  [[nodiscard]] bool is_internal_name(std::string_view topic) const;
+  // The source node that reads `topic` because of its pattern. Fails if there are several.
+  [[nodiscard]] Result<std::optional<std::size_t>> pattern_source_of(const std::string& topic) const;
 };
+
+// The full names of all topics that `subtopology` reads.
+[[nodiscard]] std::vector<std::string> input_topics_of(const Subtopology& subtopology);
 
 // Reads `application.id`, `topic.*` and `windowstore.changelog.additional.retention.ms`.
 [[nodiscard]] Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topology,
                                                                         const Settings& settings);
+
+// A copy of `plan` whose patterns read their matches among `topics`, in place of earlier matches.
+[[nodiscard]] Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan& plan,
+                                                                           const std::set<std::string>& topics);
 
 }  // namespace dohle::v1::streams::detail

@@ -1,4 +1,5 @@
 // The calls of KStream that need no store.
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -35,7 +36,9 @@ StreamNode* with_role(StreamNode* stream, Step::Role role) {
 // Streams of the same topics share the source node of the first.
 StreamNode* add_stream(DslGraph& dsl, const std::string& name, SourceDefinition source) {
   const std::string node = dsl.name_or_generate(name, "KSTREAM-SOURCE-");
-  StreamNode*& first = dsl.streams_by_topics[{source.topics.begin(), source.topics.end()}];
+  std::set<std::string> topics(source.topics.begin(), source.topics.end());
+  if (source.pattern) topics.insert("/" + *source.pattern);  // no topic name has a slash
+  StreamNode*& first = dsl.streams_by_topics[topics];
   if (first != nullptr) {
     const auto fits = [](const DataType& type, const DataType& known) {
       return *type.id == *known.id && (!type.is_explicit || type.codec == known.codec);

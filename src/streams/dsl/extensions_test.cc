@@ -1,4 +1,4 @@
-// Where users plug in: numeric conversions, exception handlers, transformers and custom stores.
+// Where users plug in: numeric conversions, exception handlers, patterns, transformers and custom stores.
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -120,6 +120,29 @@ TEST_F(Extensions, HandlersSeeTheInputAndOverrideTheSettings) {
   EXPECT_THAT(seen, ElementsAre("@0:three", "mapper@1:ab", "mapper@2:cd"));
   start({{"processing.exception.handler", "skip"}}, {.processing = handler});
   EXPECT_THAT(pipe("in", "throw", "ab").error().message, HasSubstr("the exception handler threw: confused"));
+}
+
+TEST_F(Extensions, APatternReadsTheTopicsThatMatchIt) {
+  builder_.stream<string, string>(TopicPattern("(orders|test)-.*"))
+      .group_by([](const string& value) { return value; }, {.name = "values"})
+      .reduce([](const string& all, const string& value) { return all + value; })
+      .to_stream()
+      .to("out");
+  EXPECT_THAT(builder_.build().describe(), HasSubstr("(topics: (orders|test)-.*)"));
+  start();
+  EXPECT_TRUE(pipe("orders-eu", "k", "x"));
+  EXPECT_TRUE(driver_->restart());
+  EXPECT_TRUE(pipe("orders-us", "k", "x"));
+  EXPECT_FALSE(pipe("old-orders-us", "k", "x"));
+  EXPECT_THAT(output(), ElementsAre("x=x", "x=xx"));
+
+  builder_.stream<string, string>(TopicPattern(".*-eu"));
+  start();
+  EXPECT_THAT(pipe("orders-eu", "k", "x").error().message, HasSubstr("matches the patterns of both"));
+  builder_.stream<string, string>("orders-us");
+  EXPECT_THAT(mistake(), HasSubstr("topic 'orders-us' has a source, and also matches the pattern"));
+  builder_.stream<string, string>(TopicPattern("("));
+  EXPECT_THAT(mistake(), HasSubstr("invalid pattern"));
 }
 
 // Appends the number of values that the key has had.

@@ -202,6 +202,9 @@ class RocksDbState final : public LocalState {
       return rows.get();
     }
     if (!database_.is_open()) open_or_rebuild();
+    if (was_deleted_ && !store.has_changelog() && !persistent_.contains(store.name)) {
+      log::warn("streams", "Store {} in {} has no changelog, so it starts empty", store.name, path_);
+    }
     has_unlogged_store_ = has_unlogged_store_ || !store.has_changelog();
     return &persistent_.try_emplace(store.name, *pool_, database_, waiting_, store).first->second;
   } catch (const TaskFailure& failure) {
@@ -270,8 +273,8 @@ class RocksDbState final : public LocalState {
     try {
       if (load()) return;
       log::warn("streams",
-                "Deleting the state in {}, because its stores have changed or a changelog was re-created; state that "
-                "the present changelogs do not hold is lost",
+                "Rebuilding the state in {} from the changelogs, because its stores have changed or a changelog was "
+                "re-created; state that the present changelogs do not hold is lost",
                 path_);
     } catch (const TaskFailure& failure) {
       if (!database_.is_corrupt()) throw;
@@ -279,6 +282,7 @@ class RocksDbState final : public LocalState {
     }
     database_.close();
     require(files_.remove_all(path_));
+    was_deleted_ = true;
     load();
   }
 
@@ -309,6 +313,7 @@ class RocksDbState final : public LocalState {
   std::map<std::string, std::int64_t> offsets_;
   bool has_unwritten_commit_ = false;
   bool has_unlogged_store_ = false;
+  bool was_deleted_ = false;
 };
 
 }  // namespace

@@ -7,6 +7,9 @@
 
 #include <base/log.h>
 
+#include "runtime/classic_member.h"
+#include "runtime/group_member.h"
+
 namespace dohle::v1::streams::detail {
 
 // The part on the background shard. Only its atomics are used from the thread's shard.
@@ -22,7 +25,12 @@ class BackgroundMember::Remote {
     if (stop_.stopped()) return;
     cluster_ =
         std::make_unique<client::Cluster>(shard_, instance_.client_config(instance_.config.admin, thread_, "member"));
-    member_ = std::make_unique<GroupMember>(instance_, thread_, *cluster_, [this] { publish(); });
+    const auto wake = [this] { publish(); };
+    if (instance_.config.is_classic) {
+      member_ = std::make_unique<ClassicMember>(instance_, thread_, *cluster_, wake);
+    } else {
+      member_ = std::make_unique<GroupMember>(instance_, thread_, *cluster_, wake);
+    }
     member_->start();
     runtime::spawn(watch_thread());
   }
@@ -85,7 +93,7 @@ class BackgroundMember::Remote {
   const std::size_t thread_;
   const std::function<void(View)> publish_;
   std::unique_ptr<client::Cluster> cluster_;
-  std::unique_ptr<GroupMember> member_;
+  std::unique_ptr<Membership> member_;
   std::uint64_t rejoins_ = 0;
   runtime::StopSource stop_;
   runtime::Gate gate_;

@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "runtime/group_member.h"
+#include "runtime/membership.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -18,7 +18,7 @@ class BackgroundMember {
   BackgroundMember(runtime::Shard& shard, runtime::Shard& background, Instance& instance, std::size_t thread,
                    std::function<void()> wake);
 
-  // As in GroupMember.
+  // As in Membership.
   void start();
   [[nodiscard]] runtime::Task<void> close();
   [[nodiscard]] const std::optional<Assignment>& target() const { return view_.target; }

@@ -1,18 +1,16 @@
 #include "runtime/group_member.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
 #include <protocol/messages/streams_group_describe_response.h>
 
 #include "runtime/client_types.h"
+#include "runtime/topology_upgrade.h"
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -30,6 +28,11 @@ enum class GroupStatus : std::int8_t {
   kShutdownApplication = 4,
   kAssignmentDelayed = 5,
 };
+
+// Kafka has no error code of its own for it.
+bool rejects_topology(const client::KafkaError& failure) {
+  return failure.code == WireError::kInvalidRequest && failure.message.contains("Topology updates");
+}
 
 std::vector<Text> sorted_names(std::vector<std::string> names) {
   std::ranges::sort(names);
@@ -80,68 +83,38 @@ Heartbeat::Topology group_topology(const TopologyPlan& plan, std::int16_t replic
   return topology;
 }
 
-// The member id survives a crash, so that the restarted thread gets its tasks back without waiting for the session to
-// expire. The lock on the state directory proves that its previous holder is gone.
 GroupMember::GroupMember(Instance& instance, std::size_t thread, client::Cluster& cluster, std::function<void()> wake)
-    : instance_(instance),
-      cluster_(cluster),
-      wake_(std::move(wake)),
-      member_id_(fmt::format("{}-{}", instance.directory.process_id(), thread + 1)) {
-  if (const auto& id = instance.config.consumer.own.group_instance_id) {
-    instance_id_ = fmt::format("{}-{}", *id, thread + 1);
-  }
-}
-
-void GroupMember::start() { runtime::spawn(run()); }
-
-void GroupMember::send_now() {
-  is_due_ = true;
-  if (sleep_ != nullptr) sleep_->stop();
+    : Membership(instance, thread, cluster, std::move(wake)) {
+  metadata_.member_id = thread_id_;
+  metadata_.generation = 0;
 }
 
 void GroupMember::acknowledge() {
   if (owned_rows_ == target_rows_) return;
   owned_rows_ = target_rows_;
-  send_now();
-}
-
-void GroupMember::rejoin() {
-  is_lost_ = false;
-  send_now();
-}
-
-void GroupMember::resign() {
-  must_resign_ = true;
-  send_now();
+  interrupt();
 }
 
 void GroupMember::lose_membership() {
-  is_lost_ = true;
-  must_resign_ = false;
-  epoch_ = 0;
+  mark_lost();
+  metadata_.generation = 0;
   endpoint_epoch_ = -1;
-  lease_end_ms_ = 0;
-  target_.reset();
   target_rows_ = owned_rows_ = {};
-}
-
-client::GroupMetadata GroupMember::metadata() const {
-  return {instance_.plan->application_id, epoch_, member_id_, instance_id_};
 }
 
 GroupMember::Request GroupMember::next_request() const {
   Request request{.group_id = instance_.plan->application_id,
-                  .member_id = member_id_,
-                  .member_epoch = epoch_,
+                  .member_id = thread_id_,
+                  .member_epoch = epoch(),
                   .endpoint_information_epoch = endpoint_epoch_};
-  if (instance_id_) request.instance_id = Text(*instance_id_);
+  if (metadata_.group_instance_id) request.instance_id = Text(*metadata_.group_instance_id);
   request.active_tasks = owned_rows_.active;
   request.standby_tasks = owned_rows_.standby;
   request.warmup_tasks = owned_rows_.warmup;
   const StreamsConfig& config = instance_.config;
   if (config.server)
     request.user_endpoint = Request::Endpoint{.host = config.server->host, .port = config.server->port};
-  if (epoch_ != 0) return request;
+  if (epoch() != 0) return request;
   request.rebalance_timeout_ms = static_cast<std::int32_t>(config.consumer.own.max_poll_interval_ms);
   request.topology = group_topology(*instance_.plan, static_cast<std::int16_t>(config.replication_factor));
   request.process_id = Text(instance_.directory.process_id());
@@ -174,10 +147,9 @@ runtime::Task<void> GroupMember::run() {
   client::Backoff backoff(cluster_.config().retry_backoff_ms, cluster_.config().retry_backoff_max_ms,
                           cluster_.shard().random());
   while (!is_closed_ && !error_) {
-    is_due_ = false;
     std::int64_t wait_ms = interval_ms_;
     if (must_resign_) {
-      co_await leave(instance_id_ ? kStaticLeaveEpoch : kLeaveEpoch);
+      co_await leave();
       lose_membership();
       wake_();
     } else if (!is_lost_) {
@@ -192,6 +164,9 @@ runtime::Task<void> GroupMember::run() {
         const bool is_eager = now_ms() - changed_at_ms_ < kEagerForMs;
         const std::int64_t interval_ms = is_eager ? std::min(interval_ms_, kEagerIntervalMs) : interval_ms_;
         wait_ms = std::max<std::int64_t>(sent_ms + interval_ms - now_ms(), 1);
+      } else if (!is_closed_ && rejects_topology(reply.error())) {
+        co_await replace_topology();
+        wait_ms = backoff.next_ms();
       } else if (!is_closed_) {
         handle_failure(reply.error());
         // Leaves on behalf of a crashed predecessor. The coordinator accepts that only from the same member id.
@@ -200,11 +175,7 @@ runtime::Task<void> GroupMember::run() {
       }
       wake_();
     }
-    if (is_due_ || is_closed_) continue;
-    runtime::StopSource sleep;
-    sleep_ = &sleep;
-    co_await runtime::sleep_for(std::chrono::milliseconds(wait_ms), &sleep);
-    sleep_ = nullptr;
+    co_await sleep(wait_ms);
   }
 }
 
@@ -212,33 +183,33 @@ void GroupMember::handle_failure(const client::KafkaError& failure) {
   const std::string& group = instance_.plan->application_id;
   const WireError code = failure.code;
   if (code == WireError::kFencedMemberEpoch || code == WireError::kUnknownMemberId ||
-      (code == WireError::kGroupIdNotFound && epoch_ > 0)) {
+      (code == WireError::kGroupIdNotFound && epoch() > 0)) {
     log::warn("streams", "Lost membership of group {}; closing tasks and joining again: {}", group, failure.message);
     lose_membership();
-  } else if (code == WireError::kUnreleasedInstanceId &&
-             now_ms() - unreleased_since_ms_.value_or(now_ms()) <= instance_.config.task_timeout_ms) {
-    if (unreleased_since_ms_) return;
-    unreleased_since_ms_ = now_ms();
-    log::warn("streams", "Waiting for the previous member with this group.instance.id to leave group {}: {}", group,
-              failure.message);
+  } else if (code == WireError::kUnreleasedInstanceId) {
+    wait_to_join(static_cast<ErrorCode>(code),
+                 "The previous member with this group.instance.id has not left: " + failure.message);
   } else if (failure.is_retriable() || code == WireError::kBrokerNotAvailable) {
-    constexpr std::int64_t kWarnEveryMs = 10'000;
+    constexpr std::int64_t kWarnEveryMs = 60'000;
     may_have_missed_target_ = true;
     if (!failing_since_ms_) failing_since_ms_ = now_ms();
     if (now_ms() - *failing_since_ms_ < kWarnEveryMs) return;
     failing_since_ms_ = now_ms();
     log::warn("streams", "Cannot reach the coordinator of group {}; retrying: {}", group, failure.message);
   } else {
-    std::string_view hint;
-    if (code == WireError::kUnsupportedVersion) hint = " Streams groups need Dohle, or Apache Kafka 4.2 or later.";
-    if (failure.message.contains("Topology updates")) {
-      hint =
-          " The group was created with another topology, or other settings for its internal topics: use a new "
-          "application.id, or stop all instances, run kafka-streams-application-reset.sh, and delete the group.";
-    }
-    error_ = {static_cast<ErrorCode>(code), fmt::format("Cannot join group {}: {}{}", group, failure.message, hint),
-              true};
+    const char* hint = code == WireError::kUnsupportedVersion
+                           ? " Streams groups need Dohle, or Apache Kafka 4.2 or later; set group.protocol=classic."
+                           : "";
+    fail_to_join(static_cast<ErrorCode>(code), failure.message + hint);
   }
+}
+
+runtime::Task<void> GroupMember::replace_topology() {
+  client::Admin admin(cluster_);
+  const Result<bool> replaced = co_await drop_group_topology(admin, instance_, thread_id_);
+  if (!replaced && !is_recoverable(replaced.error())) error_ = replaced.error();
+  if (replaced && !*replaced)
+    wait_to_join(ErrorCode::kStreamsInvalidTopology, "Its members run another topology; stop all of them");
 }
 
 void GroupMember::add_tasks(const TaskRows& rows, std::set<TaskId>& tasks) {
@@ -266,7 +237,7 @@ void GroupMember::set_target(const std::vector<Row>& active, const std::vector<R
     return out;
   };
   target_rows_ = {copy(active), copy(standby), copy(warmup)};
-  target_.emplace();
+  target_ = {.plan = instance_.plan};
   add_tasks(target_rows_.active, target_->active);
   add_tasks(target_rows_.standby, target_->standby);
   add_tasks(target_rows_.warmup, target_->standby);
@@ -277,8 +248,8 @@ void GroupMember::set_target(const std::vector<Row>& active, const std::vector<R
 void GroupMember::handle_response(const Response& response) {
   constexpr std::int64_t kMinIntervalMs = 10;
   failing_since_ms_.reset();
-  unreleased_since_ms_.reset();
-  if (std::exchange(epoch_, response.member_epoch) != response.member_epoch) changed_at_ms_ = now_ms();
+  rejected_since_ms_.reset();
+  if (std::exchange(metadata_.generation, response.member_epoch) != response.member_epoch) changed_at_ms_ = now_ms();
   interval_ms_ = std::max<std::int64_t>(response.heartbeat_interval_ms, kMinIntervalMs);
   if (response.active_tasks || !target_) {
     const std::vector<Response::TaskIds> none;
@@ -298,7 +269,7 @@ runtime::Task<void> GroupMember::look_up_assignment() {
   const auto reply = co_await cluster_.send(*coordinator, std::move(request));
   if (!reply || reply->body.groups.empty()) co_return;
   for (const auto& member : reply->body.groups.front().members) {
-    if (member.member_id.get() != member_id_ || member.member_epoch != epoch_) continue;
+    if (member.member_id.get() != thread_id_ || member.member_epoch != epoch()) continue;
     set_target(member.assignment.active_tasks, member.assignment.standby_tasks, member.assignment.warmup_tasks);
   }
 }
@@ -320,7 +291,11 @@ void GroupMember::handle_statuses(const std::vector<Response::Status>& statuses)
     if (status == GroupStatus::kMissingSourceTopics) {
       error_ = {ErrorCode::kUnknownTopicOrPartition, detail, true};
     } else if (status == GroupStatus::kIncorrectlyPartitionedTopics) {
-      error_ = {ErrorCode::kStreamsInvalidTopology, detail, true};
+      const char* hint = detail.contains("-changelog") ? ". Its store cannot be kept: repartition the input to the "
+                                                         "changelog's partition count, or delete the changelog to "
+                                                         "discard its state"
+                                                       : "";
+      error_ = {ErrorCode::kStreamsInvalidTopology, detail + hint, true};
     } else if (status == GroupStatus::kShutdownApplication) {
       error_ = {ErrorCode::kUnknownServerError, detail, true};
     } else if (std::exchange(last_warning_, detail) != detail) {
@@ -354,64 +329,22 @@ runtime::Task<void> GroupMember::update_ownership(const Response& response) {
     count = static_cast<std::int32_t>(topic->partitions.size());
   }
   endpoint_epoch_ = response.endpoint_information_epoch;
+  ownership.plan = instance_.plan;
   instance_.set_ownership(std::move(ownership));
 }
 
-runtime::Task<client::Answer<>> GroupMember::commit(const client::Offsets& offsets) {
-  co_return co_await cluster_.retry(cluster_.config().default_api_timeout_ms, [&] { return commit_once(offsets); });
+runtime::Task<void> GroupMember::leave_for_good() {
+  if (epoch() > 0) co_await leave();
 }
 
-runtime::Task<client::Answer<>> GroupMember::commit_once(const client::Offsets& offsets) {
-  constexpr std::int16_t kVersion = 9;  // the only one with both member epochs and topic names
-  const std::string& group = instance_.plan->application_id;
-  const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
-  if (is_lost_) co_return client::failure(WireError::kUnknownMemberId);
-  protocol::OffsetCommitRequest request;
-  request.group_id = group;
-  request.member_id = member_id_;
-  request.generation_id_or_member_epoch = epoch_;
-  if (instance_id_) request.group_instance_id = Text(*instance_id_);
-  for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      request.topics.emplace_back().name = partition.topic;
-    }
-    auto& row = request.topics.back().partitions.emplace_back();
-    row.partition_index = partition.partition;
-    row.committed_offset = offset.offset;
-    row.committed_leader_epoch = offset.leader_epoch;
-    row.committed_metadata = Text(offset.metadata);
-  }
-  const auto reply =
-      co_await cluster_.send(*coordinator, std::move(request), {.min_version = kVersion, .max_version = kVersion});
-  client::Answer<> result;
-  if (!reply) {
-    result = std::unexpected(reply.error());
-  } else {
-    for (const auto& topic : reply->body.topics) {
-      for (const auto& row : topic.partitions) {
-        if (row.error_code != 0) result = client::failure(row.error_code);
-      }
-    }
-  }
-  if (result) co_return result;
-  cluster_.forget_coordinator(client::CoordinatorType::kGroup, group);
-  if (result.error().code != WireError::kStaleMemberEpoch) co_return result;
-  send_now();
-  co_return client::failure(WireError::kCoordinatorLoadInProgress, "The member's epoch has changed");
-}
-
-runtime::Task<void> GroupMember::close() {
-  is_closed_ = true;
-  send_now();
-  co_await gate_.wait_empty();
-  if (epoch_ > 0) co_await leave(instance_id_ ? kStaticLeaveEpoch : kLeaveEpoch);
+runtime::Task<void> GroupMember::leave() {
+  return leave(metadata_.group_instance_id ? kStaticLeaveEpoch : kLeaveEpoch);
 }
 
 runtime::Task<void> GroupMember::leave(std::int32_t epoch) {
   constexpr std::int64_t kLeaveTimeoutMs = 5000;
-  Request request{.group_id = instance_.plan->application_id, .member_id = member_id_, .member_epoch = epoch};
-  if (instance_id_) request.instance_id = Text(*instance_id_);
+  Request request{.group_id = instance_.plan->application_id, .member_id = thread_id_, .member_epoch = epoch};
+  if (metadata_.group_instance_id) request.instance_id = Text(*metadata_.group_instance_id);
   request.shutdown_application = instance_.stops_application;
   (void)co_await send(std::move(request), kLeaveTimeoutMs);
 }

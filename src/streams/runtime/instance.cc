@@ -25,19 +25,15 @@ void call_listener(const Call& call) {
 
 }  // namespace
 
-std::vector<std::string> input_topics_of(const Subtopology& subtopology) {
-  std::vector<std::string> topics = subtopology.source_topics;
-  for (const InternalTopic& topic : subtopology.repartition_source_topics) topics.push_back(topic.name);
-  return topics;
-}
-
 Instance::Instance(std::shared_ptr<const TopologyPlan> topology, StreamsConfig settings, Listeners listeners,
                    runtime::FileSystem& files, const MakeOpener& make_opener)
     : plan(std::move(topology)),
       config(std::move(settings)),
       budget(config.memory_bytes, config.cache_bytes),
       directory(files, runtime::join_path(config.state_dir, plan->application_id), make_opener(budget)),
-      listeners_(std::move(listeners)) {}
+      listeners_(std::move(listeners)) {
+  set_ownership({.active = {}, .standby = {}, .partition_counts = {}, .plan = plan});
+}
 
 bool Instance::has_global_stores() const { return std::ranges::any_of(plan->subtopologies, &Subtopology::is_global); }
 
@@ -45,6 +41,10 @@ client::ClientConfig Instance::client_config(client::ClientConfig base, std::siz
                                              std::string_view role) const {
   if (base.client_id.empty()) base.client_id = plan->application_id + "-" + directory.process_id();
   base.client_id += fmt::format("-StreamThread-{}-{}", thread + 1, role);
+  base.on_connect_attempt = [this](const runtime::Endpoint& broker, bool is_connected, std::int64_t now_ms) {
+    if (const auto line = outages_.note_attempt(broker.to_string(), is_connected, now_ms))
+      log::warn("streams", "{}", *line);
+  };
   return base;
 }
 

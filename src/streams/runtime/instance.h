@@ -14,6 +14,7 @@
 #include <runtime/live/monitor.h>
 
 #include "core/topology_plan.h"
+#include "runtime/outage_log.h"
 #include "runtime/state_directory.h"
 #include "runtime/streams_config.h"
 
@@ -31,10 +32,8 @@ struct Ownership {
   std::map<TopicPartition, HostInfo> active;
   std::map<TopicPartition, std::set<HostInfo>> standby;
   std::map<std::string, std::int32_t> partition_counts;
+  std::shared_ptr<const TopologyPlan> plan;  // with the topics that its patterns match
 };
-
-// The full names of all topics that `subtopology` reads.
-[[nodiscard]] std::vector<std::string> input_topics_of(const Subtopology& subtopology);
 
 // Threads are numbered from 0. The global thread, if there is one, is the last.
 class Instance {
@@ -44,13 +43,14 @@ class Instance {
   Instance(std::shared_ptr<const TopologyPlan> topology, StreamsConfig settings, Listeners listeners,
            runtime::FileSystem& files, const MakeOpener& make_opener);
 
-  const std::shared_ptr<const TopologyPlan> plan;
+  const std::shared_ptr<const TopologyPlan> plan;  // its patterns match no topic
   const StreamsConfig config;
   MemoryBudget budget;
   StateDirectory directory;
   std::atomic<bool> is_paused = false;
   std::atomic<bool> is_closing = false;
   std::atomic<bool> stops_application = false;
+  std::atomic<bool> is_upgrade_checked = false;
   std::atomic<std::int64_t> close_timeout_ms = 30'000;
   // Set once the global stores are loaded. It stays valid until all stream threads have stopped.
   std::atomic<StateBackend*> global_backend = nullptr;
@@ -58,7 +58,7 @@ class Instance {
   [[nodiscard]] bool has_global_stores() const;
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] std::int64_t live_threads() const { return live_threads_; }
-  // `base` with a client id that names the thread and the client's role.
+  // `base` with a client id that names the thread and the client's role, and with the instance's log of outages.
   [[nodiscard]] client::ClientConfig client_config(client::ClientConfig base, std::size_t thread,
                                                    std::string_view role) const;
 
@@ -88,9 +88,10 @@ class Instance {
   runtime::Monitor life_cycle_;  // held while listeners run
   std::vector<State> thread_states_;
   std::optional<Error> error_;
+  mutable OutageLog outages_;
   mutable runtime::Monitor reports_;
   std::map<std::size_t, std::vector<MetricSample>> samples_;
-  std::shared_ptr<const Ownership> ownership_ = std::make_shared<Ownership>();
+  std::shared_ptr<const Ownership> ownership_;
 };
 
 }  // namespace dohle::v1::streams::detail

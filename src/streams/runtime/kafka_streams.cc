@@ -184,7 +184,7 @@ Result<KafkaStreams> KafkaStreams::open(const Topology& topology, const Settings
   auto plan = detail::plan_topology(topology, settings);
   if (!plan) return plan.error();
   if ((*plan)->subtopologies.empty()) return Error{ErrorCode::kStreamsInvalidTopology, "The topology has no source"};
-  auto config = detail::StreamsConfig::parse(settings);
+  auto config = detail::StreamsConfig::parse(settings, (*plan)->graph.has_patterns());
   if (!config) return config.error();
   auto core = std::make_unique<detail::KafkaStreamsCore>(*plan, std::move(*config), std::move(listeners));
   if (const Result<> locked = core->instance.directory.lock(*runtime::make_system_random()); !locked) {
@@ -250,7 +250,8 @@ Result<> KafkaStreams::query_key(std::string_view store, const detail::StoreSign
 
 Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std::type_info& type,
                                               const void* key) const {
-  const detail::TopologyPlan& plan = *core_->instance.plan;
+  const auto ownership = core_->instance.ownership();
+  const detail::TopologyPlan& plan = *ownership->plan;
   const auto subtopology = detail::subtopology_of(plan, store);
   if (!subtopology) return subtopology.error();
   const std::optional<HostInfo>& self = core_->instance.config.server;
@@ -260,7 +261,6 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
   if (*key_type.id != type)
     return Error{ErrorCode::kInvalidRequest, fmt::format("Store {} has another key type", store)};
 
-  const auto ownership = core_->instance.ownership();
   TopicPartition input;
   std::int32_t count = 0;
   for (const std::string& topic : detail::input_topics_of(**subtopology)) {
@@ -284,10 +284,10 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
 }
 
 Result<std::vector<HostInfo>> KafkaStreams::hosts_for_store(std::string_view store) const {
-  const auto subtopology = detail::subtopology_of(*core_->instance.plan, store);
+  const auto ownership = core_->instance.ownership();
+  const auto subtopology = detail::subtopology_of(*ownership->plan, store);
   if (!subtopology) return subtopology.error();
   const std::vector<std::string> topics = detail::input_topics_of(**subtopology);
-  const auto ownership = core_->instance.ownership();
   std::set<HostInfo> hosts;
   for (const auto& [partition, host] : ownership->active) {
     if ((*subtopology)->is_global || std::ranges::count(topics, partition.topic) > 0) hosts.insert(host);

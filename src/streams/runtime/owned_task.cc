@@ -22,7 +22,7 @@ Result<> OwnedTask::open(Instance& instance) {
   }
   state = instance.directory.acquire(id.to_string(), known.fingerprint);
   if (!state) return {};
-  auto opened = Task::open(instance.plan, id, std::span(&id.subtopology, 1), instance.config.task,
+  auto opened = Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
                            {state.get(), instance.global_backend, nullptr, &instance.budget});
   if (!opened) return opened.error();
   task = std::move(*opened);

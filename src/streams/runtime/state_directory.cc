@@ -1,6 +1,7 @@
 #include "runtime/state_directory.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include <base/log.h>
@@ -53,6 +54,19 @@ bool StateDirectory::take_change(const std::string& task, const std::string& fin
   if (entry.is_in_use || entry.fingerprint.empty() || entry.fingerprint == fingerprint) return false;
   entry.fingerprint.clear();
   return true;
+}
+
+std::set<TaskId> StateDirectory::stored_tasks() {
+  const auto hold = monitor_.enter();
+  std::set<TaskId> tasks;
+  for (const auto& [name, entry] : entries_) {
+    TaskId id;
+    const char* end = name.data() + name.size();
+    const char* separator = std::from_chars(name.data(), end, id.subtopology).ptr;
+    if (separator != end) std::from_chars(separator + 1, end, id.partition);
+    if (id.to_string() == name) tasks.insert(id);
+  }
+  return tasks;
 }
 
 std::unique_ptr<LocalState> StateDirectory::acquire(const std::string& task, const std::string& fingerprint) {

@@ -4,8 +4,10 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
+#include <dohle/streams/processor.h>
 #include <runtime/file_system.h>
 #include <runtime/live/monitor.h>
 #include <runtime/random.h>
@@ -31,6 +33,8 @@ class StateDirectory {
 
   // Whether this instance has used the task's state with another fingerprint. True only once for each change.
   [[nodiscard]] bool take_change(const std::string& task, const std::string& fingerprint);
+  // The tasks whose state it has.
+  [[nodiscard]] std::set<TaskId> stored_tasks();
   // Null while another thread has it. `task` is a task id, or "global".
   [[nodiscard]] std::unique_ptr<LocalState> acquire(const std::string& task, const std::string& fingerprint);
   Result<> release(const std::string& task, std::unique_ptr<LocalState> state, Release how);

@@ -45,6 +45,7 @@ StreamThread::StreamThread(runtime::Shard& shard, runtime::Shard& background, In
       consumer_(consumer_cluster_, input_config(config_.consumer.own)),
       member_(shard, background, instance, index, [this] { consumer_.wakeup(); }),
       changelogs_(shard, instance, index, [this] { consumer_.wakeup(); }),
+      plan_(instance.plan),
       committed_at_ms_(now_ms()),
       checkpoint_at_ms_(now_ms()) {
   output_context_.may_send = [this] { return member_.has_lease(); };
@@ -139,6 +140,13 @@ bool StreamThread::find_recreated_inputs() {
   }
   for (const std::string& topic : topics) consumer_cluster_.forget_topic(topic);  // it may be the older of the two
   return !topics.empty();
+}
+
+// A topic that a pattern no longer matches. No offset can be committed for it.
+bool StreamThread::has_deleted_input() const {
+  const std::optional<Assignment>& target = member_.target();
+  return target && target->plan != plan_ &&
+         std::ranges::any_of(inputs_, [&](const auto& input) { return !target->plan->reads(input.first.topic); });
 }
 
 // Queries and the network share the shard, so a task gets a slice of records that takes a few milliseconds.
@@ -271,6 +279,8 @@ runtime::Task<void> StreamThread::recover(Error error) {
       tasks_, [](const auto& entry) { return entry.second->state && entry.second->state->is_corrupt(); });
   const bool is_truncated = error.code == ErrorCode::kOffsetOutOfRange && !error.is_fatal;  // a changelog
   bool is_retried = is_corrupt || is_truncated || is_recoverable(error);
+  // The next attempt finds the record before it is sent, when its input is known and a handler can skip it.
+  if (error.code == ErrorCode::kMessageTooLarge && output_) is_retried = co_await output_->learn_size_limits(admin_);
   if (!failing_since_ms_ || now_ms() - failed_at_ms_ > config_.task_timeout_ms) failing_since_ms_ = now_ms();
   if (is_retried && now_ms() - *failing_since_ms_ > config_.task_timeout_ms) {
     error.message = fmt::format("No commit has succeeded within task.timeout.ms: {}", error.message);

@@ -37,6 +37,7 @@ class StreamThread {
   runtime::Task<Result<>> step();
   runtime::Task<Result<>> poll();
   [[nodiscard]] bool find_recreated_inputs();
+  [[nodiscard]] bool has_deleted_input() const;
   [[nodiscard]] bool may_process() const { return !instance_.is_paused && member_.has_lease(); }
   [[nodiscard]] Result<> process();
   [[nodiscard]] Result<> process_slice(Task& task, std::int64_t wall_ms, std::int64_t deadline_ms);
@@ -79,7 +80,8 @@ class StreamThread {
   OutputContext output_context_;
   std::shared_ptr<ThreadOutput> output_;
   std::map<TaskId, std::shared_ptr<OwnedTask>> tasks_;
-  std::optional<Assignment> assignment_;  // what `tasks_` holds
+  std::optional<Assignment> assignment_;      // what `tasks_` holds
+  std::shared_ptr<const TopologyPlan> plan_;  // that they run
   std::map<Partition, std::pair<OwnedTask*, std::size_t>> inputs_;
   TopicIds first_input_ids_;
   std::map<Partition, std::int64_t> purgeable_;

@@ -8,6 +8,7 @@
 #include <base/log.h>
 
 #include "runtime/stream_thread.h"
+#include "runtime/topology_upgrade.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -19,11 +20,13 @@ runtime::Task<Result<>> StreamThread::reconcile() {
     co_return Result<>();
   }
   const Assignment target = *member_.target();
+  if (const Result<> fits = co_await check_upgrade(admin_, instance_, *target.plan); !fits) co_return fits;
   const bool restarts = std::exchange(must_restart_tasks_, false);
   assignment_.reset();
   publish_state();
   const auto is_revoked = [&](const auto& entry) {
     const OwnedTask& owned = *entry.second;
+    if (target.plan != plan_) return true;
     return owned.is_active ? restarts || !target.active.contains(owned.id) : !target.standby.contains(owned.id);
   };
   if (std::ranges::any_of(tasks_, is_revoked)) {
@@ -35,6 +38,7 @@ runtime::Task<Result<>> StreamThread::reconcile() {
     }
     std::erase_if(tasks_, is_revoked);
   }
+  plan_ = target.plan;
   // Before any offset is read, since it ends the transaction that this thread may have left open.
   if (!output_) {
     output_ = std::make_shared<ThreadOutput>(shard_, instance_, index_, output_context_);
@@ -60,7 +64,7 @@ runtime::Task<void> StreamThread::look_up(std::shared_ptr<OwnedTask> owned) {
   client::Backoff backoff(config_.admin.retry_backoff_ms, config_.admin.retry_backoff_max_ms, shard_.random());
   for (int attempt = 1; owned->phase == Phase::kLookingUp && !admin_cluster_.closed(); ++attempt) {
     Result<TaskOffsets> found =
-        co_await look_up_offsets(admin_, instance_, owned->id, owned->is_active, first_input_ids_);
+        co_await look_up_offsets(admin_, instance_, plan_, owned->id, owned->is_active, first_input_ids_);
     if (found || !is_recoverable(found.error())) {
       owned->offsets = std::move(found);
       consumer_.wakeup();
@@ -93,6 +97,8 @@ Result<> StreamThread::start(OwnedTask& owned) {
   for (const Changelog& changelog : owned.changelogs) output_->changelogs().forget(changelog.partition);
   owned.task->set_collector(output_.get());
   owned.task->set_caught_up_ms(kNoTimeMs);
+  owned.task->set_store_summaries(
+      summarize_stores(*plan_, plan_->subtopologies[owned.id.subtopology], offsets.changelog_ids));
   owned.phase = Phase::kRunning;
   // After a failure, "latest" would be a later offset.
   owned.must_commit = offsets.has_reset;

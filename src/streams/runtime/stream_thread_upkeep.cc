@@ -26,8 +26,8 @@ runtime::Task<void> StreamThread::watch() {
     if (now_ms() - std::exchange(ticked_at_ms, now_ms()) > config_.producer.own.transaction_timeout_ms / 4) {
       slow_until_ms_ = add_ms(now_ms(), config_.consumer.own.max_poll_interval_ms);
     }
-    // The main loop may be waiting for records that will never be sent.
-    if (const auto output = output_; output && member_.is_lost()) co_await output->close(0);
+    // The main loop may be waiting for records that will never be sent, or offsets that will never be accepted.
+    if (const auto output = output_; output && (member_.is_lost() || has_deleted_input())) co_await output->close(0);
     tick = (tick + 1) % kTicksPerReport;
     if (tick == 0 && !closing_since_ms) publish_metrics();
     if (!closing_since_ms) has_work = !inputs_.empty();
@@ -94,17 +94,17 @@ runtime::Task<void> StreamThread::follow_commits() {
 runtime::Task<void> StreamThread::follow_input_ends(std::int32_t subtopology) {
   constexpr std::chrono::milliseconds kInterval(500);
   const auto pass = gate_.enter();
-  const std::vector<Upstream> upstream = upstream_of(*instance_.plan, subtopology);
   const auto is_followed = [subtopology](const auto& entry) {
     return entry.first.subtopology == subtopology && entry.second->phase == Phase::kRunning;
   };
   while (co_await runtime::sleep_for(kInterval, &stop_)) {
     if (std::ranges::none_of(tasks_, is_followed)) continue;
     const std::int64_t requested_ms = shard_.clock().wall_ms();
-    const Result<std::int64_t> held_ms = co_await await_upstream(admin_, instance_, upstream, stop_);
+    const std::shared_ptr<const TopologyPlan> plan = plan_;
+    const Result<std::int64_t> held_ms = co_await await_upstream(admin_, instance_, *plan, subtopology, stop_);
     if (!held_ms) continue;
-    const auto ends = co_await input_ends(admin_, instance_, subtopology);
-    if (!ends) continue;
+    const auto ends = co_await input_ends(admin_, instance_, *plan, subtopology);
+    if (!ends || plan != plan_) continue;
     const client::Offsets positions = consumer_.positions();
     const auto is_read = [&](const Partition& input) {
       return !ends->contains(input) || (positions.contains(input) && positions.at(input).offset >= ends->at(input));

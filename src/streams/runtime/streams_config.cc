@@ -117,10 +117,11 @@ bool has_effect(std::string_view name) {
          name.starts_with("compression.");
 }
 
-void warn_about_ignored(const std::string& name) {
+void warn_about_ignored(const std::string& name, bool is_classic) {
   if (has_effect(name)) return;
   if (name == "num.standby.replicas" || name.ends_with("session.timeout.ms") ||
       name.ends_with("heartbeat.interval.ms")) {
+    if (is_classic) return;
     log::warn("streams", "The setting {} has no effect; set the group's streams.{} on the broker", name,
               name.substr(name.contains("consumer.") ? name.find("consumer.") + std::size("consumer") : 0));
   } else {
@@ -130,21 +131,28 @@ void warn_about_ignored(const std::string& name) {
 
 }  // namespace
 
-Result<StreamsConfig> StreamsConfig::parse(const Settings& settings) {
+Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_patterns) {
   StreamsConfig config;
   Result<TaskConfig> task = TaskConfig::parse(settings);
   if (!task) return task.error();
   config.task = std::move(*task);
 
   std::string guarantee = "at_least_once";
-  std::string protocol = "streams";
+  std::string protocol = has_patterns ? "classic" : "streams";
   std::string server;
   const ConfigKeys keys{
       choice_key("processing.guarantee", guarantee, {"at_least_once", "exactly_once_v2"}, "Delivery semantics."),
-      choice_key("group.protocol", protocol, {"streams"}, "The rebalance protocol."),
+      choice_key("group.protocol", protocol, {"streams", "classic"}, "The rebalance protocol."),
       config_key("application.server", server, "The host:port of this instance, for interactive queries.")};
   if (const Result<> read = read_settings(settings, keys); !read) return read.error();
   config.is_exactly_once = guarantee == "exactly_once_v2";
+  config.is_classic = protocol == "classic";
+  if (has_patterns && !config.is_classic) {
+    return invalid_config("A topic pattern needs group.protocol=classic, since streams groups have no patterns");
+  }
+  const ConfigKey standbys =
+      config_key("num.standby.replicas", config.standby_replicas, 0, INT16_MAX, "Copies of state.");
+  if (const Result<> read = read_settings(settings, {standbys}); !read) return read.error();
   if (config.is_exactly_once) config.commit_interval_ms = 100;
   if (const Result<> read = read_settings(settings, instance_keys(config)); !read) return read.error();
   if (config.replication_factor == 0) return invalid_config("replication.factor must be -1, or from 1 to 32767");
@@ -159,7 +167,7 @@ Result<StreamsConfig> StreamsConfig::parse(const Settings& settings) {
   constexpr std::string_view kTagPrefix = "client.tag.";
   for (const auto& [name, value] : settings) {
     if (name.starts_with(kTagPrefix)) config.tags[name.substr(kTagPrefix.size())] = trimmed(value);
-    warn_about_ignored(name);
+    warn_about_ignored(name, config.is_classic);
   }
   return config;
 }

@@ -23,8 +23,10 @@ struct ClientSettings {
 struct StreamsConfig {
   TaskConfig task;
   bool is_exactly_once = false;
+  bool is_classic = false;        // group.protocol
   bool fences_changelogs = true;  // with at_least_once
   std::int64_t threads = 1;
+  std::int64_t standby_replicas = 0;  // in a classic group
   std::int64_t commit_interval_ms = 30'000;
   std::int64_t poll_ms = 100;
   std::int64_t task_timeout_ms = 300'000;
@@ -45,8 +47,8 @@ struct StreamsConfig {
   ClientSettings<client::ConsumerConfig> global_consumer;
   ClientSettings<client::ProducerConfig> producer;
 
-  // Logs a warning for each setting that has no effect.
-  [[nodiscard]] static Result<StreamsConfig> parse(const Settings& settings);
+  // Logs a warning for each setting that has no effect. Topic patterns need a classic group.
+  [[nodiscard]] static Result<StreamsConfig> parse(const Settings& settings, bool has_patterns = false);
 };
 
 }  // namespace dohle::v1::streams::detail

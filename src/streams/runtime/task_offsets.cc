@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -13,12 +14,12 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Instance& instance, Partition partition,
-                                                 OffsetRange range) {
+runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Instance& instance,
+                                                 const TopologyPlan& plan, Partition partition, OffsetRange range) {
   const client::ConsumerConfig& consumer = instance.config.consumer.own;
   client::OffsetReset policy = consumer.auto_offset_reset;
-  if (instance.plan->offset_resets.contains(partition.topic)) {
-    const AutoOffsetReset own = instance.plan->offset_resets.at(partition.topic);
+  if (plan.offset_resets.contains(partition.topic)) {
+    const AutoOffsetReset own = plan.offset_resets.at(partition.topic);
     policy = own == AutoOffsetReset::kEarliest ? client::OffsetReset::kEarliest
              : own == AutoOffsetReset::kLatest ? client::OffsetReset::kLatest
                                                : client::OffsetReset::kNone;
@@ -52,7 +53,7 @@ bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, dohl
 
 runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TopicIds& first_ids,
                                        TaskOffsets& out) {
-  const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
+  const Subtopology& subtopology = out.plan->subtopologies[id.subtopology];
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
     if (admin.cluster().metadata().partition(topic, id.partition))
@@ -85,7 +86,7 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
     // Whatever the policy, no record of a repartition topic may be skipped.
     Result<std::int64_t> start = range.start;
     if (std::ranges::count(subtopology.source_topics, partition.topic) > 0) {
-      start = co_await reset_offset(admin, instance, partition, range);
+      start = co_await reset_offset(admin, instance, *out.plan, partition, range);
     }
     if (!start) co_return start.error();
     if (offset.offset >= 0) {
@@ -104,6 +105,24 @@ std::string fingerprint_of(const StoreDefinition& store) {
   if (store.type != StoreType::kPersistent) return {};
   return fmt::format("{} {} {} {} {} {};", store.name, static_cast<int>(store.kind), store.retention_ms,
                      store.retain_duplicates, store.time_index, store.logging);
+}
+
+runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(client::Cluster& cluster,
+                                                                      std::optional<std::vector<std::string>> names) {
+  std::vector<client::TopicInfo> topics;
+  if (names && names->empty()) co_return topics;
+  const std::set<std::string> wanted = names ? std::set(names->begin(), names->end()) : std::set<std::string>();
+  if (names) names->assign(wanted.begin(), wanted.end());
+  if (const auto fresh = co_await cluster.refresh_metadata(names); !fresh) co_return to_error(fresh.error());
+  for (const auto& [name, topic] : cluster.metadata().topics) {
+    if ((names && !wanted.contains(name)) || topic.error == protocol::ErrorCode::kUnknownTopicOrPartition) continue;
+    if (topic.error != protocol::ErrorCode::kNone) {
+      co_return Error{static_cast<ErrorCode>(topic.error),
+                      fmt::format("Topic {}: {}", name, protocol::message(topic.error))};
+    }
+    topics.push_back(topic);
+  }
+  co_return topics;
 }
 
 runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics) {
@@ -146,9 +165,10 @@ runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const
   co_return found->second->offset;
 }
 
-runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance, TaskId id,
-                                                   bool is_active, TopicIds& first_ids) {
-  const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
+runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
+                                                   std::shared_ptr<const TopologyPlan> plan, TaskId id, bool is_active,
+                                                   TopicIds& first_ids) {
+  const Subtopology& subtopology = plan->subtopologies[id.subtopology];
   std::vector<std::string> topics = input_topics_of(subtopology);
   std::vector<Partition> changelogs;
   for (const InternalTopic& topic : subtopology.changelog_topics) {
@@ -157,6 +177,7 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   }
   if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
   TaskOffsets offsets;
+  offsets.plan = plan;
   for (const std::string& name : subtopology.stores) {
     offsets.fingerprint += fingerprint_of(instance.plan->graph.stores().at(name));
   }

@@ -3,17 +3,18 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <client/admin.h>
 
+#include "core/store_summary.h"
 #include "runtime/client_types.h"
 #include "runtime/instance.h"
 
 namespace dohle::v1::streams::detail {
-
-using TopicIds = std::map<std::string, dohle::Uuid>;
 
 struct OffsetRange {
   std::int64_t start = 0;
@@ -22,6 +23,7 @@ struct OffsetRange {
 };
 
 struct TaskOffsets {
+  std::shared_ptr<const TopologyPlan> plan;     // that they were looked up for
   std::string fingerprint;                      // of the stores and their topics
   std::map<Partition, OffsetRange> changelogs;  // a source topic ends at the committed offset
   TopicIds changelog_ids;
@@ -35,6 +37,9 @@ struct TaskOffsets {
 // Changes when rows that were written for `store` can no longer be read.
 [[nodiscard]] std::string fingerprint_of(const StoreDefinition& store);
 
+// Fresh metadata of these topics, or of all that the client may see. Those that do not exist are left out.
+[[nodiscard]] runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(
+    client::Cluster& cluster, std::optional<std::vector<std::string>> names);
 // With fresh metadata. Fails if one of the topics does not exist.
 [[nodiscard]] runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics);
 [[nodiscard]] runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Admin& admin,
@@ -47,6 +52,7 @@ struct TaskOffsets {
 // One attempt. A standby has no inputs. `first_ids` collects the id that each input had when it was first seen; an
 // input that has been re-created since then starts at its beginning, whatever the reset policy.
 [[nodiscard]] runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
-                                                                 TaskId id, bool is_active, TopicIds& first_ids);
+                                                                 std::shared_ptr<const TopologyPlan> plan, TaskId id,
+                                                                 bool is_active, TopicIds& first_ids);
 
 }  // namespace dohle::v1::streams::detail

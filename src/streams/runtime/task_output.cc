@@ -4,8 +4,10 @@
 #include <optional>
 #include <utility>
 
+#include <base/varint.h>
 #include <client/partitioner.h>
 #include <fmt/format.h>
+#include <records/builder.h>
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -14,16 +16,27 @@ std::optional<dohle::Bytes> to_optional(Bytes bytes) {
   return bytes.is_null() ? std::nullopt : std::optional(as_bytes(bytes.text()));
 }
 
+// The exact size of an uncompressed batch that holds only `record`.
+std::size_t single_batch_bytes(const OutputRecord& record) {
+  const auto with_length = [](std::size_t size) { return size + varlong_size(static_cast<std::int64_t>(size)); };
+  constexpr std::size_t kAttributesAndDeltas = 3;
+  std::size_t bytes = kAttributesAndDeltas + with_length(record.key.size()) + with_length(record.value.size()) +
+                      varlong_size(std::ssize(record.headers));
+  for (const Header& header : record.headers)
+    bytes += with_length(header.key.size()) + with_length(header.value.size());
+  return records::kBatchHeaderBytes + with_length(bytes);
+}
+
 }  // namespace
 
 TaskOutput::TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings,
-                       std::set<std::string>& partitioned_topics, std::function<bool()> may_send)
+                       OutputContext& context)
     : transactional_id_(settings.own.transactional_id),
       max_block_ms_(settings.own.max_block_ms),
-      partitioned_topics_(partitioned_topics),
+      context_(context),
       cluster_(shard, settings.client),
       producer_(cluster_, settings.own) {
-  producer_.set_send_condition(std::move(may_send));
+  producer_.set_send_condition(context.may_send);
 }
 
 runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
@@ -42,7 +55,7 @@ runtime::Task<Result<>> TaskOutput::open() {
   if (is_transactional()) {
     if (const auto ready = co_await producer_.init_transactions(); !ready) co_return to_error(ready.error());
   }
-  for (const std::string& topic : partitioned_topics_) {
+  for (const std::string& topic : context_.partitioned_topics) {
     const auto found = co_await cluster_.topic(topic, max_block_ms_, true);
     if (!found) co_return fail(topic, found.error());
     (void)known_partition_count(topic);
@@ -83,7 +96,7 @@ std::int32_t TaskOutput::known_partition_count(std::string_view topic) {
 // A task cannot wait. For a topic that is chosen per record, it starts again once open() has looked the topic up.
 Result<std::int32_t> TaskOutput::partition_count(std::string_view topic) {
   if (const std::int32_t count = known_partition_count(topic); count > 0) return count;
-  partitioned_topics_.emplace(topic);
+  context_.partitioned_topics.emplace(topic);
   return Error{ErrorCode::kUnknownTopicOrPartition, fmt::format("The partitions of topic {} are not known yet", topic)};
 }
 
@@ -101,9 +114,22 @@ client::ProducerRecord TaskOutput::to_producer_record(const OutputRecord& record
   return out;
 }
 
-bool TaskOutput::is_too_large(const OutputRecord& record) {
+std::optional<std::string> TaskOutput::size_problem(const OutputRecord& record) {
   const client::Answer<> checked = producer_.check(to_producer_record(record));
-  return !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge;
+  if (!checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge) return checked.error().message;
+  const auto limit = context_.size_limits.find(record.topic);
+  if (limit == context_.size_limits.end()) return std::nullopt;
+  const std::size_t bytes = single_batch_bytes(record);
+  if (bytes <= limit->second) return std::nullopt;
+  return fmt::format("The message is {} bytes, and the topic's max.message.bytes is {}", bytes, limit->second);
+}
+
+bool TaskOutput::is_too_large(const OutputRecord& record) { return size_problem(record).has_value(); }
+
+std::vector<std::string> TaskOutput::topics() const {
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : cluster_.metadata().topics) names.push_back(name);
+  return names;
 }
 
 // Nothing if the record has to wait.
@@ -151,10 +177,8 @@ void TaskOutput::keep(const OutputRecord& record) {
 Result<> TaskOutput::send(const OutputRecord& record) {
   if (error_) return *error_;
   // Before the producer sees it, which would fail the transaction.
-  if (const auto checked = producer_.check(to_producer_record(record));
-      !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge) {
-    return Error{ErrorCode::kMessageTooLarge,
-                 fmt::format("Cannot write to {}: {}", record.topic, checked.error().message)};
+  if (const auto problem = size_problem(record)) {
+    return Error{ErrorCode::kMessageTooLarge, fmt::format("Cannot write to {}: {}", record.topic, *problem)};
   }
   if (const auto begun = begin_transaction(); !begun) return fail(record.topic, begun.error());
   ++sent_records_;

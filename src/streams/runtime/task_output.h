@@ -19,12 +19,18 @@
 
 namespace dohle::v1::streams::detail {
 
+// What a thread keeps when it replaces its output.
+struct OutputContext {
+  std::set<std::string> partitioned_topics;  // whose partition counts have to be known before processing
+  std::function<bool()> may_send;            // whether the thread is known to own its tasks
+  std::optional<bool> has_transactions;      // whether the brokers let at_least_once use them
+  std::map<std::string, std::size_t, std::less<>> size_limits;  // max.message.bytes, once a broker has enforced one
+};
+
 class TaskOutput final : public RecordCollector {
  public:
-  // `partitioned_topics` outlives it: the topics whose partition counts have to be known before processing.
-  // No record is sent while `may_send` returns false.
-  TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings,
-             std::set<std::string>& partitioned_topics, std::function<bool()> may_send);
+  // `context` outlives it.
+  TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings, OutputContext& context);
 
   // Of the transactional id. After `timeout_ms` it fails with the last error.
   [[nodiscard]] runtime::Task<Result<>> find_coordinator(std::int64_t timeout_ms);
@@ -58,6 +64,8 @@ class TaskOutput final : public RecordCollector {
   // Fails if the producer knows one of the topics under another id, because it has been re-created.
   [[nodiscard]] Result<> check_topic_ids(const std::map<std::string, dohle::Uuid>& expected);
   void forget(const Partition& changelog) { acknowledged_[changelog] = 0; }
+  // Those that it has written to, or tried to.
+  [[nodiscard]] std::vector<std::string> topics() const;
   [[nodiscard]] std::int64_t sent_records() const { return sent_records_; }
 
  private:
@@ -69,6 +77,7 @@ class TaskOutput final : public RecordCollector {
   };
 
   [[nodiscard]] client::Answer<> begin_transaction();
+  [[nodiscard]] std::optional<std::string> size_problem(const OutputRecord& record);
   [[nodiscard]] client::ProducerRecord to_producer_record(const OutputRecord& record);
   [[nodiscard]] std::optional<client::Answer<>> try_send(const OutputRecord& record);
   [[nodiscard]] std::int32_t known_partition_count(std::string_view topic);
@@ -77,7 +86,7 @@ class TaskOutput final : public RecordCollector {
 
   const std::optional<std::string> transactional_id_;
   const std::int64_t max_block_ms_;
-  std::set<std::string>& partitioned_topics_;
+  OutputContext& context_;
   client::Cluster cluster_;
   client::Producer producer_;
   std::deque<Waiting> backlog_;

@@ -1,7 +1,9 @@
 #include "runtime/thread_output.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
+#include <vector>
 
 #include <base/log.h>
 #include <fmt/format.h>
@@ -44,7 +46,7 @@ std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, b
     own.max_in_flight_requests_per_connection =
         std::min(own.max_in_flight_requests_per_connection, kMaxIdempotentRequests);
   }
-  return std::make_shared<TaskOutput>(shard_, settings, context_.partitioned_topics, context_.may_send);
+  return std::make_shared<TaskOutput>(shard_, settings, context_);
 }
 
 runtime::Task<Result<>> ThreadOutput::open() {
@@ -123,6 +125,35 @@ runtime::Task<Result<>> ThreadOutput::flush() {
   if (const Result<> sent = co_await main_->flush(); !sent || !separate_) co_return sent;
   streaming_since_ms_.reset();
   co_return co_await separate_->flush();
+}
+
+runtime::Task<bool> ThreadOutput::learn_size_limits(client::Admin& admin) {
+  constexpr std::int8_t kTopicResource = 2;
+  constexpr std::string_view kLimit = "max.message.bytes";
+  // The limit applies after compression, so no size before it is known to be too large.
+  if (instance_.config.producer.own.compression.type != records::CompressionType::kNone) co_return false;
+  protocol::DescribeConfigsRequest request;
+  for (std::string& topic : main_->topics()) {
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kTopicResource;
+    resource.resource_name = Text(std::move(topic));
+    resource.configuration_keys = std::vector<Text>{Text(kLimit)};
+  }
+  const auto replies = co_await admin.describe_configs(std::move(request));
+  if (!replies) co_return false;
+  const auto known = context_.size_limits;
+  for (const auto& reply : *replies) {
+    for (const auto& topic : reply->results) {
+      for (const auto& config : topic.configs) {
+        if (config.name.get() != kLimit || !config.value) continue;
+        const std::string_view text = config.value->get();
+        std::size_t bytes = 0;
+        if (std::from_chars(text.begin(), text.end(), bytes).ec == std::errc())
+          context_.size_limits[topic.resource_name.str()] = bytes;
+      }
+    }
+  }
+  co_return context_.size_limits != known;
 }
 
 runtime::Task<Result<>> ThreadOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {

@@ -7,23 +7,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "runtime/task_output.h"
 
 namespace dohle::v1::streams::detail {
-
-// What a thread keeps when it replaces its output.
-struct OutputContext {
-  std::set<std::string> partitioned_topics;  // whose partition counts have to be known before processing
-  std::function<bool()> may_send;            // whether the thread is known to own its tasks
-  std::optional<bool> has_transactions;      // whether the brokers let at_least_once use them
-};
 
 class ThreadOutput final : public RecordCollector {
  public:
@@ -51,6 +41,10 @@ class ThreadOutput final : public RecordCollector {
   [[nodiscard]] runtime::Task<Result<>> flush_results();
   // The same for all records.
   [[nodiscard]] runtime::Task<Result<>> flush();
+
+  // After a broker has rejected a record for its size: looks up the limits of the topics, so that the next output can
+  // reject the record in send(). False if it has learned nothing.
+  [[nodiscard]] runtime::Task<bool> learn_size_limits(client::Admin& admin);
 
   // Whether offsets are committed by commit_transaction().
   [[nodiscard]] bool is_transactional() const { return changelogs().is_transactional(); }

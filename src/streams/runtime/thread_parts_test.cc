@@ -165,5 +165,16 @@ TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
   EXPECT_EQ(cluster_->partitions[1].values().size(), 1);
 }
 
+TEST(OutageLog, HasALineForTheStartEachMinuteAndTheEnd) {
+  OutageLog outages;
+  std::vector<std::string> lines;
+  for (std::int64_t now_ms = 0; now_ms <= 100'000; now_ms += 100) {
+    if (auto line = outages.note_attempt("b:9092", now_ms >= 90'000, now_ms)) lines.push_back(std::move(*line));
+  }
+  EXPECT_THAT(lines, ::testing::ElementsAre("Cannot connect to broker b:9092; retrying",
+                                            "Broker b:9092 has been unreachable for 60 s and 601 attempts; retrying",
+                                            "Connected to broker b:9092 after 90 s and 900 failed attempts"));
+}
+
 }  // namespace
 }  // namespace dohle::v1::streams::detail

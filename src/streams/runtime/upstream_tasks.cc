@@ -63,13 +63,14 @@ std::vector<Upstream> upstream_of(const TopologyPlan& plan, std::int32_t subtopo
 }
 
 runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admin& admin, const Instance& instance,
+                                                                    const TopologyPlan& plan,
                                                                     std::int32_t subtopology) {
-  const std::vector<std::string> topics = input_topics_of(instance.plan->subtopologies[subtopology]);
+  const std::vector<std::string> topics = input_topics_of(plan.subtopologies[subtopology]);
   if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
   std::map<client::IsolationLevel, std::map<Partition, std::int64_t>> requests;
   for (const std::string& topic : topics) {
     const bool is_own =
-        std::ranges::any_of(instance.plan->subtopologies, [&](const Subtopology& one) { return writes(one, topic); });
+        std::ranges::any_of(plan.subtopologies, [&](const Subtopology& one) { return writes(one, topic); });
     const auto isolation =
         is_own ? client::IsolationLevel::kReadUncommitted : instance.config.consumer.own.isolation_level;
     for (const client::PartitionInfo& partition : admin.cluster().metadata().topic(topic)->partitions) {
@@ -89,17 +90,20 @@ runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admi
 
 // Each level's ends are read after the level before it has committed, so they include its results.
 runtime::Task<Result<std::int64_t>> await_upstream(client::Admin& admin, const Instance& instance,
-                                                   std::vector<Upstream> upstream, runtime::StopSource& stop) {
+                                                   const TopologyPlan& plan, std::int32_t subtopology,
+                                                   runtime::StopSource& stop) {
   constexpr std::chrono::milliseconds kInterval(250);
   constexpr int kMaxAttempts = 1200;  // an end that was truncated away is never reached
   std::int64_t held_ms = kEndOfTimeMs;
+  const std::vector<Upstream> upstream = upstream_of(plan, subtopology);
   for (const Upstream& level : upstream) {
-    const auto ends = co_await input_ends(admin, instance, level.subtopology);
+    const auto ends = co_await input_ends(admin, instance, plan, level.subtopology);
     if (!ends) co_return ends.error();
+    if (ends->empty()) continue;  // a pattern without matches
     std::vector<Partition> partitions;
     for (const auto& [partition, end] : *ends) partitions.push_back(partition);
     for (int attempt = 1;; ++attempt) {
-      const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, partitions);
+      const auto committed = co_await admin.list_group_offsets(plan.application_id, partitions);
       if (!committed) co_return to_error(committed.error());
       if (const auto held = held_at_ends(*ends, *committed, admin.cluster().metadata())) {
         if (!level.is_in_cycle) held_ms = std::min(held_ms, *held);

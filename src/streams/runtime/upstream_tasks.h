@@ -26,12 +26,14 @@ struct Upstream {
 // The end offsets of all partitions that `subtopology` reads. Open transactions of the application count as unread.
 [[nodiscard]] runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admin& admin,
                                                                                   const Instance& instance,
+                                                                                  const TopologyPlan& plan,
                                                                                   std::int32_t subtopology);
 
-// Waits until all input that exists now has passed through `upstream`, and its results are committed. Returns the
-// oldest timestamp that still waits in a buffer there, or kEndOfTimeMs. Fails if that takes long, or `stop` is stopped.
+// Waits until all input that exists now has passed through the tasks upstream of `subtopology`, and its results are
+// committed. Returns the oldest timestamp that still waits in a buffer there, or kEndOfTimeMs. Fails if that takes
+// long, or `stop` is stopped.
 [[nodiscard]] runtime::Task<Result<std::int64_t>> await_upstream(client::Admin& admin, const Instance& instance,
-                                                                 std::vector<Upstream> upstream,
+                                                                 const TopologyPlan& plan, std::int32_t subtopology,
                                                                  runtime::StopSource& stop);
 
 }  // namespace dohle::v1::streams::detail

@@ -13,10 +13,12 @@ namespace {
 
 constexpr std::int8_t kExtensionFormat = 1;
 constexpr std::size_t kMaxDecodedBytes = CommitMetadata::kMaxBytes / 4 * 3;
+constexpr std::size_t kJavaBytes = 1 + 8 + 4;  // without named times
 
 std::string encode_extension(const CommitMetadata& metadata) {
   std::string bytes;
-  if (metadata.topic_id.is_zero() && metadata.held_time_ms == kEndOfTimeMs && metadata.operator_times_ms.empty()) {
+  if (metadata.topic_id.is_zero() && metadata.held_time_ms == kEndOfTimeMs && metadata.operator_times_ms.empty() &&
+      metadata.stores.empty()) {
     return bytes;
   }
   append_number(bytes, kExtensionFormat);
@@ -29,6 +31,17 @@ std::string encode_extension(const CommitMetadata& metadata) {
     append_number(bytes, key);
     append_number(bytes, time_ms);
   }
+  if (metadata.stores.empty()) return bytes;
+  const std::size_t without_stores = bytes.size();
+  append_number(bytes, static_cast<std::int16_t>(metadata.stores.size()));
+  for (const StoreSummary& store : metadata.stores) {
+    append_number(bytes, store.changelog);
+    append_number(bytes, store.sources);
+    for (const std::uint8_t number : {store.layout, store.key_type, store.value_type}) append_number(bytes, number);
+    append_number(bytes, store.window_size_ms);
+  }
+  // All or none, since a missing store would look like a new one.
+  if (kJavaBytes + bytes.size() > kMaxDecodedBytes) bytes.resize(without_stores);
   return bytes;
 }
 
@@ -41,12 +54,17 @@ void decode_extension(FieldReader& fields, CommitMetadata& out) {
     const auto key = fields.number<std::uint32_t>();
     out.operator_times_ms[key] = std::max<std::int64_t>(-1, fields.number<std::int64_t>());
   }
+  if (fields.rest().empty()) return;
+  for (auto count = fields.number<std::int16_t>(); count > 0; --count) {
+    out.stores.push_back({fields.number<std::uint32_t>(), fields.number<std::uint64_t>(), fields.number<std::uint8_t>(),
+                          fields.number<std::uint8_t>(), fields.number<std::uint8_t>(), fields.number<std::int64_t>()});
+  }
 }
 
 }  // namespace
 
 std::size_t CommitMetadata::max_operator_times() {
-  constexpr std::size_t kFixedBytes = (1 + 8 + 4) + (1 + 16 + 8 + 2);
+  constexpr std::size_t kFixedBytes = kJavaBytes + (1 + 16 + 8 + 2);
   return (kMaxDecodedBytes - kFixedBytes) / (sizeof(std::uint32_t) + sizeof(std::int64_t));
 }
 

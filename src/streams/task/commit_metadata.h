@@ -1,7 +1,8 @@
 // The metadata that is committed with an offset. It is Base64 of Java's format: a version byte, the partition time and,
 // if anything follows, the processors' named times. Java ignores the extension after them, and its commits drop it:
 //
-//   int8 1, the input's topic id, int64 held time, int16 count, and for each operator time an int32 key and an int64
+//   int8 1, the input's topic id, int64 held time, int16 count, and for each operator time an int32 key and an int64;
+//   then, if there are any, int16 count and the fields of each StoreSummary
 #pragma once
 
 #include <cstddef>
@@ -9,9 +10,12 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <base/uuid.h>
 #include <dohle/streams/record.h>
+
+#include "core/store_summary.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -23,8 +27,10 @@ struct CommitMetadata {
   dohle::Uuid topic_id = {};                 // that the offset belongs to; zero if unknown
   std::int64_t held_time_ms = kEndOfTimeMs;  // the oldest timestamp that waits in a buffer of the task
   std::map<std::uint32_t, std::int64_t> operator_times_ms = {};  // see OperatorTimes
+  std::vector<StoreSummary> stores = {};
 
-  // To fit kMaxBytes it omits Java's named times, of which the operator times have copies, and then operator times.
+  // To fit kMaxBytes it omits Java's named times, of which the operator times have copies, then the stores, and then
+  // operator times.
   [[nodiscard]] std::string encode() const;
   // How many operator times encode() can keep.
   [[nodiscard]] static std::size_t max_operator_times();

@@ -56,14 +56,7 @@ Result<std::unique_ptr<Task>> Task::open(std::shared_ptr<const TopologyPlan> pla
       for (const std::string& store : node.stores) {
         if (task->find_store(store) == nullptr) task->stores_.push_back(&task->open_store(store, *environment.backend));
       }
-      for (const std::string& topic : node.source.topics) {
-        Input& input = *task->inputs_.emplace_back(std::make_unique<Input>());
-        input.topic = task->context_.intern(task->input_topics_.emplace_back(task->plan_->full_name(topic)));
-        input.source = index;
-        if (!node.is_global && !graph.repartition_topics().contains(topic)) {
-          input.default_timestamp = config.default_timestamp;
-        }
-      }
+      for (const std::string& topic : node.source.topics) task->add_input(index, topic);
     }
     for (const auto& [name, store] : graph.stores()) {
       if (!graph.is_global_store(name) || environment.global_backend == nullptr || task->find_store(name)) continue;
@@ -73,6 +66,17 @@ Result<std::unique_ptr<Task>> Task::open(std::shared_ptr<const TopologyPlan> pla
   });
   if (!opened) return opened.error();
   return task;
+}
+
+std::size_t Task::add_input(std::size_t source, const std::string& topic) {
+  Input& input = *inputs_.emplace_back(std::make_unique<Input>());
+  input.topic = context_.intern(input_topics_.emplace_back(plan_->full_name(topic)));
+  input.source = source;
+  if (!plan_->graph.nodes()[source].is_global && !plan_->graph.repartition_topics().contains(topic)) {
+    input.default_timestamp = context_.config.default_timestamp;
+  }
+  if (!nodes_.empty()) input.node = nodes_[std::ranges::find(node_indexes_, source) - node_indexes_.begin()].get();
+  return inputs_.size() - 1;
 }
 
 StateStore& Task::open_store(const std::string& name, StateBackend& backend) {
@@ -406,8 +410,12 @@ Offsets Task::committable_offsets() const {
       next = {head.offset, head.leader_epoch};
     }
     if (next.offset < 0) continue;
-    const CommitMetadata metadata{input->partition_time_ms, context_.processor_times_ms, input->topic_id, held_time_ms_,
-                                  context_.operator_times.values()};
+    const CommitMetadata metadata{input->partition_time_ms,
+                                  context_.processor_times_ms,
+                                  input->topic_id,
+                                  held_time_ms_,
+                                  context_.operator_times.values(),
+                                  store_summaries_};
     next.metadata = metadata.encode();
     offsets.emplace(TopicPartition{*input->topic, id().partition}, std::move(next));
   }

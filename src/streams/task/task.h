@@ -8,10 +8,12 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <base/uuid.h>
 
+#include "core/store_summary.h"
 #include "core/task_context.h"
 #include "core/topology_plan.h"
 #include "task/task_node.h"
@@ -43,6 +45,8 @@ class Task {
   [[nodiscard]] StateStore* find_store(std::string_view name) const;
   // The full names of the source topics. An `input` below is an index into them.
   [[nodiscard]] const std::vector<std::string>& input_topics() const { return input_topics_; }
+  // Adds an input for a topic that matches the pattern of the node `source`, and returns its index.
+  std::size_t add_input(std::size_t source, const std::string& topic);
   void set_collector(RecordCollector* collector) { context_.collector = collector; }
 
   // Applies changelog records. Only before start().
@@ -62,8 +66,9 @@ class Task {
     caught_up_ms_ = time_ms;
     held_upstream_ms_ = held_time_ms;
   }
-  // Is committed with the input's offsets.
+  // Both are committed with the offsets.
   void set_topic_id(std::size_t input, dohle::Uuid id) { inputs_[input]->topic_id = id; }
+  void set_store_summaries(std::vector<StoreSummary> stores) { store_summaries_ = std::move(stores); }
   [[nodiscard]] std::size_t buffered_records(std::size_t input) const { return inputs_[input]->buffered; }
 
   // Processes up to `max_records`, each followed by due stream-time punctuation, and returns how many. Stops early
@@ -135,6 +140,7 @@ class Task {
   TaskContext context_;
   TaskResources resources_;
   std::vector<StateStore*> stores_;
+  std::vector<StoreSummary> store_summaries_;
   std::vector<std::size_t> node_indexes_;
   std::vector<std::unique_ptr<TaskNode>> nodes_;
   std::size_t attached_nodes_ = 0;

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -63,6 +64,9 @@ class TestDriverCore final : public RecordCollector {
     if (Result<> opened = open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}, task_); !opened) {
       return opened;
     }
+    for (const std::string& topic : std::exchange(matched_topics_, {})) {
+      if (Result<> matched = match_patterns(topic); !matched) return matched;
+    }
     for (StateStore* store : task_->stores()) {
       std::int64_t offset = 0;
       for (const TestBytes& bytes : changelogs_[store->changelog_topic()]) {
@@ -85,6 +89,7 @@ class TestDriverCore final : public RecordCollector {
 
   Result<> pipe(const std::string& topic, const TestBytes& bytes) {
     if (!has_task()) return no_task();
+    if (Result<> matched = match_patterns(topic); !matched) return matched;
     if (!enqueue(*task_, topic, bytes) && !enqueue(*global_task_, topic, bytes)) {
       return Error{ErrorCode::kUnknownTopicOrPartition, "The topology does not read topic " + topic};
     }
@@ -136,6 +141,16 @@ class TestDriverCore final : public RecordCollector {
     return {};
   }
 
+  // A topic exists from its first record on.
+  Result<> match_patterns(const std::string& topic) {
+    if (!plan_->graph.has_patterns() || std::ranges::count(task_->input_topics(), topic) > 0) return {};
+    const auto source = plan_->pattern_source_of(topic);
+    if (!source) return source.error();
+    if (*source) task_->set_position(task_->add_input(**source, topic), -1, 0);
+    matched_topics_.insert(topic);
+    return {};
+  }
+
   bool enqueue(Task& task, const std::string& topic, const TestBytes& bytes) {
     const auto input = std::ranges::find(task.input_topics(), topic);
     if (input == task.input_topics().end()) return false;
@@ -157,6 +172,7 @@ class TestDriverCore final : public RecordCollector {
   Result<> drain() {
     while (true) {
       for (const auto& [topic, bytes] : std::exchange(in_flight_, {})) {
+        if (Result<> matched = match_patterns(topic); !matched) return matched;
         if (!enqueue(*task_, topic, bytes)) enqueue(*global_task_, topic, bytes);
       }
       Result<std::size_t> processed = global_task_->process(now_ms_, 1);
@@ -178,6 +194,7 @@ class TestDriverCore final : public RecordCollector {
   std::map<std::string, std::vector<TestBytes>> changelogs_;
   std::vector<std::pair<std::string, TestBytes>> in_flight_;
   std::map<std::string, std::int64_t> end_offsets_;
+  std::set<std::string> matched_topics_;
   std::unique_ptr<StateBackend> global_backend_ = make_memory_backend(budget_);
   std::unique_ptr<StateBackend> backend_;
   std::unique_ptr<Task> global_task_;

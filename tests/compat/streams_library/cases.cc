@@ -521,7 +521,7 @@ void reports_errors() {
       .join(uneven.table<string, string>("single"), [](const string& left, const string&) { return left; })
       .to("sales");
   REQUIRE(fails_with(start(uneven, "uneven", "a"), "partitions"));
-  REQUIRE(fails_with(start(counter("single"), "paused", "a"), "another topology"));
+  REQUIRE(fails_with(start(counter("single"), "paused", "a"), "paused-counts-changelog"));
 
   send("single", "k", "not a number");
   StreamsBuilder numbers;

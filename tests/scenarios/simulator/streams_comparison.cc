@@ -52,7 +52,7 @@ class StreamsComparison final : public ClientProgram {
 
   runtime::Task<void> body(client::Cluster& cluster) override {
     admin_.emplace(cluster);
-    workload_ = draw_streams_workload(arguments().text("kind", "exact"), random(), wall_ms());
+    workload_ = draw_streams_workload(arguments().choose(random(), "kind", "exact"), random(), wall_ms());
     note("streams_case", sim::Json().field("text", workload_->description).field("compare", workload_->comparison));
     applications_.push_back(make_application("reference", 1));
     applications_.push_back(make_application("disturbed", arguments().draw_int(random(), "instances", "2..3")));
@@ -93,6 +93,12 @@ class StreamsComparison final : public ClientProgram {
                      {"transaction.timeout.ms", "3000"},
                      {"request.timeout.ms", "4000"},
                      {"socket.connection.setup.timeout.ms", "2000"}});
+    if (arguments().text("protocol", "streams") == "classic") {
+      settings.insert({{"group.protocol", "classic"},
+                       {"session.timeout.ms", "3000"},
+                       {"heartbeat.interval.ms", "500"},
+                       {"num.standby.replicas", std::to_string(random().below(2))}});
+    }
     const v1::streams::Topology topology = workload_->topology(id + "-");
     const auto plan = *v1::streams::detail::plan_topology(topology, settings);
     Application application{.id = id, .sources = {}, .inputs = {}, .outputs = {}, .instances = {}};
