@@ -12,6 +12,8 @@
 #include <gtest/gtest.h>
 #include <protocol/messages/find_coordinator_request.h>
 #include <protocol/messages/find_coordinator_response.h>
+#include <protocol/messages/streams_group_heartbeat_request.h>
+#include <protocol/messages/streams_group_heartbeat_response.h>
 
 #include "runtime/background_member.h"
 #include "runtime/thread_output.h"
