@@ -2,7 +2,7 @@
 # internals and needs no RocksDB. Only the log is shared, so that set_log() applies to both.
 set(DOHLE_STREAMS_LIBRARY ${CMAKE_BINARY_DIR}/libdohle_streams.a)
 set(streams_object ${CMAKE_BINARY_DIR}/dohle_streams_library.o)
-add_library(dohle_streams_log OBJECT ${PROJECT_SOURCE_DIR}/packaging/library/streams/log.cc)
+add_library(dohle_streams_log OBJECT ${PROJECT_SOURCE_DIR}/packaging/library/streams/log.cc ${PROJECT_SOURCE_DIR}/packaging/library/streams/hash_table.cc)
 target_include_directories(dohle_streams_log PRIVATE ${PROJECT_SOURCE_DIR}/packaging/library)
 target_link_libraries(dohle_streams_log PRIVATE dohle_base)
 find_library(DOHLE_PCRE2_ARCHIVE libpcre2-32.a REQUIRED)  # for topic patterns
