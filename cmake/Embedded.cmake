@@ -23,4 +23,5 @@ add_custom_target(dohle_streams_library
 add_dependencies(dohle_streams_library dohle_library)
 add_library(dohle::streams STATIC IMPORTED GLOBAL)
 add_dependencies(dohle::streams dohle_streams_library)
-set_target_properties(dohle::streams PROPERTIES IMPORTED_LOCATION ${DOHLE_STREAMS_LIBRARY} INTERFACE_LINK_LIBRARIES "dohle;rocksdb")
+set_target_properties(dohle::streams PROPERTIES IMPORTED_LOCATION ${DOHLE_STREAMS_LIBRARY} INTERFACE_LINK_LIBRARIES "dohle;rocksdb"
+                      INTERFACE_LINK_OPTIONS "LINKER:--exclude-libs=libdohle_streams.a")

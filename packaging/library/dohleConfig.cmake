@@ -18,6 +18,7 @@ if("streams" IN_LIST dohle_FIND_COMPONENTS AND NOT TARGET dohle::streams)
     add_library(dohle::streams STATIC IMPORTED)
     set_target_properties(dohle::streams PROPERTIES
       IMPORTED_LOCATION "${dohle_prefix}/lib/libdohle_streams.a"
+      INTERFACE_LINK_OPTIONS "LINKER:--exclude-libs=libdohle_streams.a"
       INTERFACE_LINK_LIBRARIES "dohle::dohle;${DOHLE_ROCKSDB}")
   endif()
 endif()
