@@ -107,7 +107,7 @@ void keeps_offsets_and_state(const string& topic) {
 }
 
 void names_a_store_that_it_cannot_keep(const string& topic) {
-  const string generated = "KSTREAM-AGGREGATE-STATE-STORE-0000000002";
+  const string generated = "KSTREAM-AGGREGATE-STATE-STORE-0000000003";
   const dohle::Settings settings = {{"group.instance.id", "pod"}};
   create(topic);
   create(topic + "2");
