@@ -12,6 +12,8 @@
 #include <gtest/gtest.h>
 #include <protocol/messages/find_coordinator_request.h>
 #include <protocol/messages/find_coordinator_response.h>
+#include <protocol/messages/streams_group_heartbeat_request.h>
+#include <protocol/messages/streams_group_heartbeat_response.h>
 
 #include "runtime/background_member.h"
 #include "runtime/thread_output.h"
@@ -163,6 +165,17 @@ TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
   process_record();
   EXPECT_FALSE(thread_.run(0, [this] { return output_->flush(); }));
   EXPECT_EQ(cluster_->partitions[1].values().size(), 1);
+}
+
+TEST(OutageLog, HasALineForTheStartEachMinuteAndTheEnd) {
+  OutageLog outages;
+  std::vector<std::string> lines;
+  for (std::int64_t now_ms = 0; now_ms <= 100'000; now_ms += 100) {
+    if (auto line = outages.note_attempt("b:9092", now_ms >= 90'000, now_ms)) lines.push_back(std::move(*line));
+  }
+  EXPECT_THAT(lines, ::testing::ElementsAre("Cannot connect to broker b:9092; retrying",
+                                            "Broker b:9092 has been unreachable for 60 s and 601 attempts; retrying",
+                                            "Connected to broker b:9092 after 90 s and 900 failed attempts"));
 }
 
 }  // namespace
