@@ -8,6 +8,7 @@
 //   topology.add_sink("sink", "counts", counts);
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include <dohle/result.h>
+#include <dohle/streams/exception_handlers.h>
 #include <dohle/streams/processor.h>
 #include <dohle/streams/record.h>
 #include <dohle/streams/serde.h>
@@ -45,7 +47,7 @@ template <typename K, typename V>
 using TopicNameExtractor = std::function<std::string(const Record<K, V>& record)>;
 
 // Where to start in a partition without a valid committed offset. kDefault follows `auto.offset.reset`, and kNone fails
-// with kOffsetOutOfRange. Global stores ignore it.
+// with kOffsetOutOfRange. A global store is always loaded from the beginning, so kLatest and kNone are invalid for it.
 enum class AutoOffsetReset : std::uint8_t { kDefault, kEarliest, kLatest, kNone };
 
 // How to read a topic. A serde that is not set is Serializer<T>. A record that cannot be deserialized goes to
@@ -69,6 +71,14 @@ struct Produced {
   StreamPartitioner<K, V> partitioner = {};  // by default the hash of the serialized key
 };
 
+// Selects topics by a regular expression in Java's syntax, which must match the whole name. It never selects Kafka's
+// internal topics or the application's. Topics that are created later are read too. With a pattern, `group.protocol`
+// defaults to `classic`, which it needs.
+struct TopicPattern {
+  explicit TopicPattern(std::string regular_expression) : expression(std::move(regular_expression)) {}
+  std::string expression;
+};
+
 // A node that emits records of these types, as a parent for other nodes. It holds only the name, so it also works with
 // a copy of its topology.
 template <typename K, typename V>
@@ -88,6 +98,7 @@ struct SourceDefinition {
   DataType value = {};
   std::function<std::int64_t(const RawRecord&, std::int64_t)> timestamp_extractor = {};
   AutoOffsetReset offset_reset = AutoOffsetReset::kDefault;
+  std::optional<std::string> pattern = {};  // `topics` are then its present matches
 };
 
 struct SinkDefinition {
@@ -108,6 +119,13 @@ template <typename K, typename V>
       return extract(typed<K, V>(record), time);
     };
   }
+  return source;
+}
+
+template <typename K, typename V>
+[[nodiscard]] SourceDefinition pattern_source(const TopicPattern& pattern, const Consumed<K, V>& consumed) {
+  SourceDefinition source = source_definition({}, consumed);
+  source.pattern = pattern.expression;
   return source;
 }
 
@@ -155,6 +173,12 @@ class Topology {
     add_raw_source(name, detail::source_definition(topics, consumed));
     return {name};
   }
+  // Adds a node that reads the topics that match `pattern`.
+  template <typename K, typename V, std::same_as<TopicPattern> Pattern>
+  Node<K, V> add_source(const std::string& name, const Pattern& pattern, const Consumed<K, V>& consumed = {}) {
+    add_raw_source(name, detail::pattern_source(pattern, consumed));
+    return {name};
+  }
 
   // Adds a node that runs a Processor on the output of `parents`, of which there must be at least one. Processor
   // describes `supplier`.
@@ -197,7 +221,7 @@ class Topology {
   void connect_processor_and_state_stores(const std::string& processor, std::initializer_list<std::string> stores);
 
   // Adds a key-value store that every instance fills from `topic`, through the Processor that `supplier` returns. That
-  // processor runs on a separate thread, and reads the partitions that the topic had when the instance started. It is
+  // processor runs on a separate thread, and reads all partitions of the topic, also those that are added later. It is
   // also run to rebuild the store, which has neither a cache nor a changelog. All other processors can read the store
   // without being connected, and start only when it is loaded.
   template <typename Supplier, typename P = detail::Supplied<Supplier>>
@@ -207,6 +231,9 @@ class Topology {
     add_raw_global_store(store, source_name, detail::source_definition({std::move(topic)}, consumed), processor_name,
                          std::move(supplier));
   }
+
+  // Replaces the callbacks that decide about failed records.
+  void set_exception_handlers(ExceptionHandlers handlers);
 
   // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, and for repartition topics
   // that must be co-partitioned but were given different partition counts. It does not contact a broker, so it cannot

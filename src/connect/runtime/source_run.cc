@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/topic_name.h>
+#include <client/producer_config.h>
 #include <connect/json_text.h>
 #include <connect/plugins.h>
 
@@ -62,6 +63,12 @@ Result<> SourceRun::open() {
   // Many records come at a time, and each batch is one write to a disk.
   settings.try_emplace("batch.size", "500000");
   settings.try_emplace("client.id", fmt::format("connector-producer-{}-{}", run_.id_.connector, run_.id_.task));
+  // Without idempotence, a batch that is retried would follow those that were sent after it.
+  if (const auto config = client::ProducerConfig::from({settings.begin(), settings.end()});
+      config && !config->enable_idempotence) {
+    settings["max.in.flight.requests.per.connection"] = "1";
+    settings["enable.idempotence"] = "false";
+  }
   is_exactly_once_ = has_exactly_once_sources(run_.services_.worker);
   if (is_exactly_once_) settings["transactional.id"] = transactional_id(run_.services_.worker, run_.id_);
   DOHLE_ASSIGN(producer_, run_.services_.clients.open_producer(settings));
@@ -84,6 +91,10 @@ Result<> SourceRun::begin_exactly_once() {
 Result<> SourceRun::run() {
   Result<> result = open();
   if (result) result = poll_until_stopped();
+  if (result && !run_.is_abandoned()) {
+    auto last = run_.gate_.call([&]() -> Result<std::vector<SourceRecord>> { return task_->drain(); });
+    if (last && !last->empty()) result = store(std::move(*last));
+  }
   if (result && !run_.is_abandoned()) result = settle(0);
   if (!run_.is_abandoned()) keep_offsets();
   close();
@@ -128,6 +139,11 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
   for (sending_ = 0; sending_ < records.size(); ++sending_) {
     SourceRecord& record = records[sending_];
     if (record.topic.empty()) continue;
+    if (record.forwarded > 0) {
+      poll.records += record.forwarded;
+      if (topics_.insert(record.topic).second) run_.services_.uses_topic(run_.id_, record.topic);
+      continue;
+    }
     ++poll.records;
     Original& original = poll.sources[sending_].original;
     if (dead_letters_) original = std::make_shared<const SourceRecord>(record);

@@ -2,27 +2,29 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "task/commit_metadata.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 
-runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Instance& instance, Partition partition,
-                                                 OffsetRange range) {
+runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Instance& instance,
+                                                 const TopologyPlan& plan, Partition partition, OffsetRange range) {
   const client::ConsumerConfig& consumer = instance.config.consumer.own;
   client::OffsetReset policy = consumer.auto_offset_reset;
-  if (instance.plan->offset_resets.contains(partition.topic)) {
-    const AutoOffsetReset own = instance.plan->offset_resets.at(partition.topic);
+  if (plan.offset_resets.contains(partition.topic)) {
+    const AutoOffsetReset own = plan.offset_resets.at(partition.topic);
     policy = own == AutoOffsetReset::kEarliest ? client::OffsetReset::kEarliest
              : own == AutoOffsetReset::kLatest ? client::OffsetReset::kLatest
                                                : client::OffsetReset::kNone;
   }
   if (policy == client::OffsetReset::kEarliest) co_return range.start;
-  if (policy == client::OffsetReset::kLatest) co_return range.end;
   if (policy == client::OffsetReset::kNone) {
     co_return Error{ErrorCode::kOffsetOutOfRange,
                     fmt::format("Topic {}, partition {} has no valid committed offset, and auto.offset.reset is none",
@@ -31,14 +33,27 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
   }
   const std::int64_t now_ms = admin.cluster().shard().clock().wall_ms();
   std::map<Partition, std::int64_t> times;
+  // With read_committed the end is the last stable offset, so that the records of open transactions are not skipped.
+  times[partition] = client::kLatestTimestamp;
+  const auto end = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
+  if (!end) co_return to_error(end.error());
+  if (policy == client::OffsetReset::kLatest) co_return end->offset;
   times[partition] = now_ms - std::min(consumer.auto_offset_reset_duration_ms, now_ms);
-  const auto listed = (co_await admin.list_offsets(std::move(times))).at(partition);
+  const auto listed = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
   if (!listed) co_return to_error(listed.error());
-  co_return listed->offset < 0 ? range.end : listed->offset;
+  co_return listed->offset < 0 ? end->offset : listed->offset;
 }
 
-runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TaskOffsets& out) {
-  const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
+// The brokers delete a topic's committed offsets with it, but a later commit by name brings them back.
+bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, dohle::Uuid first_id) {
+  if (committed.offset < 0) return id != first_id;
+  const dohle::Uuid committed_id = CommitMetadata::decode(committed.metadata).topic_id;
+  return !committed_id.is_zero() && committed_id != id;
+}
+
+runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TopicIds& first_ids,
+                                       TaskOffsets& out) {
+  const Subtopology& subtopology = out.plan->subtopologies[id.subtopology];
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
     if (admin.cluster().metadata().partition(topic, id.partition))
@@ -59,11 +74,19 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
     out.inputs[partition] = offset.offset;
+    const dohle::Uuid topic_id = out.input_ids.at(partition.topic);
+    if (is_recreated(offset, topic_id, first_ids.try_emplace(partition.topic, topic_id).first->second)) {
+      log::warn("streams", "Topic {} has been re-created; reading partition {} from its beginning", partition.topic,
+                partition.partition);
+      out.inputs[partition] = range.start;
+      out.has_reset = true;
+      continue;
+    }
     if (range.contains(offset.offset)) continue;
     // Whatever the policy, no record of a repartition topic may be skipped.
     Result<std::int64_t> start = range.start;
     if (std::ranges::count(subtopology.source_topics, partition.topic) > 0) {
-      start = co_await reset_offset(admin, instance, partition, range);
+      start = co_await reset_offset(admin, instance, *out.plan, partition, range);
     }
     if (!start) co_return start.error();
     if (offset.offset >= 0) {
@@ -82,6 +105,24 @@ std::string fingerprint_of(const StoreDefinition& store) {
   if (store.type != StoreType::kPersistent) return {};
   return fmt::format("{} {} {} {} {} {};", store.name, static_cast<int>(store.kind), store.retention_ms,
                      store.retain_duplicates, store.time_index, store.logging);
+}
+
+runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(client::Cluster& cluster,
+                                                                      std::optional<std::vector<std::string>> names) {
+  std::vector<client::TopicInfo> topics;
+  if (names && names->empty()) co_return topics;
+  const std::set<std::string> wanted = names ? std::set(names->begin(), names->end()) : std::set<std::string>();
+  if (names) names->assign(wanted.begin(), wanted.end());
+  if (const auto fresh = co_await cluster.refresh_metadata(names); !fresh) co_return to_error(fresh.error());
+  for (const auto& [name, topic] : cluster.metadata().topics) {
+    if ((names && !wanted.contains(name)) || topic.error == protocol::ErrorCode::kUnknownTopicOrPartition) continue;
+    if (topic.error != protocol::ErrorCode::kNone) {
+      co_return Error{static_cast<ErrorCode>(topic.error),
+                      fmt::format("Topic {}: {}", name, protocol::message(topic.error))};
+    }
+    topics.push_back(topic);
+  }
+  co_return topics;
 }
 
 runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics) {
@@ -124,9 +165,10 @@ runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const
   co_return found->second->offset;
 }
 
-runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance, TaskId id,
-                                                   bool is_active) {
-  const Subtopology& subtopology = instance.plan->subtopologies[id.subtopology];
+runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
+                                                   std::shared_ptr<const TopologyPlan> plan, TaskId id, bool is_active,
+                                                   TopicIds& first_ids) {
+  const Subtopology& subtopology = plan->subtopologies[id.subtopology];
   std::vector<std::string> topics = input_topics_of(subtopology);
   std::vector<Partition> changelogs;
   for (const InternalTopic& topic : subtopology.changelog_topics) {
@@ -135,8 +177,14 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   }
   if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
   TaskOffsets offsets;
+  offsets.plan = plan;
   for (const std::string& name : subtopology.stores) {
     offsets.fingerprint += fingerprint_of(instance.plan->graph.stores().at(name));
+  }
+  for (const std::string& name : input_topics_of(subtopology)) {
+    const client::TopicInfo& topic = *admin.cluster().metadata().topic(name);
+    offsets.input_ids[name] = topic.id;
+    offsets.task_count = std::max(offsets.task_count, static_cast<std::int32_t>(topic.partitions.size()));
   }
   // A changelog that has been re-created has another id.
   for (const Partition& changelog : changelogs) {
@@ -146,7 +194,8 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   }
   // The committed offsets come first: the changelogs must be restored at least as far as the commit that they are of.
   if (is_active) {
-    if (const Result<> found = co_await look_up_inputs(admin, instance, id, offsets); !found) co_return found.error();
+    const Result<> found = co_await look_up_inputs(admin, instance, id, first_ids, offsets);
+    if (!found) co_return found.error();
   }
   auto ranges = co_await offset_ranges(admin, changelogs);
   if (!ranges) co_return ranges.error();

@@ -3,11 +3,14 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <client/admin.h>
 
+#include "core/store_summary.h"
 #include "runtime/client_types.h"
 #include "runtime/instance.h"
 
@@ -20,9 +23,12 @@ struct OffsetRange {
 };
 
 struct TaskOffsets {
+  std::shared_ptr<const TopologyPlan> plan;     // that they were looked up for
   std::string fingerprint;                      // of the stores and their topics
   std::map<Partition, OffsetRange> changelogs;  // a source topic ends at the committed offset
-  std::map<std::string, dohle::Uuid> changelog_ids;
+  TopicIds changelog_ids;
+  TopicIds input_ids;
+  std::int32_t task_count = 0;  // of the sub-topology
   Offsets committed;
   std::map<Partition, std::int64_t> inputs;  // where to start; lacks topics with too few partitions for this task
   bool has_reset = false;                    // an input starts somewhere else than at its committed offset
@@ -31,6 +37,9 @@ struct TaskOffsets {
 // Changes when rows that were written for `store` can no longer be read.
 [[nodiscard]] std::string fingerprint_of(const StoreDefinition& store);
 
+// Fresh metadata of these topics, or of all that the client may see. Those that do not exist are left out.
+[[nodiscard]] runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(
+    client::Cluster& cluster, std::optional<std::vector<std::string>> names);
 // With fresh metadata. Fails if one of the topics does not exist.
 [[nodiscard]] runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics);
 [[nodiscard]] runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Admin& admin,
@@ -40,8 +49,10 @@ struct TaskOffsets {
 [[nodiscard]] runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
                                                                    Partition partition);
 
-// One attempt. A standby has no inputs.
+// One attempt. A standby has no inputs. `first_ids` collects the id that each input had when it was first seen; an
+// input that has been re-created since then starts at its beginning, whatever the reset policy.
 [[nodiscard]] runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
-                                                                 TaskId id, bool is_active);
+                                                                 std::shared_ptr<const TopologyPlan> plan, TaskId id,
+                                                                 bool is_active, TopicIds& first_ids);
 
 }  // namespace dohle::v1::streams::detail

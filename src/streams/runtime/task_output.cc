@@ -1,42 +1,61 @@
 #include "runtime/task_output.h"
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
+#include <base/varint.h>
 #include <client/partitioner.h>
 #include <fmt/format.h>
+#include <records/builder.h>
 
 namespace dohle::v1::streams::detail {
 namespace {
-
-client::ProducerConfig producer_config(const Instance& instance, std::size_t thread) {
-  client::ProducerConfig config = instance.config.producer.own;
-  if (instance.config.is_exactly_once) {
-    config.transactional_id =
-        fmt::format("{}-{}-{}", instance.plan->application_id, instance.directory.process_id(), thread + 1);
-  }
-  return config;
-}
 
 std::optional<dohle::Bytes> to_optional(Bytes bytes) {
   return bytes.is_null() ? std::nullopt : std::optional(as_bytes(bytes.text()));
 }
 
+// The exact size of an uncompressed batch that holds only `record`.
+std::size_t single_batch_bytes(const OutputRecord& record) {
+  const auto with_length = [](std::size_t size) { return size + varlong_size(static_cast<std::int64_t>(size)); };
+  constexpr std::size_t kAttributesAndDeltas = 3;
+  std::size_t bytes = kAttributesAndDeltas + with_length(record.key.size()) + with_length(record.value.size()) +
+                      varlong_size(std::ssize(record.headers));
+  for (const Header& header : record.headers)
+    bytes += with_length(header.key.size()) + with_length(header.value.size());
+  return records::kBatchHeaderBytes + with_length(bytes);
+}
+
 }  // namespace
 
-TaskOutput::TaskOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread,
-                       std::set<std::string>& partitioned_topics)
-    : is_transactional_(instance.config.is_exactly_once),
-      max_block_ms_(instance.config.producer.own.max_block_ms),
-      partitioned_topics_(partitioned_topics),
-      cluster_(shard, instance.client_config(instance.config.producer.client, thread, "producer")),
-      producer_(cluster_, producer_config(instance, thread)) {}
+TaskOutput::TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings,
+                       OutputContext& context)
+    : transactional_id_(settings.own.transactional_id),
+      max_block_ms_(settings.own.max_block_ms),
+      context_(context),
+      cluster_(shard, settings.client),
+      producer_(cluster_, settings.own) {
+  producer_.set_send_condition(context.may_send);
+}
+
+runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
+  const std::int64_t deadline_ms = cluster_.now().ms() + timeout_ms;
+  while (true) {
+    const auto found = co_await cluster_.coordinator(client::CoordinatorType::kTransaction, *transactional_id_);
+    if (found) co_return Result<>();
+    if (!found.error().is_retriable() || is_closing_ || cluster_.now().ms() >= deadline_ms) {
+      co_return to_error(found.error());
+    }
+    co_await runtime::sleep_for(std::chrono::milliseconds(cluster_.config().retry_backoff_ms));
+  }
+}
 
 runtime::Task<Result<>> TaskOutput::open() {
-  if (is_transactional_) {
+  if (is_transactional()) {
     if (const auto ready = co_await producer_.init_transactions(); !ready) co_return to_error(ready.error());
   }
-  for (const std::string& topic : partitioned_topics_) {
+  for (const std::string& topic : context_.partitioned_topics) {
     const auto found = co_await cluster_.topic(topic, max_block_ms_, true);
     if (!found) co_return fail(topic, found.error());
     (void)known_partition_count(topic);
@@ -77,12 +96,12 @@ std::int32_t TaskOutput::known_partition_count(std::string_view topic) {
 // A task cannot wait. For a topic that is chosen per record, it starts again once open() has looked the topic up.
 Result<std::int32_t> TaskOutput::partition_count(std::string_view topic) {
   if (const std::int32_t count = known_partition_count(topic); count > 0) return count;
-  partitioned_topics_.emplace(topic);
+  context_.partitioned_topics.emplace(topic);
   return Error{ErrorCode::kUnknownTopicOrPartition, fmt::format("The partitions of topic {} are not known yet", topic)};
 }
 
 client::Answer<> TaskOutput::begin_transaction() {
-  if (!is_transactional_ || std::exchange(is_in_transaction_, true)) return {};
+  if (!is_transactional() || std::exchange(is_in_transaction_, true)) return {};
   return producer_.begin_transaction();
 }
 
@@ -95,9 +114,22 @@ client::ProducerRecord TaskOutput::to_producer_record(const OutputRecord& record
   return out;
 }
 
-bool TaskOutput::is_too_large(const OutputRecord& record) {
+std::optional<std::string> TaskOutput::size_problem(const OutputRecord& record) {
   const client::Answer<> checked = producer_.check(to_producer_record(record));
-  return !checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge;
+  if (!checked && checked.error().code == protocol::ErrorCode::kMessageTooLarge) return checked.error().message;
+  const auto limit = context_.size_limits.find(record.topic);
+  if (limit == context_.size_limits.end()) return std::nullopt;
+  const std::size_t bytes = single_batch_bytes(record);
+  if (bytes <= limit->second) return std::nullopt;
+  return fmt::format("The message is {} bytes, and the topic's max.message.bytes is {}", bytes, limit->second);
+}
+
+bool TaskOutput::is_too_large(const OutputRecord& record) { return size_problem(record).has_value(); }
+
+std::vector<std::string> TaskOutput::topics() const {
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : cluster_.metadata().topics) names.push_back(name);
+  return names;
 }
 
 // Nothing if the record has to wait.
@@ -131,6 +163,7 @@ void TaskOutput::keep(const OutputRecord& record) {
   std::size_t size = record.topic.size() + record.key.size() + record.value.size() + record.partition_key.size();
   for (const Header& header : record.headers) size += header.key.size() + header.value.size();
   waiting.bytes.reserve(size);
+  if (is_holding_) held_bytes_ += sizeof(Waiting) + size;
   const auto copy = [&](Bytes bytes) {
     if (bytes.is_null()) return bytes;
     waiting.bytes += bytes.text();
@@ -143,16 +176,25 @@ void TaskOutput::keep(const OutputRecord& record) {
 
 Result<> TaskOutput::send(const OutputRecord& record) {
   if (error_) return *error_;
+  // Before the producer sees it, which would fail the transaction.
+  if (const auto problem = size_problem(record)) {
+    return Error{ErrorCode::kMessageTooLarge, fmt::format("Cannot write to {}: {}", record.topic, *problem)};
+  }
   if (const auto begun = begin_transaction(); !begun) return fail(record.topic, begun.error());
   ++sent_records_;
-  const auto sent = backlog_.empty() ? try_send(record) : std::nullopt;
+  const auto sent = is_holding_ || !backlog_.empty() ? std::nullopt : try_send(record);
   if (!sent) keep(record);
   if (sent && !*sent) return fail(record.topic, sent->error());
   return {};
 }
 
+void TaskOutput::release() {
+  is_holding_ = false;
+  held_bytes_ = 0;
+}
+
 runtime::Task<Result<>> TaskOutput::drain() {
-  while (!backlog_.empty() && !error_) {
+  while (is_congested() && !error_) {
     const OutputRecord& record = backlog_.front().record;
     std::optional<client::Answer<>> outcome = try_send(record);
     const bool is_taken = outcome.has_value();
@@ -164,6 +206,7 @@ runtime::Task<Result<>> TaskOutput::drain() {
 }
 
 runtime::Task<Result<>> TaskOutput::flush() {
+  release();
   if (co_await drain()) co_await producer_.flush();
   co_return error_ ? Result<>(*error_) : Result<>();
 }

@@ -8,8 +8,12 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include <base/uuid.h>
+
+#include "core/store_summary.h"
 #include "core/task_context.h"
 #include "core/topology_plan.h"
 #include "task/task_node.h"
@@ -41,6 +45,8 @@ class Task {
   [[nodiscard]] StateStore* find_store(std::string_view name) const;
   // The full names of the source topics. An `input` below is an index into them.
   [[nodiscard]] const std::vector<std::string>& input_topics() const { return input_topics_; }
+  // Adds an input for a topic that matches the pattern of the node `source`, and returns its index.
+  std::size_t add_input(std::size_t source, const std::string& topic);
   void set_collector(RecordCollector* collector) { context_.collector = collector; }
 
   // Applies changelog records. Only before start().
@@ -53,9 +59,16 @@ class Task {
   // The consumer's position after the records added so far, and its lag from there. Either is -1 if unknown, as at
   // first; an empty input with unknown or positive lag holds up the others.
   void set_position(std::size_t input, std::int64_t next_offset, std::int64_t lag);
-  // When the brokers last confirmed that all input had been read (wall clock). Later time does not count as idle.
-  // Until the first call, a lag of 0 is taken to be current.
-  void set_caught_up_ms(std::int64_t time_ms) { caught_up_ms_ = time_ms; }
+  // When the brokers last confirmed that this task and all tasks upstream had read their input (wall clock). Later time
+  // does not count as idle. Idle time does not take stream time past `held_time_ms`, the oldest timestamp that waited
+  // in a buffer upstream. Until the first call, a lag of 0 is taken to be current.
+  void set_caught_up_ms(std::int64_t time_ms, std::int64_t held_time_ms = kEndOfTimeMs) {
+    caught_up_ms_ = time_ms;
+    held_upstream_ms_ = held_time_ms;
+  }
+  // Both are committed with the offsets.
+  void set_topic_id(std::size_t input, dohle::Uuid id) { inputs_[input]->topic_id = id; }
+  void set_store_summaries(std::vector<StoreSummary> stores) { store_summaries_ = std::move(stores); }
   [[nodiscard]] std::size_t buffered_records(std::size_t input) const { return inputs_[input]->buffered; }
 
   // Processes up to `max_records`, each followed by due stream-time punctuation, and returns how many. Stops early
@@ -63,12 +76,15 @@ class Task {
   [[nodiscard]] Result<std::size_t> process(std::int64_t now_ms, std::size_t max_records);
   // Runs wall-clock punctuation, and closes windows if the task is idle. Call it regularly, also without input.
   [[nodiscard]] Result<> punctuate(std::int64_t now_ms);
+  // Emits closed windows and unmatched records that a limit on the rate of checks has kept back. Java, and so the test
+  // driver, leave them until the next record, which may never come.
+  [[nodiscard]] Result<> emit_deferred(std::int64_t now_ms);
   // When the next wall-clock punctuator is due.
   [[nodiscard]] std::int64_t next_punctuation_ms() const { return resources_.by_wall_clock.next_ms(); }
 
   // Sends what caches and buffers hold back to the backend, the changelogs and downstream.
   [[nodiscard]] Result<> flush();
-  // For each input with a known position: the first offset that has not been processed, with Java's metadata.
+  // For each input with a known position: the first offset that has not been processed, with its CommitMetadata.
   [[nodiscard]] Offsets committable_offsets() const;
   [[nodiscard]] bool is_commit_needed() const { return context_.is_commit_needed; }
   [[nodiscard]] bool is_commit_requested() const { return context_.is_commit_requested; }
@@ -98,6 +114,7 @@ class Task {
     std::optional<std::string> error;
     std::optional<Error> failure;  // of a serde, for which the record is not at fault
 
+    dohle::Uuid topic_id;
     std::int64_t partition_time_ms = kNoTimeMs;
     std::int64_t next_offset = -1;
     std::int32_t leader_epoch = -1;
@@ -117,11 +134,13 @@ class Task {
   void shrink_caches();
   void flush_caches();
   void advance_if_idle();
+  [[nodiscard]] std::int64_t held_time_ms() const;
 
   std::shared_ptr<const TopologyPlan> plan_;
   TaskContext context_;
   TaskResources resources_;
   std::vector<StateStore*> stores_;
+  std::vector<StoreSummary> store_summaries_;
   std::vector<std::size_t> node_indexes_;
   std::vector<std::unique_ptr<TaskNode>> nodes_;
   std::size_t attached_nodes_ = 0;
@@ -132,6 +151,8 @@ class Task {
   std::int64_t cache_share_ = 0;
   std::int64_t last_input_ms_ = 0;  // wall clock
   std::int64_t caught_up_ms_ = kEndOfTimeMs;
+  std::int64_t held_upstream_ms_ = kEndOfTimeMs;
+  std::int64_t held_time_ms_ = kEndOfTimeMs;  // as of the last flush()
   std::optional<Error> failure_;
 };
 

@@ -45,6 +45,8 @@ class MirrorClients {
 
   // With the settings of client_properties(). It connects when it is first used. Called on the shard.
   [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, std::string_view kind);
+  // With these settings; `side` is for messages.
+  [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, PropertyMap properties);
   // Lets everything that waits for a broker fail. Called on the shard.
   void cut();
   [[nodiscard]] std::int64_t now_ms() { return guest_.shard().clock().now().ms(); }
@@ -84,6 +86,14 @@ class MirrorClients {
 // is -1 if the leader has not reached that epoch. It uses the metadata that `admin` already has.
 [[nodiscard]] runtime::Task<client::PerPartition<client::ListedOffset>> find_epoch_ends(
     client::Admin& admin, std::map<TopicPartition, std::int32_t> epochs);
+
+struct LogBounds {
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+};
+[[nodiscard]] runtime::Task<client::PerPartition<LogBounds>> list_log_bounds(client::Admin& admin,
+                                                                             std::vector<TopicPartition> partitions,
+                                                                             client::IsolationLevel isolation);
 
 // Which of `tasks` tasks works on a partition. It does not change as topics come and go.
 [[nodiscard]] std::size_t task_of(std::string_view name, std::int32_t partition, std::size_t tasks);

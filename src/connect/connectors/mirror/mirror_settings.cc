@@ -32,10 +32,10 @@ ConfigKeys policy_keys() {
        .about = "Consumer groups to leave out."},
       {.name = "config.properties.exclude",
        .type = kList,
-       // A copy with the source's timestamp limits would reject the older records.
+       // A copy with the source's limit on old timestamps would reject the older records.
        .otherwise = "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
                     "message.timestamp.difference.max.ms,message.timestamp.before.max.ms,"
-                    "message.timestamp.after.max.ms,message.timestamp.type,unclean.leader.election.enable,"
+                    "message.timestamp.type,unclean.leader.election.enable,"
                     "min.insync.replicas",
        .about = "Topic settings not to copy."},
       {.name = "use.defaults.from",
@@ -87,6 +87,10 @@ ConfigKeys topic_keys() {
        .type = kBoolean,
        .otherwise = "false",
        .about = "Whether it leaves out topics whose records would be copied back to where they came from."},
+      {.name = "keep.source.retention.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether a copy gets the source's retention and cleanup policy if the target's defaults keep less."},
       {.name = "log.active.topics.enabled",
        .type = kBoolean,
        .otherwise = "false",
@@ -124,6 +128,23 @@ ConfigKeys topic_keys() {
        .otherwise = "100",
        .about = "After so many records a sync is written at once; otherwise within a second.",
        .min = 0},
+  };
+}
+
+ConfigKeys forwarding_keys() {
+  return {
+      {.name = "batch.forwarding.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether the task writes whole batches to the target cluster itself, without the worker's converters."},
+      {.name = "offsets.preserved",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether every record keeps its offset. The target must be Dohle, and copies are read-only there."},
+      {.name = "failback.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "With offsets.preserved: whether a topic becomes a mirror of the one that was promoted from it."},
   };
 }
 
@@ -169,7 +190,7 @@ ConfigKeys schedule_keys() {
 const ConfigKeys& mirror_keys() {
   static const ConfigKeys kKeys = [] {
     ConfigKeys keys;
-    for (const ConfigKeys& part : {policy_keys(), topic_keys(), schedule_keys()})
+    for (const ConfigKeys& part : {policy_keys(), topic_keys(), forwarding_keys(), schedule_keys()})
       keys.insert(keys.end(), part.begin(), part.end());
     return keys;
   }();
@@ -187,6 +208,15 @@ ConfigErrors check_mirror(const Config& config) {
   ConfigErrors errors;
   if (const auto policy = ReplicationPolicy::from(config); !policy) {
     errors.push_back({policy.error().message.substr(0, policy.error().message.find(':')), policy.error().message});
+  }
+  for (const std::string key : {"batch.forwarding.enabled", "offsets.preserved"}) {
+    if (config.flag(key) && !config.list("transforms").empty()) errors.push_back({key, key + " excludes transforms"});
+  }
+  if (config.flag("offsets.preserved") &&
+      (!config.text("replication.policy.class").ends_with("IdentityReplicationPolicy") ||
+       config.flag("heartbeats.rename.enabled"))) {
+    errors.push_back(
+        {"offsets.preserved", "offsets.preserved needs IdentityReplicationPolicy and heartbeats.rename.enabled=false"});
   }
   // Heartbeats do not involve the source.
   for (const std::string_view side : {"source", "target"}) {
