@@ -324,6 +324,7 @@ Result<> Segment::reopen(const ExpectedFile& file) {
   for (LazyFile* each : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
     if (each->path() == file.path) each->drop();
   }
+  tail_unknown_ |= file.path == log_.path() && allocated_ > size_;  // the blocks beyond its end are gone
   if (file.is_restored()) return {};
   if (file.path == index_.file().path()) return index_.file().reset();
   if (file.path == time_index_.file().path()) return time_index_.reset();
