@@ -62,6 +62,9 @@ class FileLoss final : public Fault {
     const StoredBatch& first_lost = batches[what == "tail" ? random.below(batches.size()) : 0];
     bool is_lost = false;
     if (what == "tail") {
+      // The end of an active segment may be mapped, and its process then dies of SIGBUS: that is `stop=kill`.
+      const auto is_later = [&](const auto& one) { return one.starts_with(directory + "/") && one > file; };
+      if (node.alive() && std::ranges::none_of(files, is_later)) return;
       is_lost = shorten(node, file, first_lost.at + (random.below(2) * random.below(kLeastBatch)));
     } else {
       is_lost = disk.remove_all(what == "directory" ? directory : file).has_value();
