@@ -17,7 +17,7 @@ enum class Loss : unsigned char { kNone, kPrecision, kRange, kFraction };
 
 template <typename From, typename To>
 inline constexpr Loss kLoss = [] {
-  if constexpr (std::floating_point<From> && std::integral<To>) {
+  if constexpr (std::floating_point<From> && std::integral<To>) {  // NOLINT(bugprone-branch-clone)
     return Loss::kFraction;
   } else if constexpr (std::floating_point<From> && std::floating_point<To>) {
     return sizeof(To) < sizeof(From) ? Loss::kPrecision : Loss::kNone;

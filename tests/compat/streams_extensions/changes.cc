@@ -161,6 +161,18 @@ void skips_what_its_topic_rejects(const string& topic) {
   EVENTUALLY(count_of(streams) == 2);
 }
 
+void switches_the_protocol(const string& topic) {
+  create(topic);
+  std::int64_t sent = 0;
+  for (const char* next : {"streams", "classic", "streams"}) {
+    auto streams = start(counter(topic, "counts"), "switched", {{"group.protocol", next}}, next);
+    send(topic);
+    ++sent;
+    EVENTUALLY(count_of(streams) == sent);
+    REQUIRE(streams.close());
+  }
+}
+
 void shares_tasks_and_keeps_standbys(const string& topic) {
   create(topic, 4);
   const auto open = [&](const string& port) {
@@ -231,6 +243,7 @@ int main(int argc, char** argv) {
 #define CASE(function) std::pair(#function, &(function))
   std::vector cases = {CASE(keeps_offsets_and_state), CASE(names_a_store_that_it_cannot_keep),
                        CASE(names_records_that_it_would_leave_behind), CASE(skips_what_its_topic_rejects)};
+  if (protocol == "streams") cases.push_back(CASE(switches_the_protocol));
   if (protocol == "classic") {
     cases.insert(cases.end(),
                  {CASE(shares_tasks_and_keeps_standbys), CASE(follows_a_pattern), CASE(stops_all_instances)});

@@ -79,8 +79,8 @@ class StreamsInstance::State final : public engine::LocalState {
 };
 
 StreamsInstance::StreamsInstance(runtime::MemoryWorld& world, const std::string& address,
-                                 v1::streams::Topology topology, v1::Settings settings)
-    : topology_(std::move(topology)),
+                                 const v1::streams::Topology& topology, v1::Settings settings)
+    : topology_(topology),
       settings_(std::move(settings)),
       thread_machine_(world, address + "1"),
       heartbeat_machine_(world, address + "2"),

@@ -13,7 +13,7 @@ namespace dohle::scenarios {
 
 class StreamsInstance {
  public:
-  StreamsInstance(runtime::MemoryWorld& world, const std::string& address, v1::streams::Topology topology,
+  StreamsInstance(runtime::MemoryWorld& world, const std::string& address, const v1::streams::Topology& topology,
                   v1::Settings settings);
   ~StreamsInstance();
 

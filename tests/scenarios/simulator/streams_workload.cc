@@ -196,11 +196,78 @@ class CountingTopology final : public StreamsWorkload {
   std::int64_t number_ = 0;
 };
 
+// A count whose updates wait in the cache, so that a frozen instance wakes up with some to flush.
+class CachedCount final : public StreamsWorkload {
+ public:
+  explicit CachedCount(runtime::Random& random) : random_(random) {
+    description = "a cached count";
+    comparison = "at_least";
+    partitions = 3;
+    settings = {{"commit.interval.ms", "2000"}};
+  }
+
+  [[nodiscard]] dsl::Topology topology(const std::string& prefix) const override {
+    dsl::StreamsBuilder builder;
+    const auto text = [](std::int64_t count) { return std::to_string(count); };
+    builder.stream<std::string, std::string>("in").group_by_key().count().to_stream().map_values(text).to(prefix +
+                                                                                                          "out");
+    return builder.build();
+  }
+
+  // Few keys are in use at a time, so the last update of each is soon final.
+  [[nodiscard]] std::vector<StreamsInput> next_input(std::int64_t wall_ms) override {
+    std::vector<StreamsInput> records;
+    for (int i = 0; i < 3; ++i) {
+      records.push_back({"in", fmt::format("k{}", ++sent_ / 10 + random_.below(4)), "", wall_ms});
+      ++counts[*records.back().key];
+    }
+    return records;
+  }
+
+ private:
+  runtime::Random& random_;
+  std::uint64_t sent_ = 0;
+};
+
+// A windowed count of which most records are late, so that one of them is the first after a restart.
+class LateRecords final : public StreamsWorkload {
+ public:
+  explicit LateRecords(runtime::Random& random) : random_(random) {
+    description = "late records";
+    comparison = "sequence";
+    settings = {{"processing.guarantee", "exactly_once_v2"}, {"statestore.cache.max.bytes", "0"}};
+  }
+
+  [[nodiscard]] dsl::Topology topology(const std::string& prefix) const override {
+    dsl::StreamsBuilder builder;
+    builder.stream<std::string, std::string>("in")
+        .group_by_key()
+        .windowed_by(dsl::TimeWindows::of_size_with_no_grace(dsl::Duration(2000)))
+        .count()
+        .to_stream()
+        .map([](const dsl::Windowed<std::string>& key, std::int64_t count) {
+          return std::pair(std::to_string(key.window.start_ms), std::to_string(count));
+        })
+        .to(prefix + "out");
+    return builder.build();
+  }
+
+  [[nodiscard]] std::vector<StreamsInput> next_input(std::int64_t wall_ms) override {
+    const auto record = [&] { return StreamsInput{"in", "k", "", wall_ms - (random_.below(4) == 0 ? 0 : 60'000)}; };
+    return {record(), record()};
+  }
+
+ private:
+  runtime::Random& random_;
+};
+
 }  // namespace
 
 std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, runtime::Random& random,
                                                        std::int64_t wall_ms) {
   if (kind == "exact") return std::make_unique<DrawnTopology>(random, wall_ms);
+  if (kind == "cached") return std::make_unique<CachedCount>(random);
+  if (kind == "late") return std::make_unique<LateRecords>(random);
   return std::make_unique<CountingTopology>(random, kind == "idle");
 }
 

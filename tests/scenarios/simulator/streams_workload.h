@@ -48,6 +48,8 @@ class StreamsWorkload {
 //   exact   a topology of the comparison with Java, with exactly_once_v2
 //   counts  counts behind repartition topics, joins and suppression, mostly with at_least_once
 //   idle    the same, with windows that only stream.time.idle.ms closes
+//   cached  one count with a cache, with at_least_once
+//   late    one windowed count with many late records, with exactly_once_v2
 [[nodiscard]] std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, runtime::Random& random,
                                                                      std::int64_t wall_ms);
 
