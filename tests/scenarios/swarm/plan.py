@@ -20,6 +20,7 @@ ALLOWED = {
     'full_disk': ['start_failed: .*(no space|is full)', 'fatal: .*quorum-state.tmp: no space'],
     'failed_disk': ['(fatal|start_failed): .*(injected|offline|no online log directory)'],
     'io_errors': ['(fatal|start_failed): .*(injected|offline|no online log directory)'],
+    'unclean': ['^log: error storage: .*/u-[0-9]+: the leader lacks the committed offsets'],
 }
 
 
