@@ -81,7 +81,7 @@ TEST(NodeHealthModel, StopCheckCountsOnlyNodesWithRecentGoodEvidence) {
   runtime::MemoryShards shards(1, 1);
   const std::set<std::int32_t> live{0, 1, 2, 3, 4, 5, 6};
   const ClusterHealth health =
-      shards.run([&] { return read_cluster_health(&quorum, live, {1, 2, 3, 4, 5, 6}, full_on_broker_5); });
+      shards.run(0, [&] { return read_cluster_health(&quorum, live, {1, 2, 3, 4, 5, 6}, full_on_broker_5); });
   for (const std::int32_t other : {1, 2, 3, 4, 5, 6}) {
     const std::vector<std::int32_t> isr{0, other};
     StopCheck check(0, false, live, health);
