@@ -110,6 +110,22 @@ Task<std::optional<std::string>> find_full_directory(client::Cluster* cluster, s
   co_return reply ? metadata::full_directory_of(reply->body) : std::nullopt;
 }
 
+// Metadata omits topics that the user may not describe, but a broker's log directories list them.
+Task<bool> has_unlisted_topic(client::Cluster* cluster, std::int32_t id,
+                              const std::map<std::string, std::int32_t>* listed) {
+  protocol::DescribeLogDirsRequest request;
+  request.topics.reset();
+  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
+  const auto reply = co_await cluster->send(id, std::move(request), options);
+  if (!reply) co_return false;  // it is down already
+  for (const auto& directory : reply->body.results) {
+    for (const auto& topic : directory.topics) {
+      if (topic.name.get() != "__cluster_metadata" && !listed->contains(topic.name.str())) co_return true;
+    }
+  }
+  co_return false;
+}
+
 Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuestion question) {
   protocol::UnknownTags with_health;
   protocol::add_health_reports(with_health);
@@ -129,7 +145,7 @@ Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuesti
 
   auto others = co_await admin.brokers();  // which also gives the client their addresses
   if (!others) co_return complain("Failed to list the brokers: " + others.error().message);
-  std::erase(*others, question.node_id);
+  const bool is_broker = std::erase(*others, question.node_id) > 0;
   auto live = co_await metadata::find_live_nodes(
       &quorum->body, *others, [&admin](std::int32_t id) { return broker_responds(&admin.cluster(), id); });
   auto health = co_await metadata::read_cluster_health(&quorum->body, live, std::move(*others),
@@ -152,6 +168,9 @@ Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuesti
 
   metadata::StopCheck check(question.node_id, question.ignore_unavoidable, std::move(live), std::move(health));
   check.add_quorum(quorum->body);
+  if (is_broker && co_await has_unlisted_topic(&admin.cluster(), question.node_id, &*min_isr)) {
+    check.add_reason("it has a topic that cannot be checked: one that you may not describe, or that is just changing");
+  }
   for (const auto& partition : partitions) check.add_partition(partition);
   co_return check.verdict();
 }

@@ -1,9 +1,11 @@
 // dohle restore-records: writes the records that a replica saved before a truncation to a topic.
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <client/admin.h>
 #include <client/producer.h>
 #include <fmt/core.h>
 #include <records/reader.h>
@@ -16,11 +18,13 @@
 namespace dohle::app {
 namespace {
 
+constexpr int kExitNeedsAttention = 2;  // all records were written
+
 OptionParser restore_records_parser() {
   return {
       "Describes a .truncated file from a log directory, and with --execute appends its records to a topic, with their "
       "keys, headers and timestamps. Records of aborted transactions are left out. Each replica that truncated has "
-      "such a file: restore only the one with the most records.",
+      "such a file: of files that start at the same offset, restore only the one with the most records.",
       {{"file", Takes::kText, "path", "REQUIRED: The file that the broker's log names."},
        {"execute", Takes::kNothing, "", "Write the records, and rename the file to .truncated-restored."},
        {"bootstrap-server", Takes::kText, "host:port,...", "REQUIRED with --execute: The brokers to connect to."},
@@ -58,13 +62,33 @@ class Restore {
     const std::int64_t expected = saved_.counts().complete + (with_open_ ? saved_.counts().open : 0);
     if (written_ == expected) {
       fmt::print("Restored {} records to {}-{}.\n", written_, target_.topic, target_.partition);
-      co_return 0;
+      co_return co_await check_transactions(cluster);
     }
     co_return exit_with(fmt::format("Only {} of {} records were written, and another attempt writes them again: {}",
                                     written_, expected, failure_.value_or("the file has changed")));
   }
 
  private:
+  // The truncation may have removed the marker of a transaction whose first records are still in the partition.
+  runtime::Task<int> check_transactions(client::Cluster& cluster) {
+    if (!saved_.has_markers()) co_return 0;
+    const TopicPartition source = saved_.header().partition;
+    client::Admin admin(cluster);
+    std::map<TopicPartition, std::int64_t> query{{source, client::kLatestTimestamp}};
+    const auto stable = co_await admin.list_offsets(std::move(query), client::IsolationLevel::kReadCommitted);
+    const auto& found = stable.at(source);
+    if (found && found->offset >= saved_.header().first.value()) co_return 0;
+    if (found) {
+      fmt::print(stderr,
+                 "A transaction that began at offset {} of {}-{} is still open, and read_committed consumers stop "
+                 "there. Its marker was probably truncated; see docs/RUNBOOKS.md.\n",
+                 found->offset, source.topic, source.partition);
+    } else {
+      fmt::print(stderr, "It is unknown whether a transaction has lost its marker: {}\n", found.error().message);
+    }
+    co_return kExitNeedsAttention;
+  }
+
   runtime::Task<Result<>> send_all(client::Producer& producer) {
     while (!failure_) {
       DOHLE_CO_ASSIGN(const auto batch, saved_.next(with_open_));
@@ -137,14 +161,15 @@ int run_restore_records(const Arguments& arguments) {
     if (!saved) return complain(fmt::format("Cannot read {}: {}", path, saved.error().message));
     describe_saved(*saved);
     if (!options.has("execute")) return 0;
-    DOHLE_ASSIGN(const int status, restore_saved(options, *saved));
     const auto suffix = storage::truncated_suffix(path);
-    if (status != 0 || !suffix || suffix == storage::kRestoredSuffix) return status;
+    if (suffix == storage::kRestoredSuffix) return complain("This file was restored. To repeat that, rename it first.");
+    DOHLE_ASSIGN(const int status, restore_saved(options, *saved));
+    if ((status != 0 && status != kExitNeedsAttention) || !suffix) return status;
     const std::string restored = path.substr(0, path.size() - suffix->size()).append(storage::kRestoredSuffix);
     if (const auto renamed = files->rename(path, restored); !renamed) {
       fmt::print(stderr, "Delete {} to end the alert; it cannot be renamed: {}\n", path, renamed.error().message);
     }
-    return 0;
+    return status;
   });
 }
 

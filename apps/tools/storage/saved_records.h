@@ -30,6 +30,7 @@ class SavedRecords {
 
   [[nodiscard]] const storage::TruncatedHeader& header() const { return header_; }
   [[nodiscard]] const Counts& counts() const { return counts_; }
+  [[nodiscard]] bool has_markers() const { return !markers_.empty(); }
   // After the last batch: below header().end if the size limit was reached.
   [[nodiscard]] Offset end() const { return end_; }
   // The next batch to restore, valid until the next call; nothing at the end.

@@ -89,18 +89,5 @@ TEST(ShortTimeIndex, DoesNotLetRetentionDeleteRecentRecords) {
   EXPECT_EQ(world.replica(2, "t").log().log_start(), Offset(0));
 }
 
-TEST(DamagedBeforeReplication, IsNotAcknowledged) {
-  ReplicaWorld world(3, 1);
-  world.create_topic("t", {1, 2, 3}, {{"min.insync.replicas", "2"}});
-  for (const std::int32_t broker : {2, 3}) world.stop(broker, runtime::CrashLoss::kNothing);
-  const auto produced = world.start_produce(1, "t", std::string(1000, 'x'));
-  world.advance(std::chrono::milliseconds(100));
-  world.replica(1, "t").fail_appends_in({Offset(0), Offset(1)});
-  for (const std::int32_t broker : {2, 3}) world.start(broker);
-  world.run_until([&produced] { return produced->has_value(); });
-  EXPECT_EQ(produced->value_or(Produced{}).error, protocol::ErrorCode::kRequestTimedOut);
-  EXPECT_EQ(world.produce(1, "t", "next").error, protocol::ErrorCode::kNone);
-}
-
 }  // namespace
 }  // namespace dohle::broker

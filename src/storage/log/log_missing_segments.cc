@@ -31,8 +31,8 @@ void LogLoader::load_segment_list(const std::map<Offset, SegmentSizes>& sizes) {
   const bool is_outdated = !listed_.empty() && !sizes.empty() && listed_.rbegin()->first < sizes.rbegin()->first;
   // Segments that a clean stop did not leave: its marker was copied over the files of a later run.
   if (is_outdated && is_of_clean_stop && setup_.is_replicated) setup_.had_clean_shutdown = false;
-  // Apache Kafka may have run here since. Its compaction leaves gaps between segments, and ours does not.
-  if (is_outdated && log_.config.cleanup_compact) listed_.clear();
+  // A clean stop without a summary was Apache Kafka's. Its compaction leaves gaps between segments, and ours does not.
+  if (is_outdated && !is_of_clean_stop && setup_.had_clean_shutdown && log_.config.cleanup_compact) listed_.clear();
 }
 
 bool LogLoader::has_lost_transaction_index(Offset base, const SegmentSizes& sizes) const {

@@ -96,8 +96,15 @@ class TailCopy {
         DOHLE_CO_TRY(check_wanted());
       }
     }
+    is_after_damage_ |= !source;
+    count_damage_before(end);
     if (!is_at_limit_) next_ = std::max(next_, end);
     co_return Result<>{};
+  }
+
+  void count_damage_before(Offset offset) {
+    if (!std::exchange(is_after_damage_, false)) return;
+    damaged_offsets_ += std::max<std::int64_t>(std::min(offset, header_.high_watermark) - next_, 0);
   }
 
   // Damaged batches are left out.
@@ -108,9 +115,11 @@ class TailCopy {
       DOHLE_ASSIGN(const auto batch, reader.next_sound());
       if (!batch) {
         DOHLE_ASSIGN(const bool has_more, reader.skip_damage(position, next_));
+        is_after_damage_ = true;
         if (!has_more) break;
         continue;
       }
+      count_damage_before(batch->base_offset());
       if (batch->next_offset() <= next_) continue;
       if (file_ == nullptr && saved_.room(is_committed_) >= batch->size_bytes()) DOHLE_TRY(create_file());
       is_at_limit_ = file_ == nullptr || !saved_.reserve(batch->size_bytes(), is_committed_);
@@ -153,6 +162,10 @@ class TailCopy {
                  "`dohle restore-records` writes them to a topic",
                  log_->path, header_.first.value(), header_.high_watermark.prev().value(), final_path());
     }
+    if (damaged_offsets_ > 0) {
+      saved_.note_unsaved(damaged_offsets_);
+      log::error("storage", "{}: {} of the truncated offsets are damaged and NOT saved", log_->path, damaged_offsets_);
+    }
     if (!is_at_limit_ || next_ >= header_.high_watermark) return;
     saved_.note_unsaved(header_.high_watermark - next_);
     log::error("storage",
@@ -171,6 +184,8 @@ class TailCopy {
   Offset next_;                   // the first offset that is not copied yet
   std::uint64_t bytes_left_ = 0;  // to copy, from the start of the current segment's part
   std::uint64_t written_ = 0;
+  std::int64_t damaged_offsets_ = 0;  // below the high watermark
+  bool is_after_damage_ = false;
   bool is_at_limit_ = false;
 };
 
