@@ -125,7 +125,8 @@ Result<std::string> container_properties(const ContainerInput& input) {
     }
   }
   // A container formats an empty volume by itself, so that is no evidence of a new cluster.
-  if (const char* key = "controller.quorum.first.election.wait.ms"; !single && !given(key)) settings.emplace(key, "-1");
+  const char* const wait = "controller.quorum.first.election.wait.ms";
+  if (given("process.roles").value_or("").contains("controller") && !given(wait)) settings.emplace(wait, "-1");
   std::string out = single ? input.defaults + "\n" : "";
   out += mounted_text + "\n";
   // As it is, without escapes: the other images do so, and people have written their values for it.

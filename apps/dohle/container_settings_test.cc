@@ -82,7 +82,10 @@ TEST(ContainerSettings, UnderscoresStandForDotsUnderscoresAndDashes) {
 
 TEST(ContainerSettings, RolesGivenMeansThatNothingComesFromTheDefaults) {
   EXPECT_EQ(read(properties(kRoles)),
-            (TextMap{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"log.dirs", "/data"}}));
+            (TextMap{{"process.roles", "broker,controller"},
+                     {"node.id", "1"},
+                     {"log.dirs", "/data"},
+                     {"controller.quorum.first.election.wait.ms", "-1"}}));
 }
 
 TEST(ContainerSettings, VariablesThatAreNoSettingsStayOutside) {
@@ -95,7 +98,7 @@ TEST(ContainerSettings, VariablesThatAreNoSettingsStayOutside) {
                                                 {"KAFKA_SERVICE_HOST", "10.0.0.1"},
                                                 {"KAFKA_PORT_9092_TCP_ADDR", "10.0.0.1"},
                                                 {"KAFKA_CONTROLLER_SERVICE_PORT", "9093"}})));
-  EXPECT_EQ(text.size(), 3U);
+  EXPECT_EQ(text, read(properties(kRoles)));
 }
 
 // As compose files for the images of Kafka Connect and of Schema Registry have them.
