@@ -44,6 +44,9 @@ class LogRepair {
   [[nodiscard]] runtime::Task<Result<>> replace(SegmentScan& scan, DamagedBytes damage, CleanedSegment& into);
   [[nodiscard]] std::vector<std::uint8_t> placeholders_for(OffsetSpan lost) const;
   [[nodiscard]] runtime::Task<Result<>> replay_producers(Offset base);
+  [[nodiscard]] runtime::Task<Result<>> rebuild_transaction_index(const SegmentScan::Setup& scanned,
+                                                                  const std::vector<AbortedTxn>& entries,
+                                                                  std::uint64_t cuts);
 
   std::shared_ptr<Log::State> log_;
   runtime::StopSource& stop_;
