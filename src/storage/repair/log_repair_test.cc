@@ -225,6 +225,23 @@ TEST_F(LogRepairTest, LostTransactionIndexIsRebuiltAfterACleanStop) {
   }
 }
 
+TEST_F(LogRepairTest, ScanRebuildsACorruptTransactionIndex) {
+  const std::string index = "/data/t-0/00000000000000000000.txnindex";
+  append_records(2, ProducerId(7));
+  append_abort_marker(ProducerId(7));
+  roll();
+  append_records(1);
+  checkpoint();
+  const std::string intact = world.files().content(index).value();
+  for (const std::uint64_t byte : {8U, 16U, 24U, 32U}) {  // one in each field
+    world.stop_cleanly();
+    ASSERT_TRUE(world.files().flip_bit(index, 8 * byte));
+    start();
+    ASSERT_TRUE(world.shards.run(0, [this] { return log->scan_segment(Offset(0), 1e6, stop); }));
+    EXPECT_EQ(world.files().content(index).value(), intact) << byte;
+  }
+}
+
 // As on a follower of a topic that was compacted earlier.
 TEST_F(LogRepairTest, GapsThatWereCopiedAreNotDamage) {
   for (const int offset : {0, 4, 10, 20}) {

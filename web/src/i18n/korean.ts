@@ -109,7 +109,8 @@ export const korean = {
   'Delete version': '버전 삭제',
   'Disk use': '디스크 사용률',
   'Problems that keep nodes from taking writes: {count}': '노드의 쓰기를 막는 문제: {count}',
-  'Free space or repair the disk. Do not stop other nodes meanwhile.': '공간을 확보하거나 디스크를 복구하세요. 그동안 다른 노드를 중지하지 마세요.',
+  'Free space or repair the disk. Do not stop other nodes meanwhile.':
+    '공간을 확보하거나 디스크를 복구하세요. 그동안 다른 노드를 중지하지 마세요.',
   'Warnings from nodes: {count}': '노드 경고: {count}',
   'The log of the node says what to do.': '조치 방법은 노드의 로그에 있습니다.',
   'Disks over 90% full: {count}': '사용률이 90%를 넘은 디스크: {count}',
