@@ -257,7 +257,8 @@ void ProducerState::apply(const ProducerUpdate& update) {
 
 Offset ProducerState::last_stable_offset(const CompletedTxn& txn) const {
   for (const auto& [first, id] : ongoing_) {
-    if (id != txn.producer_id) return first;
+    // A follower applies many batches at once, so `first` may be after the marker.
+    if (id != txn.producer_id) return std::min(first, txn.last_offset.next());
   }
   return txn.last_offset.next();
 }

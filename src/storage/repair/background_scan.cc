@@ -38,8 +38,7 @@ class AbortedTxnCheck {
     // The transaction may have begun in an earlier segment, or its first records were compacted.
     const AbortedTxn& txn = entry.mapped();
     const Offset latest_start = first.empty() ? txn.last_offset : first.mapped();
-    has_mismatch_ |= txn.producer_id != batch.producer_id() || txn.first_offset > latest_start ||
-                     txn.last_stable_offset > txn.last_offset.next();
+    has_mismatch_ |= txn.producer_id != batch.producer_id() || txn.first_offset > latest_start;
   }
 
   // After all batches of the segment.

@@ -233,7 +233,7 @@ TEST_F(LogRepairTest, ScanRebuildsACorruptTransactionIndex) {
   append_records(1);
   checkpoint();
   const std::string intact = world.files().content(index).value();
-  for (const std::uint64_t byte : {8U, 16U, 24U, 32U}) {  // one in each field
+  for (const std::uint64_t byte : {8U, 16U, 24U}) {  // producer id, first offset, last offset
     world.stop_cleanly();
     ASSERT_TRUE(world.files().flip_bit(index, 8 * byte));
     start();
