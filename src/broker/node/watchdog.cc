@@ -83,7 +83,8 @@ void Watchdog::watch_shards(runtime::Duration elapsed) {
   for (std::size_t shard = 0; shard < shard_waits_.size(); ++shard) {
     ShardWaits& waits = shard_waits_[shard];
     if (waits.to_run) {
-      if ((*waits.to_run += elapsed) >= parts_.stall_timeout) blocked = shard;
+      *waits.to_run += elapsed;
+      if (*waits.to_run >= parts_.stall_timeout) blocked = shard;
     } else if (waits.to_apply_metadata) {
       *waits.to_apply_metadata += elapsed;
       const bool waits_for_disk = *waits.to_apply_metadata >= metadata::kMaxReliableWriteAge && has_stalled_disk();
