@@ -80,6 +80,14 @@ std::vector<std::size_t> TopologyGraph::sources_matching(std::string_view topic)
   return sources;
 }
 
+// The DSL's numbers have ten digits.
+bool TopologyGraph::is_generated_name(const std::string& name) const {
+  const auto has_number = [](const std::string& text) { return text.contains("-000000"); };
+  return has_number(name) && std::ranges::none_of(given_names_, [&](const std::string& given) {
+           return has_number(given) && name.starts_with(given);
+         });
+}
+
 void TopologyGraph::set_matched_topics(std::size_t source, std::vector<std::string> topics) {
   nodes_[source].source.topics = std::move(topics);
 }

@@ -27,6 +27,16 @@ struct NodeDefinition {
   SinkDefinition sink = {};
 };
 
+// How an aggregation assigns records to the windows of its store. The numbers are stored in commit metadata.
+struct WindowRule {
+  static constexpr std::uint8_t kTime = 1;
+  static constexpr std::uint8_t kSliding = 2;
+  static constexpr std::uint8_t kSession = 3;
+
+  std::uint8_t kind = kTime;
+  std::int64_t step_ms = 0;  // the advance of time windows, or the inactivity gap of sessions
+};
+
 // Records the first mistake, and ignores the call that made it.
 class TopologyGraph {
  public:
@@ -43,6 +53,9 @@ class TopologyGraph {
   void copartition(const std::set<std::string>& nodes) { copartitioned_.push_back(nodes); }
   // The store holds the records of `source` as they are, and is restored from its topic.
   void use_source_as_changelog(const std::string& store, const SourceDefinition& source);
+  void set_window_rules(std::map<std::string, WindowRule> by_store) { window_rules_ = std::move(by_store); }
+  // The names of stores and repartitions that the application has chosen, which may look like generated ones.
+  void set_given_names(std::set<std::string> names) { given_names_ = std::move(names); }
   void mark_optimized() { is_optimized_ = true; }
   void set_handlers(ExceptionHandlers handlers) { handlers_ = std::move(handlers); }
   void fail(std::string message);
@@ -56,6 +69,9 @@ class TopologyGraph {
   // The nodes of each sub-topology, in the order they were added. Its index is its id.
   [[nodiscard]] std::vector<std::vector<std::size_t>> node_groups() const;
   [[nodiscard]] Result<> validate() const;
+  [[nodiscard]] const std::map<std::string, WindowRule>& window_rules() const { return window_rules_; }
+  // Whether the name of a store or repartition topic has a number that the DSL has drawn.
+  [[nodiscard]] bool is_generated_name(const std::string& name) const;
   [[nodiscard]] bool is_optimized() const { return is_optimized_; }
   [[nodiscard]] const ExceptionHandlers& handlers() const { return handlers_; }
   // The source nodes whose pattern matches the whole of `topic`.
@@ -76,6 +92,8 @@ class TopologyGraph {
   std::map<std::string, std::int32_t> repartition_topics_;
   std::vector<std::set<std::string>> copartitioned_;
   std::map<std::size_t, JavaRegex> patterns_;  // by source node
+  std::map<std::string, WindowRule> window_rules_;
+  std::set<std::string> given_names_;
   ExceptionHandlers handlers_;
   std::optional<Error> error_;
   bool is_optimized_ = false;

@@ -36,6 +36,9 @@ void apply_windows(DslGraph& dsl, const Windowing& windows, Materialization& opt
   store.window_size_ms = is_session ? 0 : windows.size_ms;
   store.retention_ms = options.retention ? options.retention->count() : needed_ms;
   store.time_index = windows.emit == EmitStrategy::kOnWindowClose;
+  dsl.window_rules[store.name] = is_session   ? WindowRule{WindowRule::kSession, windows.size_ms}
+                                 : is_sliding ? WindowRule{WindowRule::kSliding, 0}
+                                              : WindowRule{WindowRule::kTime, windows.advance_ms};
   if (store.retention_ms < needed_ms) {
     dsl.fail(fmt::format("store '{}' needs a retention of at least {} ms for its windows", store.name, needed_ms));
   }
@@ -89,6 +92,7 @@ void prepare_aggregation(Aggregation& aggregation, StoreDefinition& store, const
 
 GroupNode* new_grouping(Flow flow, const Repartitioning& options, bool needs_repartition) {
   flow.dsl->check_name(options.name);
+  flow.dsl->given_names.insert(options.name);
   flow.key = inherit(options.key, flow.key);
   flow.value = inherit(options.value, flow.value);
   DslGraph& dsl = *flow.dsl;

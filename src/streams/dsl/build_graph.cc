@@ -60,7 +60,10 @@ std::string DslGraph::name_or_generate(const std::string& given, std::string_vie
 }
 
 bool DslGraph::name_store(StoreDefinition& store, std::string_view prefix) {
-  if (!store.name.empty()) return true;
+  if (!store.name.empty()) {
+    given_names.insert(store.name);
+    return true;
+  }
   store.name = generate(std::string(prefix) + "STATE-STORE-");
   return false;
 }
@@ -134,6 +137,8 @@ Topology DslGraph::build(const Settings& settings) const {
   if (wanted->has_single_store_self_joins) use_single_store_self_joins(copy);
   if (wanted->any()) graph.mark_optimized();
 
+  graph.set_window_rules(window_rules);
+  graph.set_given_names(given_names);
   for (const StoreDefinition& store : stores_) graph.add_store(store);
   for (const auto& [table, source] : source_tables_) {
     const std::string& store = table->output.store;

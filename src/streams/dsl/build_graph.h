@@ -118,6 +118,9 @@ class DslGraph {
   [[nodiscard]] Topology build(const Settings& settings) const;
 
   std::map<std::set<std::string>, StreamNode*> streams_by_topics;
+  // For TopologyGraph's members of these names.
+  std::map<std::string, WindowRule> window_rules;
+  std::set<std::string> given_names;
 
  private:
   std::int64_t next_number_ = 0;

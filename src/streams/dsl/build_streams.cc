@@ -81,6 +81,7 @@ StreamNode* add_merge(StreamNode& input, StreamNode& other, const Named& named) 
 StreamNode* add_repartition(StreamNode& input, const Repartitioning& options) {
   DslGraph& dsl = *input.dsl;
   const std::string prefix = options.name.empty() ? dsl.generate("KSTREAM-REPARTITION-") : options.name;
+  dsl.given_names.insert(options.name);
   return with_role(&dsl.new_stream(repartition(input, prefix, options), false), Step::Role::kOther);
 }
 

@@ -74,6 +74,8 @@ class WindowAggregate : public Operator {
       store().retain_from(first_unemitted_ms());
     }
     observed_ms_ = &task().operator_times.claim(name, known_ms);
+    close_ms_ = &task().operator_times.claim(name + " closed", emits_on_close() ? *emitted_close_ms_ : kNoTimeMs);
+    *close_ms_ = std::max(*close_ms_, subtract_ms(*observed_ms_, close_delay_ms_));
   }
 
   void emit_deferred() override {
@@ -96,10 +98,11 @@ class WindowAggregate : public Operator {
   [[nodiscard]] const Windowing& windows() const { return settings_.windows; }
   [[nodiscard]] const TableWriter& writer() const { return writer_; }
   [[nodiscard]] StateStore& store() const { return *writer_.store(); }
-  [[nodiscard]] std::int64_t close_ms() const { return subtract_ms(*observed_ms_, close_delay_ms_); }
+  [[nodiscard]] std::int64_t close_ms() const { return *close_ms_; }
   // A window that the store no longer retains is closed too. The store can be ahead if a cogroup shares it.
   void observe(std::int64_t time_ms) {
     *observed_ms_ = std::max({*observed_ms_, time_ms, subtract_ms(store().observed_ms(), spare_retention_ms_)});
+    *close_ms_ = std::max(*close_ms_, subtract_ms(*observed_ms_, close_delay_ms_));
   }
 
   [[nodiscard]] bool can_aggregate(const RawRecord& record) const {
@@ -157,6 +160,7 @@ class WindowAggregate : public Operator {
   std::int64_t closing_lag_ms_;
   std::int64_t spare_retention_ms_ = 0;  // beyond what open windows need
   std::int64_t* observed_ms_ = nullptr;
+  std::int64_t* close_ms_ = nullptr;          // never moves back, not even when an upgrade extends the grace period
   std::int64_t* emitted_close_ms_ = nullptr;  // only if it emits on close
   std::int64_t next_emit_ms_ = 0;             // wall clock
   bool is_emit_deferred_ = false;

@@ -100,6 +100,7 @@ class LayoutBuilder {
   Result<> add_tasks(const Subtopology& subtopology) {
     const std::int32_t tasks = layout_.task_counts.emplace_back(task_count(subtopology));
     if (tasks == 0) return {};
+    const auto is_pattern = [&](std::size_t node) { return plan_.graph.nodes()[node].source.pattern.has_value(); };
     for (const InternalTopic& topic : subtopology.repartition_source_topics) {
       std::int32_t& count = layout_.partitions[topic.name];
       if (count == 0) count = tasks;  // its writer has no task yet
@@ -109,7 +110,7 @@ class LayoutBuilder {
       if (std::ranges::count(subtopology.source_topics, topic.name) > 0) continue;
       const std::int32_t count = existing_.contains(topic.name) ? existing_.at(topic.name) : tasks;
       // A pattern has fewer tasks once its largest topic has been deleted.
-      if (count < tasks || (count > tasks && !plan_.graph.has_patterns())) {
+      if (count < tasks || (count > tasks && std::ranges::none_of(subtopology.nodes, is_pattern))) {
         return wrong_partitions(fmt::format(
             "The store of changelog {} cannot be kept: it has {} partitions, and its input has {}. Repartition the "
             "input to {} partitions, or delete the changelog to discard its state",

@@ -56,6 +56,11 @@ TEST(TopicLayout, APatternHasTasksForItsLargestMatch) {
   EXPECT_THAT(lay_out_topics(*resolved, {{"a1", 2}, {"a2", 4}, {"b", 3}})->task_counts, ElementsAre(4, 3));
 }
 
+TEST(TopicLayout, APatternExcusesOnlyItsOwnStoresFromThePartitionCheck) {
+  const auto plan = *resolve_patterns(*joining_plan(TopicPattern("a.*")), {"a1"});
+  EXPECT_FALSE(lay_out_topics(*plan, {{"a1", 2}, {"b", 2}, {"app-rows-changelog", 4}}));
+}
+
 TEST(ClassicMessages, AreThoseOfTheConsumerProtocolToo) {
   const auto plan = joining_plan(std::string("a"));
   const ClassicSubscription subscription{7, {"host", 80}, true, {"process", {{0, 1}}, {{1, 0}}, {{1, 2}}}};

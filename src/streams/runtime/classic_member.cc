@@ -197,8 +197,10 @@ void ClassicMember::handle_rejection(const client::KafkaError& failure) {
   if (code == ErrorCode::kInconsistentGroupProtocol) {
     if (target_) lose_membership();
     wait_to_join(
-        code,
-        "Its members run another topology, use another group.protocol, or are not C++ instances; stop all of them");
+        code, fmt::format(
+                  "Its members run another topology, use another group.protocol, or are not C++ instances; stop all of "
+                  "them{}",
+                  plan_->graph.has_patterns() ? ". A topology with a topic pattern needs group.protocol=classic" : ""));
     must_leave_ = true;
   } else if (code != ErrorCode::kBrokerNotAvailable) {
     is_fenced_ = code == ErrorCode::kFencedInstanceId;
@@ -241,7 +243,8 @@ Result<> ClassicMember::adopt(const ClassicAssignment& assignment) {
   }
   target_ = {plan_, assignment.tasks.active, assignment.tasks.standby};
   held_.insert(target_->active.begin(), target_->active.end());
-  must_rejoin_ = assignment.tasks.must_rejoin;
+  // The coordinator lets the offsets of a topic expire unless a member has subscribed to it.
+  must_rejoin_ = assignment.tasks.must_rejoin || (plan_ != subscribed_plan_ && participant_->identity().leads);
   instance_.set_ownership(ownership_of(plan_, assignment));
   return {};
 }
@@ -255,6 +258,7 @@ std::vector<client::GroupProtocol::Offer> ClassicMember::offers(std::int32_t gen
                                    .tasks = {.process_id = instance_.directory.process_id(), .active = held_}};
   if (target_) subscription.tasks.standby = target_->standby;
   subscription.tasks.stored = instance_.directory.stored_tasks();
+  subscribed_plan_ = plan_;
   return {{protocol_name_, encode(subscription, *plan_)}};
 }
 

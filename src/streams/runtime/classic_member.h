@@ -52,9 +52,10 @@ class ClassicMember final : public Membership, private client::GroupProtocol {
 
   const std::string protocol_name_;
   std::unique_ptr<client::GroupParticipant> participant_;
-  std::shared_ptr<const TopologyPlan> plan_;  // of the last assignment
-  PartitionCounts partitions_;                // likewise
-  std::set<TaskId> held_;                     // the active tasks that the thread may be running
+  std::shared_ptr<const TopologyPlan> plan_;             // of the last assignment
+  PartitionCounts partitions_;                           // likewise
+  std::shared_ptr<const TopologyPlan> subscribed_plan_;  // of the last join
+  std::set<TaskId> held_;                                // the active tasks that the thread may be running
   std::uint64_t join_id_ = 0;
   bool is_rebalancing_ = true;
   bool must_rejoin_ = false;  // once the thread has acknowledged

@@ -51,6 +51,7 @@ class Instance {
   std::atomic<bool> is_closing = false;
   std::atomic<bool> stops_application = false;
   std::atomic<bool> is_upgrade_checked = false;
+  std::atomic<std::uint32_t> topology_epoch = 0;  // see TopologySummary; set by the check
   std::atomic<std::int64_t> close_timeout_ms = 30'000;
   // Set once the global stores are loaded. It stays valid until all stream threads have stopped.
   std::atomic<StateBackend*> global_backend = nullptr;

@@ -9,6 +9,41 @@
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
+namespace {
+
+// Such a store records the input offsets that it reflects, since nothing else shows whether it is up to date.
+bool is_unlogged(const StateStore& store) { return !store.definition().has_changelog(); }
+
+std::string input_offset_name(const StateStore& store, dohle::Uuid input) {
+  return store.definition().name + "/" + input.to_string();
+}
+
+// False if the store holds input that is read again, because the application has been reset.
+bool check_unlogged_store(const OwnedTask& owned, const StateStore& store) {
+  const TaskOffsets& known = **owned.offsets;
+  for (const auto& [input, start] : known.inputs) {
+    const auto stored = owned.state->committed_offset(input_offset_name(store, known.input_ids.at(input.topic)));
+    const auto committed = known.committed.find({input.topic, input.partition});
+    const bool is_reset = committed == known.committed.end() || committed->second.metadata.empty();
+    if (is_reset && stored.value_or(0) > start) {
+      log::warn("streams",
+                "Store {} of task {} has no changelog, and the offsets of topic {} have been reset; "
+                "discarding its state",
+                store.definition().name, owned.id.to_string(), input.topic);
+      return false;
+    }
+    if (is_reset || stored.value_or(0) == start) continue;
+    log::warn("streams",
+              "Store {} of task {} has no changelog, and its state on this instance {}; it continues at offset {} of "
+              "topic {}",
+              store.definition().name, owned.id.to_string(),
+              stored ? fmt::format("is that of offset {}", *stored) : "is missing or of unknown age", start,
+              input.topic);
+  }
+  return true;
+}
+
+}  // namespace
 
 Result<> OwnedTask::open(Instance& instance) {
   const TaskOffsets& known = **offsets;
@@ -26,8 +61,16 @@ Result<> OwnedTask::open(Instance& instance) {
                            {state.get(), instance.global_backend, nullptr, &instance.budget});
   if (!opened) return opened.error();
   task = std::move(*opened);
+  const auto start_again = [&] {
+    Result<> deleted = close(instance, StateDirectory::Release::kInvalid);
+    phase = Phase::kLookingUp;
+    return deleted;
+  };
   for (StateStore* store : task->stores()) {
-    if (!store->definition().has_changelog()) continue;
+    if (is_unlogged(*store)) {
+      if (!check_unlogged_store(*this, *store)) return start_again();
+      continue;
+    }
     const Partition partition{store->changelog_topic(), id.partition};
     const OffsetRange range = known.changelogs.at(partition);
     // A suppression buffer keeps nothing in the backend.
@@ -37,9 +80,7 @@ Result<> OwnedTask::open(Instance& instance) {
     if (!range.contains(offset)) {
       log::warn("streams", "Store {} of task {} is at offset {}, outside its changelog; rebuilding it",
                 store->definition().name, id.to_string(), offset);
-      Result<> deleted = close(instance, StateDirectory::Release::kInvalid);
-      phase = Phase::kLookingUp;
-      return deleted;
+      return start_again();
     }
     changelogs.push_back({store, partition, offset, offset, range.end});
   }
@@ -52,10 +93,18 @@ bool OwnedTask::is_restored() const {
   return std::ranges::all_of(changelogs, [](const Changelog& one) { return one.next_offset >= one.end_offset; });
 }
 
-Result<> OwnedTask::commit_state() const {
+Result<> OwnedTask::commit_state(const client::Offsets& consumed) const {
   std::map<std::string, std::int64_t> next_offsets;
   for (const Changelog& changelog : changelogs)
     next_offsets[changelog.store->definition().name] = changelog.next_offset;
+  for (const StateStore* store : task->stores()) {
+    // A suppression buffer keeps nothing in the backend.
+    if (!is_unlogged(*store) || store->definition().kind == StoreKind::kSuppressionBuffer) continue;
+    for (const Partition& input : inputs) {
+      if (!consumed.contains(input)) continue;
+      next_offsets[input_offset_name(*store, (*offsets)->input_ids.at(input.topic))] = consumed.at(input).offset;
+    }
+  }
   return state->commit(next_offsets);
 }
 

@@ -44,8 +44,8 @@ struct OwnedTask {
   // Moves on to kRestoring, unless another thread still has the state. Rebuilds stores that do not fit their changelog.
   [[nodiscard]] Result<> open(Instance& instance);
   [[nodiscard]] bool is_restored() const;
-  // The task has been flushed, and its changelog records up to each `next_offset` are committed.
-  [[nodiscard]] Result<> commit_state() const;
+  // The task has been flushed, and its changelog records up to each `next_offset` are committed, as are `consumed`.
+  [[nodiscard]] Result<> commit_state(const client::Offsets& consumed = {}) const;
   Result<> close(Instance& instance, StateDirectory::Release how);
 };
 

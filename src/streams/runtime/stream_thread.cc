@@ -59,6 +59,7 @@ StreamThread::StreamThread(runtime::Shard& shard, runtime::Shard& background, In
 runtime::Task<void> StreamThread::run() {
   runtime::spawn(watch());
   runtime::spawn(maintain());
+  runtime::spawn(follow_topics());
   if (instance_.plan->graph.is_optimized()) runtime::spawn(follow_commits());
   for (const Subtopology& subtopology : instance_.plan->subtopologies) {
     if (config_.task.stream_time_idle_ms >= 0) runtime::spawn(follow_input_ends(subtopology.id));
@@ -256,7 +257,7 @@ runtime::Task<Result<>> StreamThread::commit() {
     failing_since_ms_.reset();
   }
   for (OwnedTask* owned : committing) {
-    if (const Result<> stored = owned->commit_state(); !stored) co_return stored;
+    if (const Result<> stored = owned->commit_state(offsets); !stored) co_return stored;
     owned->task->mark_committed();
     owned->must_commit = false;
     for (const InternalTopic& topic : instance_.plan->subtopologies[owned->id.subtopology].repartition_source_topics) {

@@ -60,6 +60,8 @@ class StreamThread {
   // In the background: stream_thread_upkeep.cc.
   runtime::Task<void> watch();
   runtime::Task<void> maintain();
+  runtime::Task<void> follow_topics();
+  [[nodiscard]] bool has_outdated_topics(const OwnedTask& owned);
   runtime::Task<void> follow_commits();
   runtime::Task<void> follow_input_ends(std::int32_t subtopology);
   [[nodiscard]] Result<> checkpoint();
@@ -83,7 +85,7 @@ class StreamThread {
   std::optional<Assignment> assignment_;      // what `tasks_` holds
   std::shared_ptr<const TopologyPlan> plan_;  // that they run
   std::map<Partition, std::pair<OwnedTask*, std::size_t>> inputs_;
-  TopicIds first_input_ids_;
+  std::optional<FirstInputs> first_inputs_;
   std::map<Partition, std::int64_t> purgeable_;
 
   State state_ = State::kRebalancing;

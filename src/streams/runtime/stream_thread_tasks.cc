@@ -9,6 +9,7 @@
 
 #include "runtime/stream_thread.h"
 #include "runtime/topology_upgrade.h"
+#include "task/commit_metadata.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -21,6 +22,11 @@ runtime::Task<Result<>> StreamThread::reconcile() {
   }
   const Assignment target = *member_.target();
   if (const Result<> fits = co_await check_upgrade(admin_, instance_, *target.plan); !fits) co_return fits;
+  if (!first_inputs_) {
+    auto inputs = co_await look_up_first_inputs(admin_cluster_, *target.plan);
+    if (!inputs) co_return inputs.error();
+    first_inputs_ = std::move(*inputs);
+  }
   const bool restarts = std::exchange(must_restart_tasks_, false);
   assignment_.reset();
   publish_state();
@@ -64,7 +70,7 @@ runtime::Task<void> StreamThread::look_up(std::shared_ptr<OwnedTask> owned) {
   client::Backoff backoff(config_.admin.retry_backoff_ms, config_.admin.retry_backoff_max_ms, shard_.random());
   for (int attempt = 1; owned->phase == Phase::kLookingUp && !admin_cluster_.closed(); ++attempt) {
     Result<TaskOffsets> found =
-        co_await look_up_offsets(admin_, instance_, plan_, owned->id, owned->is_active, first_input_ids_);
+        co_await look_up_offsets(admin_, instance_, plan_, owned->id, owned->is_active, *first_inputs_);
     if (found || !is_recoverable(found.error())) {
       owned->offsets = std::move(found);
       consumer_.wakeup();
@@ -97,11 +103,16 @@ Result<> StreamThread::start(OwnedTask& owned) {
   for (const Changelog& changelog : owned.changelogs) output_->changelogs().forget(changelog.partition);
   owned.task->set_collector(output_.get());
   owned.task->set_caught_up_ms(kNoTimeMs);
-  owned.task->set_store_summaries(
-      summarize_stores(*plan_, plan_->subtopologies[owned.id.subtopology], offsets.changelog_ids));
+  const TopologySummary summary =
+      summarize(*plan_, owned.id.subtopology, offsets.changelog_ids, instance_.topology_epoch);
+  owned.task->set_summary(summary);
+  owned.task->restore_times(offsets.inherited_times_ms);
   owned.phase = Phase::kRunning;
-  // After a failure, "latest" would be a later offset.
-  owned.must_commit = offsets.has_reset;
+  // After a failure, "latest" would be a later offset. And the next upgrade has to find this version's summary.
+  owned.must_commit = offsets.has_reset || std::ranges::any_of(offsets.committed, [&](const auto& entry) {
+                        const TopologySummary committed = CommitMetadata::decode(entry.second.metadata).summary;
+                        return committed.topology != summary.topology || committed.stores != summary.stores;
+                      });
   if (Result<> started = owned.task->start(shard_.clock().wall_ms(), offsets.committed); !started) return started;
   for (std::size_t input = 0; input < owned.inputs.size(); ++input) {
     const auto found = offsets.inputs.find(owned.inputs[input]);

@@ -58,18 +58,51 @@ runtime::Task<void> StreamThread::maintain() {
         log::warn("streams", "Cannot purge topic {}: {}", partition.topic, outcome.error().message);
       }
     }
-    // An input with fewer partitions than there are tasks may get more, without a change of the assignment.
-    std::vector<Partition> absent;
+  }
+}
+
+// Notices changes of topics that change no assignment and fail no request, as long as a task has nothing to write.
+runtime::Task<void> StreamThread::follow_topics() {
+  constexpr std::int64_t kMaxIntervalMs = 5000;
+  const auto pass = gate_.enter();
+  const std::chrono::milliseconds interval(
+      std::clamp<std::int64_t>(config_.admin.metadata_max_age_ms, 100, kMaxIntervalMs));
+  while (co_await runtime::sleep_for(interval, &stop_)) {
+    std::vector<std::shared_ptr<OwnedTask>> running;
+    std::vector<std::string> topics;
     for (const auto& [id, owned] : tasks_) {
+      if (owned->phase != Phase::kRunning) continue;
+      running.push_back(owned);
+      for (const Changelog& changelog : owned->changelogs) topics.push_back(changelog.partition.topic);
       for (const Partition& input : owned->inputs) {
-        if (owned->phase == Phase::kRunning && !inputs_.contains(input)) absent.push_back(input);
+        if (!inputs_.contains(input)) topics.push_back(input.topic);
       }
     }
-    for (const Partition& input : absent) {
-      (void)co_await require_topics(admin_cluster_, std::vector(1, input.topic));
-      if (admin_cluster_.metadata().partition(input.topic, input.partition) != nullptr) must_restart_tasks_ = true;
+    if (!co_await existing_topics(admin_cluster_, std::move(topics))) continue;
+    for (const auto& owned : running) must_restart_tasks_ = must_restart_tasks_ || has_outdated_topics(*owned);
+
+    // A limit that has been lowered is learned when a broker rejects a record.
+    std::vector<std::string> limited;
+    for (const auto& [topic, bytes] : output_context_.size_limits) limited.push_back(topic);
+    for (const auto& [topic, bytes] : co_await topic_settings(admin_, std::move(limited), "max.message.bytes")) {
+      std::size_t& limit = output_context_.size_limits[topic];
+      limit = std::max(limit, static_cast<std::size_t>(bytes));
     }
   }
+}
+
+// Whether an input that lacked the task's partition now has it, or a changelog has been re-created.
+bool StreamThread::has_outdated_topics(const OwnedTask& owned) {
+  const client::ClusterMetadata& cluster = admin_cluster_.metadata();
+  const auto is_added = [&](const Partition& input) {
+    return !inputs_.contains(input) && cluster.partition(input.topic, input.partition) != nullptr;
+  };
+  const auto is_recreated = [&](const Changelog& changelog) {
+    const client::TopicInfo* topic = cluster.topic(changelog.partition.topic);
+    return topic != nullptr && topic->error == protocol::ErrorCode::kNone &&
+           topic->id != (*owned.offsets)->changelog_ids.at(topic->name);
+  };
+  return std::ranges::any_of(owned.inputs, is_added) || std::ranges::any_of(owned.changelogs, is_recreated);
 }
 
 // A standby whose changelog is a source topic may read only what the active task has committed.

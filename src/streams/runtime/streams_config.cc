@@ -81,6 +81,7 @@ ConfigKeys instance_keys(StreamsConfig& config) {
                      "Time between checkpoints."),
           config_key("state.cleanup.delay.ms", config.cleanup_delay_ms, 0, INT64_MAX, "Retention of unassigned state."),
           config_key("state.changelog.fencing", config.fences_changelogs, "Transactions for at_least_once changelogs."),
+          config_key("upgrade.trusted.names", config.trusted_names, "Kept by an upgrade without a check."),
           config_key("state.dir", config.state_dir, "The directory of persistent stores.")};
 }
 

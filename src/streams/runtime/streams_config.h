@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <client/client_config.h>
 #include <client/consumer_config.h>
@@ -40,6 +41,7 @@ struct StreamsConfig {
   std::string state_dir = "/tmp/kafka-streams";
   std::optional<HostInfo> server;
   Settings tags;
+  std::vector<std::string> trusted_names;  // of stores and repartition topics that an upgrade does not check
 
   client::ClientConfig admin;
   ClientSettings<client::ConsumerConfig> consumer;  // with the application's reset policy and instance id

@@ -1,6 +1,7 @@
 #include "runtime/task_offsets.h"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
@@ -45,14 +46,14 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
 }
 
 // The brokers delete a topic's committed offsets with it, but a later commit by name brings them back.
-bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, dohle::Uuid first_id) {
-  if (committed.offset < 0) return id != first_id;
+bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, const FirstInput* first) {
+  if (committed.offset < 0) return first != nullptr && id != first->id;
   const dohle::Uuid committed_id = CommitMetadata::decode(committed.metadata).topic_id;
   return !committed_id.is_zero() && committed_id != id;
 }
 
-runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id, TopicIds& first_ids,
-                                       TaskOffsets& out) {
+runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id,
+                                       const FirstInputs& first_inputs, TaskOffsets& out) {
   const Subtopology& subtopology = out.plan->subtopologies[id.subtopology];
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
@@ -74,8 +75,8 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
     out.inputs[partition] = offset.offset;
-    const dohle::Uuid topic_id = out.input_ids.at(partition.topic);
-    if (is_recreated(offset, topic_id, first_ids.try_emplace(partition.topic, topic_id).first->second)) {
+    const FirstInput* first = first_inputs.contains(partition.topic) ? &first_inputs.at(partition.topic) : nullptr;
+    if (is_recreated(offset, out.input_ids.at(partition.topic), first)) {
       log::warn("streams", "Topic {} has been re-created; reading partition {} from its beginning", partition.topic,
                 partition.partition);
       out.inputs[partition] = range.start;
@@ -83,9 +84,10 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       continue;
     }
     if (range.contains(offset.offset)) continue;
-    // Whatever the policy, no record of a repartition topic may be skipped.
+    // Whatever the policy, no record may be skipped that a repartition wrote, or that is newer than the application.
+    const bool is_added = offset.offset < 0 && (first == nullptr || partition.partition >= first->partitions);
     Result<std::int64_t> start = range.start;
-    if (std::ranges::count(subtopology.source_topics, partition.topic) > 0) {
+    if (!is_added && std::ranges::count(subtopology.source_topics, partition.topic) > 0) {
       start = co_await reset_offset(admin, instance, *out.plan, partition, range);
     }
     if (!start) co_return start.error();
@@ -95,6 +97,33 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
     }
     out.inputs[partition] = *start;
     out.has_reset = true;
+  }
+  co_return Result<>();
+}
+
+// Operator times are committed with the inputs, and belong to the stores. An upgrade can separate the two.
+runtime::Task<Result<>> look_up_inherited_times(client::Admin& admin, TaskId id, TaskOffsets& out) {
+  std::set<std::uint32_t> missing;
+  for (const auto& [topic, topic_id] : out.changelog_ids) missing.insert(changelog_id(topic, topic_id));
+  for (const auto& [partition, offset] : out.committed) {
+    const TopologySummary summary = CommitMetadata::decode(offset.metadata).summary;
+    if (summary.topology == 0) co_return Result<>();  // a commit by Java or a tool is newer than any that has times
+    for (const StoreSummary& store : summary.stores) missing.erase(store.id);
+  }
+  if (missing.empty()) co_return Result<>();
+  const auto committed = co_await admin.list_group_offsets(out.plan->application_id, std::nullopt);
+  if (!committed) co_return to_error(committed.error());
+  for (const auto& [partition, offset] : *committed) {
+    if (!offset) co_return to_error(offset.error());
+    if (partition.partition != id.partition) continue;
+    const CommitMetadata metadata = CommitMetadata::decode(offset->metadata);
+    if (std::ranges::none_of(metadata.summary.stores, [&](const auto& store) { return missing.contains(store.id); })) {
+      continue;
+    }
+    for (const auto& [key, time_ms] : metadata.operator_times_ms) {
+      std::int64_t& known_ms = out.inherited_times_ms.try_emplace(key, time_ms).first->second;
+      known_ms = std::max(known_ms, time_ms);
+    }
   }
   co_return Result<>();
 }
@@ -155,6 +184,48 @@ runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Ad
   co_return ranges;
 }
 
+runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin& admin, std::vector<std::string> topics,
+                                                                  std::string name) {
+  constexpr std::int8_t kTopicResource = 2;
+  std::map<std::string, std::int64_t> values;
+  if (topics.empty()) co_return values;
+  protocol::DescribeConfigsRequest request;
+  for (std::string& topic : topics) {
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kTopicResource;
+    resource.resource_name = Text(std::move(topic));
+    resource.configuration_keys = std::vector<Text>{Text(name)};
+  }
+  const auto replies = co_await admin.describe_configs(std::move(request));
+  if (!replies) co_return values;
+  for (const auto& reply : *replies) {
+    for (const auto& topic : reply->results) {
+      for (const auto& config : topic.configs) {
+        if (config.name.get() != name || !config.value) continue;
+        const std::string_view text = config.value->get();
+        std::int64_t value = 0;
+        if (std::from_chars(text.begin(), text.end(), value).ec == std::errc())
+          values[topic.resource_name.str()] = value;
+      }
+    }
+  }
+  co_return values;
+}
+
+runtime::Task<Result<FirstInputs>> look_up_first_inputs(client::Cluster& cluster, const TopologyPlan& plan) {
+  std::vector<std::string> names;
+  for (const Subtopology& subtopology : plan.subtopologies) {
+    names.insert(names.end(), subtopology.source_topics.begin(), subtopology.source_topics.end());
+  }
+  const auto topics = co_await existing_topics(cluster, std::move(names));
+  if (!topics) co_return topics.error();
+  FirstInputs inputs;
+  for (const client::TopicInfo& topic : *topics) {
+    inputs[topic.name] = {topic.id, static_cast<std::int32_t>(topic.partitions.size())};
+  }
+  co_return inputs;
+}
+
 runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
                                                      Partition partition) {
   const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, std::vector(1, partition));
@@ -167,7 +238,7 @@ runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const
 
 runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
                                                    std::shared_ptr<const TopologyPlan> plan, TaskId id, bool is_active,
-                                                   TopicIds& first_ids) {
+                                                   const FirstInputs& first_inputs) {
   const Subtopology& subtopology = plan->subtopologies[id.subtopology];
   std::vector<std::string> topics = input_topics_of(subtopology);
   std::vector<Partition> changelogs;
@@ -194,7 +265,8 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   }
   // The committed offsets come first: the changelogs must be restored at least as far as the commit that they are of.
   if (is_active) {
-    const Result<> found = co_await look_up_inputs(admin, instance, id, first_ids, offsets);
+    Result<> found = co_await look_up_inputs(admin, instance, id, first_inputs, offsets);
+    if (found) found = co_await look_up_inherited_times(admin, id, offsets);
     if (!found) co_return found.error();
   }
   auto ranges = co_await offset_ranges(admin, changelogs);

@@ -10,6 +10,7 @@
 
 #include <client/admin.h>
 
+#include "core/operator_times.h"
 #include "core/store_summary.h"
 #include "runtime/client_types.h"
 #include "runtime/instance.h"
@@ -30,6 +31,7 @@ struct TaskOffsets {
   TopicIds input_ids;
   std::int32_t task_count = 0;  // of the sub-topology
   Offsets committed;
+  OperatorTimes::Values inherited_times_ms;  // of stores that had other inputs before an upgrade
   std::map<Partition, std::int64_t> inputs;  // where to start; lacks topics with too few partitions for this task
   bool has_reset = false;                    // an input starts somewhere else than at its committed offset
 };
@@ -45,14 +47,28 @@ struct TaskOffsets {
 [[nodiscard]] runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Admin& admin,
                                                                                     std::vector<Partition> partitions);
 
+// A numeric setting of these topics. Those for which the brokers do not return it are left out.
+[[nodiscard]] runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin& admin,
+                                                                                std::vector<std::string> topics,
+                                                                                std::string name);
+
 // Of the application's group; -1 if there is none.
 [[nodiscard]] runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
                                                                    Partition partition);
 
-// One attempt. A standby has no inputs. `first_ids` collects the id that each input had when it was first seen; an
-// input that has been re-created since then starts at its beginning, whatever the reset policy.
+// The inputs that existed when the thread received its first assignment.
+struct FirstInput {
+  dohle::Uuid id;
+  std::int32_t partitions = 0;
+};
+using FirstInputs = std::map<std::string, FirstInput>;
+[[nodiscard]] runtime::Task<Result<FirstInputs>> look_up_first_inputs(client::Cluster& cluster,
+                                                                      const TopologyPlan& plan);
+
+// One attempt. A standby has no inputs. A partition that is newer than `first_inputs` starts at its beginning, whatever
+// the reset policy.
 [[nodiscard]] runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
                                                                  std::shared_ptr<const TopologyPlan> plan, TaskId id,
-                                                                 bool is_active, TopicIds& first_ids);
+                                                                 bool is_active, const FirstInputs& first_inputs);
 
 }  // namespace dohle::v1::streams::detail

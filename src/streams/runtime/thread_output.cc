@@ -1,12 +1,13 @@
 #include "runtime/thread_output.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <fmt/format.h>
+
+#include "runtime/task_offsets.h"
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -128,30 +129,11 @@ runtime::Task<Result<>> ThreadOutput::flush() {
 }
 
 runtime::Task<bool> ThreadOutput::learn_size_limits(client::Admin& admin) {
-  constexpr std::int8_t kTopicResource = 2;
-  constexpr std::string_view kLimit = "max.message.bytes";
   // The limit applies after compression, so no size before it is known to be too large.
   if (instance_.config.producer.own.compression.type != records::CompressionType::kNone) co_return false;
-  protocol::DescribeConfigsRequest request;
-  for (std::string& topic : main_->topics()) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = Text(std::move(topic));
-    resource.configuration_keys = std::vector<Text>{Text(kLimit)};
-  }
-  const auto replies = co_await admin.describe_configs(std::move(request));
-  if (!replies) co_return false;
   const auto known = context_.size_limits;
-  for (const auto& reply : *replies) {
-    for (const auto& topic : reply->results) {
-      for (const auto& config : topic.configs) {
-        if (config.name.get() != kLimit || !config.value) continue;
-        const std::string_view text = config.value->get();
-        std::size_t bytes = 0;
-        if (std::from_chars(text.begin(), text.end(), bytes).ec == std::errc())
-          context_.size_limits[topic.resource_name.str()] = bytes;
-      }
-    }
+  for (const auto& [topic, bytes] : co_await topic_settings(admin, main_->topics(), "max.message.bytes")) {
+    context_.size_limits[topic] = static_cast<std::size_t>(bytes);
   }
   co_return context_.size_limits != known;
 }

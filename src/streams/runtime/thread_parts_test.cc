@@ -167,6 +167,13 @@ TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
   EXPECT_EQ(cluster_->partitions[1].values().size(), 1);
 }
 
+TEST(StreamsSettings, ATopicPatternNeedsAClassicGroup) {
+  Settings settings = {{"application.id", "app"}, {"bootstrap.servers", "boot:9093"}};
+  EXPECT_TRUE(StreamsConfig::parse(settings, true)->is_classic);
+  settings["group.protocol"] = "streams";
+  EXPECT_THAT(StreamsConfig::parse(settings, true).error().message, ::testing::HasSubstr("group.protocol=classic"));
+}
+
 TEST(OutageLog, HasALineForTheStartEachMinuteAndTheEnd) {
   OutageLog outages;
   std::vector<std::string> lines;

@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <client/consumer.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <protocol/messages/join_group_request.h>
 #include <protocol/messages/join_group_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
@@ -18,7 +16,7 @@
 #include <protocol/messages/streams_group_heartbeat_request.h>
 #include <protocol/messages/streams_group_heartbeat_response.h>
 
-#include "core/store_summary.h"
+#include "core/upgrade_check.h"
 #include "runtime/client_types.h"
 #include "runtime/task_offsets.h"
 #include "task/commit_metadata.h"
@@ -38,24 +36,30 @@ runtime::Task<Result<TopicIds>> topic_ids(client::Cluster& cluster, std::optiona
   co_return ids;
 }
 
-// An end offset alone does not show it, since transaction markers follow the last record.
-runtime::Task<Result<bool>> has_unread_records(client::Admin& admin, std::string topic,
-                                               const CommittedOffsets& committed) {
+// Of all its partitions; empty if it does not exist.
+runtime::Task<Result<std::map<Partition, OffsetRange>>> ranges_of(client::Admin& admin, std::string topic) {
   const auto described = co_await existing_topics(admin.cluster(), std::vector(1, topic));
   if (!described) co_return described.error();
-  if (described->empty()) co_return false;
   std::vector<Partition> partitions;
-  for (const client::PartitionInfo& partition : described->front().partitions)
-    partitions.push_back({topic, partition.index});
-  const auto ranges = co_await offset_ranges(admin, partitions);
-  if (!ranges) co_return ranges.error();
+  for (const client::TopicInfo& found : *described) {
+    for (const client::PartitionInfo& partition : found.partitions) partitions.push_back({topic, partition.index});
+  }
+  co_return co_await offset_ranges(admin, std::move(partitions));
+}
+
+// An end offset alone does not show it, since transaction markers follow the last record.
+runtime::Task<Result<bool>> has_unread_records(client::Admin& admin, const std::map<Partition, OffsetRange>& ranges,
+                                               const CommittedOffsets& committed) {
+  std::vector<Partition> partitions;
+  partitions.reserve(ranges.size());
+  for (const auto& [partition, range] : ranges) partitions.push_back(partition);
   client::ConsumerConfig config;
   config.isolation_level = client::IsolationLevel::kReadCommitted;
   config.fetch_max_wait_ms = 100;
   config.allow_auto_create_topics = false;
   client::Consumer consumer(admin.cluster(), config);
   consumer.assign(partitions);
-  for (const auto& [partition, range] : *ranges) {
+  for (const auto& [partition, range] : ranges) {
     const auto found = committed.find(partition);
     consumer.seek(partition, std::clamp(found == committed.end() ? 0 : found->second->offset, range.start, range.end));
   }
@@ -65,46 +69,41 @@ runtime::Task<Result<bool>> has_unread_records(client::Admin& admin, std::string
   };
   const std::int64_t deadline_ms = admin.cluster().now().ms() + admin.cluster().config().default_api_timeout_ms;
   Result<bool> result = false;
-  while (result && !*result && !std::ranges::all_of(*ranges, is_read)) {
+  while (result && !*result && !std::ranges::all_of(ranges, is_read)) {
     const auto polled = co_await consumer.poll(100);
     result = polled ? Result<bool>(polled->size() > 0) : to_error(polled.error());
     if (admin.cluster().closed() || admin.cluster().now().ms() > deadline_ms) {
-      result = Error{ErrorCode::kRequestTimedOut, fmt::format("Cannot read topic {} to its end", topic)};
+      result =
+          Error{ErrorCode::kRequestTimedOut, fmt::format("Cannot read topic {} to its end", partitions.front().topic)};
     }
   }
   co_await consumer.close();
   co_return result;
 }
 
-runtime::Task<Result<StoreChanges>> find_store_changes(client::Cluster& cluster, const TopologyPlan& plan,
-                                                       const CommittedOffsets& committed,
-                                                       const std::vector<Subtopology>& described) {
-  std::vector<std::string> changelogs;
-  for (const auto* subtopologies : {&plan.subtopologies, &described}) {
-    for (const Subtopology& subtopology : *subtopologies) {
-      for (const InternalTopic& topic : subtopology.changelog_topics) changelogs.push_back(topic.name);
-    }
+runtime::Task<Result<bool>> applies(client::Admin& admin, const UpgradeFinding& finding,
+                                    const CommittedOffsets& committed) {
+  if (finding.condition == UpgradeFinding::Condition::kNone) co_return true;
+  const auto ranges = co_await ranges_of(admin, finding.topic);
+  if (!ranges) co_return ranges.error();
+  if (finding.condition == UpgradeFinding::Condition::kUnreadRecords) {
+    co_return co_await has_unread_records(admin, *ranges, committed);
   }
-  Result<TopicIds> topics = co_await topic_ids(cluster, std::move(changelogs));
-  if (!topics) co_return topics.error();
-  std::vector<StoreSummary> previous = summarize_changelogs(described, *topics);
-  for (const auto& [partition, offset] : committed) {
-    for (const StoreSummary& store : CommitMetadata::decode(offset->metadata).stores) previous.push_back(store);
-  }
-  if (has_unused_changelog(plan, previous, *topics)) topics = co_await topic_ids(cluster, std::nullopt);
-  if (!topics) co_return topics.error();
-  co_return compare_stores(plan, previous, *topics);
+  co_return std::ranges::any_of(*ranges, [](const auto& entry) { return entry.second.start > 0; });
 }
 
 // `described` is the group's topology, if it is known. It also covers stores whose offsets Java has committed.
-runtime::Task<Result<>> check_against(client::Admin& admin, Instance& instance, const TopologyPlan& plan,
-                                      std::vector<Subtopology> described) {
+runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::Admin& admin, Instance& instance,
+                                                                        const TopologyPlan& plan,
+                                                                        std::vector<Subtopology> described) {
   const auto committed = co_await admin.list_group_offsets(plan.application_id, std::nullopt);
   if (!committed) co_return to_error(committed.error());
-  std::set<std::string> inputs;
+  std::vector<CommittedSummary> commits;
+  std::uint32_t epoch = 0;
   for (const auto& [partition, offset] : *committed) {
     if (!offset) co_return to_error(offset.error());
-    inputs.insert(partition.topic);
+    commits.push_back({partition.topic, CommitMetadata::decode(offset->metadata).summary});
+    epoch = std::max(epoch, commits.back().summary.epoch);
     if (!offset->metadata.empty()) continue;
     // A tool has reset the offset, so a table that was restored from this topic is read again.
     for (Subtopology& subtopology : described) {
@@ -112,28 +111,66 @@ runtime::Task<Result<>> check_against(client::Admin& admin, Instance& instance, 
       std::erase_if(subtopology.changelog_topics, [&](const InternalTopic& topic) { return topic.name == name; });
     }
   }
-  if (inputs.empty()) co_return Result<>();
-  Result<StoreChanges> changes = co_await find_store_changes(admin.cluster(), plan, *committed, described);
-  if (!changes) co_return changes.error();
-  for (const std::string& topic : inputs) {
-    if (!plan.is_internal_name(topic) || topic.ends_with("-changelog") || plan.reads(topic)) continue;
-    const Result<bool> has_records = co_await has_unread_records(admin, topic, *committed);
-    if (!has_records) co_return has_records.error();
-    if (!*has_records) continue;
-    changes->errors.push_back(fmt::format(
-        "Records wait in repartition topic {}, which the topology no longer reads. Give the repartition its old name, "
-        "let the previous version process them, or delete the topic to discard them",
-        topic));
+  instance.topology_epoch = epoch + 1;
+  std::vector<std::string> changelogs;
+  for (const auto* subtopologies : {&plan.subtopologies, &std::as_const(described)}) {
+    for (const Subtopology& subtopology : *subtopologies) {
+      for (const InternalTopic& topic : subtopology.changelog_topics) changelogs.push_back(topic.name);
+    }
   }
-  if (!changes->errors.empty()) {
-    co_return Error{ErrorCode::kStreamsInvalidTopology,
-                    fmt::format("The topology has changed. {}.", fmt::join(changes->errors, ". ")), true};
+  Result<TopicIds> topics = TopicIds();
+  if (!commits.empty()) topics = co_await topic_ids(admin.cluster(), std::move(changelogs));
+  if (topics && !commits.empty()) commits.push_back({"", summarize_topics(described, *topics)});
+  if (topics && has_unused_topic(plan, commits, *topics)) topics = co_await topic_ids(admin.cluster(), std::nullopt);
+  if (!topics) co_return topics.error();
+  std::vector<UpgradeFinding> findings;
+  for (UpgradeFinding& finding : compare_topology(plan, commits, *topics, instance.config.trusted_names)) {
+    const Result<bool> is_confirmed = co_await applies(admin, finding, *committed);
+    if (!is_confirmed) co_return is_confirmed.error();
+    if (*is_confirmed) findings.push_back(std::move(finding));
   }
+  co_return findings;
+}
+
+// An existing changelog keeps its settings when an upgrade extends the retention of its store.
+runtime::Task<void> warn_about_short_retention(client::Admin& admin, const TopologyPlan& plan) {
+  std::map<std::string, std::int64_t> needed_ms;
+  std::vector<std::string> topics;
+  for (const auto& [name, store] : plan.graph.stores()) {
+    const bool is_windowed = store.kind == StoreKind::kWindow || store.kind == StoreKind::kSession;
+    if (!is_windowed || !store.logging) continue;
+    needed_ms[topics.emplace_back(plan.changelog_topic(name))] = store.retention_ms;
+  }
+  for (const auto& [topic, retention_ms] : co_await topic_settings(admin, std::move(topics), "retention.ms")) {
+    if (retention_ms < 0 || retention_ms >= needed_ms[topic]) continue;
+    log::warn("streams",
+              "Changelog {} keeps records for {} ms, and its store for {} ms, so a restore can lose windows. Raise the "
+              "topic's retention.ms",
+              topic, retention_ms, needed_ms[topic]);
+  }
+}
+
+runtime::Task<Result<>> check_against(client::Admin& admin, Instance& instance, const TopologyPlan& plan,
+                                      std::vector<Subtopology> described) {
+  using Severity = UpgradeFinding::Severity;
+  const auto is_error = [](const UpgradeFinding& finding) { return finding.severity == Severity::kError; };
+  auto findings = co_await compare_with_commits(admin, instance, plan, described);
+  // The records that it has found may be those of an instance of this version, whose commit it has not seen.
+  if (findings && std::ranges::any_of(*findings, is_error)) {
+    findings = co_await compare_with_commits(admin, instance, plan, described);
+  }
+  if (!findings) co_return findings.error();
+  std::string errors;
+  for (const UpgradeFinding& finding : *findings) {
+    if (is_error(finding)) errors += fmt::format(" {}.", finding.message);
+  }
+  if (!errors.empty()) co_return Error{ErrorCode::kStreamsInvalidTopology, "The topology has changed." + errors, true};
   if (instance.is_upgrade_checked.exchange(true)) co_return Result<>();
-  for (const std::string& message : changes->removed) log::warn("streams", "{}", message);
-  for (const std::string& store : changes->added) {
-    log::info("streams", "Store {} is new; it does not reflect the input before the committed offsets", store);
+  for (const UpgradeFinding& finding : *findings) {
+    finding.severity == Severity::kWarning ? log::warn("streams", "{}", finding.message)
+                                           : log::info("streams", "{}", finding.message);
   }
+  co_await warn_about_short_retention(admin, plan);
   co_return Result<>();
 }
 
@@ -193,9 +230,7 @@ runtime::Task<Result<bool>> convert_to_classic(client::Cluster& cluster, std::in
 
 runtime::Task<Result<>> check_upgrade(client::Admin& admin, Instance& instance, const TopologyPlan& plan) {
   if (instance.is_upgrade_checked) co_return Result<>();
-  const Result<> checked = co_await check_against(admin, instance, plan, {});
-  if (checked) instance.is_upgrade_checked = true;
-  co_return checked;
+  co_return co_await check_against(admin, instance, plan, {});
 }
 
 runtime::Task<Result<bool>> drop_group_topology(client::Admin& admin, Instance& instance, std::string member_id) {
@@ -216,12 +251,6 @@ runtime::Task<Result<bool>> drop_group_topology(client::Admin& admin, Instance& 
   const Result<bool> converted = co_await convert_to_classic(cluster, *coordinator, instance);
   if (!converted || !*converted) co_return converted;
   log::info("streams", "Replacing the topology of group {}; its offsets are kept", group_id);
-  for (const auto& [name, store] : instance.plan->graph.stores()) {
-    if (store.has_changelog() || store.type != StoreType::kPersistent || instance.plan->graph.is_global_store(name))
-      continue;
-    log::warn("streams",
-              "Store {} has no changelog, so it is kept only if its task has the same id and stores as before", name);
-  }
   co_return true;
 }
 

@@ -12,13 +12,59 @@ namespace dohle::v1::streams::detail {
 namespace {
 
 constexpr std::int8_t kExtensionFormat = 1;
+constexpr std::int8_t kSummaryFormat = 2;
 constexpr std::size_t kMaxDecodedBytes = CommitMetadata::kMaxBytes / 4 * 3;
 constexpr std::size_t kJavaBytes = 1 + 8 + 4;  // without named times
 
+std::string encode_summary(const TopologySummary& summary) {
+  std::string bytes;
+  if (summary.topology == 0 && summary.stores.empty()) return bytes;
+  append_number(bytes, static_cast<std::int16_t>(summary.stores.size()));
+  for (const StoreSummary& store : summary.stores) {
+    append_number(bytes, store.id);
+    append_number(bytes, store.sources);
+    for (const std::uint8_t number : {store.layout, store.key_type, store.value_type}) append_number(bytes, number);
+    append_number(bytes, store.window_size_ms);
+  }
+  if (summary.topology == 0) return bytes;
+  append_number(bytes, kSummaryFormat);
+  append_number(bytes, summary.topology);
+  append_number(bytes, summary.epoch);
+  for (const StoreSummary& store : summary.stores) {
+    const Lineage& lineage = store.lineage;
+    for (const auto hash : {store.name, lineage.origin, lineage.upstream, lineage.downstream})
+      append_number(bytes, hash);
+    append_number(bytes, store.window_kind);
+    append_number(bytes, store.window_step_ms);
+    append_number(bytes, store.emits_on_close);
+  }
+  return bytes;
+}
+
+void decode_summary(FieldReader& fields, TopologySummary& out) {
+  if (fields.rest().empty()) return;
+  for (auto count = fields.number<std::int16_t>(); count > 0; --count) {
+    out.stores.push_back({fields.number<std::uint32_t>(), fields.number<std::uint64_t>(), fields.number<std::uint8_t>(),
+                          fields.number<std::uint8_t>(), fields.number<std::uint8_t>(), fields.number<std::int64_t>()});
+  }
+  if (fields.rest().empty() || fields.number<std::int8_t>() != kSummaryFormat) return;
+  out.topology = fields.number<std::uint32_t>();
+  if (out.topology == 0) return;
+  out.epoch = fields.number<std::uint32_t>();
+  for (StoreSummary& store : out.stores) {
+    store.name = fields.number<std::uint32_t>();
+    store.lineage = {fields.number<std::uint32_t>(), fields.number<std::uint32_t>(), fields.number<std::uint32_t>()};
+    store.window_kind = fields.number<std::uint8_t>();
+    store.window_step_ms = fields.number<std::int64_t>();
+    store.emits_on_close = fields.number<std::uint8_t>();
+  }
+}
+
 std::string encode_extension(const CommitMetadata& metadata) {
+  const std::string summary = encode_summary(metadata.summary);
   std::string bytes;
   if (metadata.topic_id.is_zero() && metadata.held_time_ms == kEndOfTimeMs && metadata.operator_times_ms.empty() &&
-      metadata.stores.empty()) {
+      summary.empty()) {
     return bytes;
   }
   append_number(bytes, kExtensionFormat);
@@ -31,17 +77,8 @@ std::string encode_extension(const CommitMetadata& metadata) {
     append_number(bytes, key);
     append_number(bytes, time_ms);
   }
-  if (metadata.stores.empty()) return bytes;
-  const std::size_t without_stores = bytes.size();
-  append_number(bytes, static_cast<std::int16_t>(metadata.stores.size()));
-  for (const StoreSummary& store : metadata.stores) {
-    append_number(bytes, store.changelog);
-    append_number(bytes, store.sources);
-    for (const std::uint8_t number : {store.layout, store.key_type, store.value_type}) append_number(bytes, number);
-    append_number(bytes, store.window_size_ms);
-  }
   // All or none, since a missing store would look like a new one.
-  if (kJavaBytes + bytes.size() > kMaxDecodedBytes) bytes.resize(without_stores);
+  if (kJavaBytes + bytes.size() + summary.size() <= kMaxDecodedBytes) bytes += summary;
   return bytes;
 }
 
@@ -54,11 +91,7 @@ void decode_extension(FieldReader& fields, CommitMetadata& out) {
     const auto key = fields.number<std::uint32_t>();
     out.operator_times_ms[key] = std::max<std::int64_t>(-1, fields.number<std::int64_t>());
   }
-  if (fields.rest().empty()) return;
-  for (auto count = fields.number<std::int16_t>(); count > 0; --count) {
-    out.stores.push_back({fields.number<std::uint32_t>(), fields.number<std::uint64_t>(), fields.number<std::uint8_t>(),
-                          fields.number<std::uint8_t>(), fields.number<std::uint8_t>(), fields.number<std::int64_t>()});
-  }
+  decode_summary(fields, out.summary);
 }
 
 }  // namespace

@@ -2,7 +2,8 @@
 // if anything follows, the processors' named times. Java ignores the extension after them, and its commits drop it:
 //
 //   int8 1, the input's topic id, int64 held time, int16 count, and for each operator time an int32 key and an int64;
-//   then, if there are any, int16 count and the fields of each StoreSummary
+//   then, if there is a summary, int16 count and for each store its fields before `name`;
+//   then, unless an earlier release wrote it, int8 2, the topology's hash and epoch, and each store's other fields
 #pragma once
 
 #include <cstddef>
@@ -10,7 +11,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <base/uuid.h>
 #include <dohle/streams/record.h>
@@ -27,9 +27,9 @@ struct CommitMetadata {
   dohle::Uuid topic_id = {};                 // that the offset belongs to; zero if unknown
   std::int64_t held_time_ms = kEndOfTimeMs;  // the oldest timestamp that waits in a buffer of the task
   std::map<std::uint32_t, std::int64_t> operator_times_ms = {};  // see OperatorTimes
-  std::vector<StoreSummary> stores = {};
+  TopologySummary summary = {};
 
-  // To fit kMaxBytes it omits Java's named times, of which the operator times have copies, then the stores, and then
+  // To fit kMaxBytes it omits Java's named times, of which the operator times have copies, then the summary, and then
   // operator times.
   [[nodiscard]] std::string encode() const;
   // How many operator times encode() can keep.

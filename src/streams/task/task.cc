@@ -356,18 +356,18 @@ void Task::advance_if_idle() {
   const RawRecord tick{.timestamp_ms = std::min(add_ms(stream_time_ms(), idle_ms), held_upstream_ms_)};
   const ScopedValue record(context_.record, &tick);
   // Time does not overtake a record that waits in a buffer further up. Parents come before their children.
-  std::map<const TaskNode*, std::int64_t> limits_ms;
-  for (const auto& node : nodes_) {
-    std::int64_t time_ms = limits_ms.try_emplace(node.get(), tick.timestamp_ms).first->second;
-    if (Operator* built_in = node->built_in()) {
+  std::vector<std::int64_t> passed_ms(plan_->graph.nodes().size());  // the time that each node lets through
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    std::int64_t time_ms = tick.timestamp_ms;
+    for (const std::size_t parent : plan_->graph.nodes()[node_indexes_[i]].parents) {
+      time_ms = std::min(time_ms, passed_ms[parent]);
+    }
+    if (Operator* built_in = nodes_[i]->built_in()) {
       flush_caches();  // a window must not close downstream while its last update waits in a cache
-      context_.guard(node->name(), [&] { built_in->advance_time(time_ms); });
+      context_.guard(nodes_[i]->name(), [&] { built_in->advance_time(time_ms); });
       time_ms = std::min(time_ms, built_in->held_time_ms());
     }
-    for (const TaskNode* child : node->children()) {
-      std::int64_t& limit_ms = limits_ms.try_emplace(child, time_ms).first->second;
-      limit_ms = std::min(limit_ms, time_ms);
-    }
+    passed_ms[node_indexes_[i]] = time_ms;
   }
 }
 
@@ -415,7 +415,7 @@ Offsets Task::committable_offsets() const {
                                   input->topic_id,
                                   held_time_ms_,
                                   context_.operator_times.values(),
-                                  store_summaries_};
+                                  summary_};
     next.metadata = metadata.encode();
     offsets.emplace(TopicPartition{*input->topic, id().partition}, std::move(next));
   }

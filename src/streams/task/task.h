@@ -51,6 +51,8 @@ class Task {
 
   // Applies changelog records. Only before start().
   [[nodiscard]] Result<> restore(StateStore& store, std::span<const ConsumerRecord> records);
+  // Adds times that were committed with other inputs than the present ones. Only before start().
+  void restore_times(const OperatorTimes::Values& times_ms) { context_.operator_times.restore(times_ms); }
   // Creates the processors. `committed` may hold other partitions too.
   [[nodiscard]] Result<> start(std::int64_t now_ms, const Offsets& committed);
 
@@ -68,7 +70,7 @@ class Task {
   }
   // Both are committed with the offsets.
   void set_topic_id(std::size_t input, dohle::Uuid id) { inputs_[input]->topic_id = id; }
-  void set_store_summaries(std::vector<StoreSummary> stores) { store_summaries_ = std::move(stores); }
+  void set_summary(TopologySummary summary) { summary_ = std::move(summary); }
   [[nodiscard]] std::size_t buffered_records(std::size_t input) const { return inputs_[input]->buffered; }
 
   // Processes up to `max_records`, each followed by due stream-time punctuation, and returns how many. Stops early
@@ -140,7 +142,7 @@ class Task {
   TaskContext context_;
   TaskResources resources_;
   std::vector<StateStore*> stores_;
-  std::vector<StoreSummary> store_summaries_;
+  TopologySummary summary_;
   std::vector<std::size_t> node_indexes_;
   std::vector<std::unique_ptr<TaskNode>> nodes_;
   std::size_t attached_nodes_ = 0;

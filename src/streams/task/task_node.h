@@ -61,7 +61,6 @@ class TaskNode final : public RawContext {
   [[nodiscard]] RawProcessor* processor() const { return processor_.get(); }  // null for a source
   // The processor, if it is an Operator that has been initialized.
   [[nodiscard]] Operator* built_in() const { return built_in_; }
-  [[nodiscard]] const std::vector<TaskNode*>& children() const { return children_; }
   [[nodiscard]] TaskContext& task() const { return task_; }
   [[nodiscard]] TaskResources& resources() const { return resources_; }
   // A store that the topology has connected to this node.

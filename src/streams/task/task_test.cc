@@ -160,6 +160,31 @@ TEST_F(RunningTask, EmitsClosedWindowsWithoutAnotherRecord) {
   EXPECT_THAT(counts, ElementsAre(1));
 }
 
+TEST_F(RunningTask, AClosedWindowStaysClosedWhenTheGracePeriodGrows) {
+  const auto define = [&](std::int64_t grace_ms) {
+    builder_ = StreamsBuilder();
+    builder_.stream<String, String>("a")
+        .group_by_key()
+        .windowed_by(TimeWindows::of_size_and_grace(Duration(10), Duration(grace_ms)))
+        .count();
+  };
+  define(0);
+  open();
+  add(0, 0, 1, "k");
+  add(0, 1, 15, "k");
+  process();
+  ASSERT_TRUE(task_->flush());
+  define(30);
+  open({}, task_->committable_offsets());
+  add(0, 2, 2, "k");
+  process();
+  EXPECT_EQ(task_->metrics().late_records, 1);
+  add(0, 3, 25, "k");
+  add(0, 4, 16, "k");
+  process();
+  EXPECT_EQ(task_->metrics().late_records, 1) << "an open window has the new grace period";
+}
+
 TEST_F(RunningTask, IdleTimeStopsAtRecordsThatAreHeldUpstream) {
   builder_.stream<String, String>("a")
       .group_by_key()

@@ -1,8 +1,10 @@
 // changes BOOTSTRAP STATE_DIR PROTOCOL: applications whose topology, group or topics change, all at once.
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <functional>
 #include <future>
 #include <stdexcept>
@@ -46,10 +48,12 @@ void create(const string& topic, int partitions = 2) {
   tool("topics", "--create --topic " + topic + " --partitions " + std::to_string(partitions));
 }
 
-void send(const string& topic, int times = 1, const string& value = "k") {
+void send(const string& topic, int times = 1, const string& value = "k", std::int64_t time_ms = -1) {
   auto producer = dohle::Producer::open({{"bootstrap.servers", bootstrap}});
   REQUIRE(producer);
-  for (int i = 0; i < times; ++i) REQUIRE(producer->send({.topic = topic, .key = "k", .value = value}).get());
+  dohle::ProducerRecord record{.topic = topic, .key = "k", .value = value};
+  if (time_ms >= 0) record.timestamp_ms = time_ms;
+  for (int i = 0; i < times; ++i) REQUIRE(producer->send(record).get());
 }
 
 KafkaStreams start(const StreamsBuilder& builder, const string& id, dohle::Settings settings = {},
@@ -159,6 +163,64 @@ void skips_what_its_topic_rejects(const string& topic) {
   builder.stream<string, string>(topic + "2").group_by_key().count({.name = "counts"});
   auto streams = start(builder, "large", settings);
   EVENTUALLY(count_of(streams) == 2);
+  tool("configs", "--alter --entity-type topics --add-config max.message.bytes=9000 --entity-name " + topic + "2");
+  EVENTUALLY((send(topic, 1, string(5000, 'x')), count_of(streams) > 2));
+}
+
+void reports_a_changelog_that_is_deleted_while_idle(const string& topic) {
+  create(topic);
+  send(topic);
+  auto streams = start(counter(topic, "counts"), "deleted", {{"processing.guarantee", "exactly_once_v2"}});
+  EVENTUALLY(count_of(streams) == 1);
+  tool("topics", "--delete --topic deleted-" + protocol + "-counts-changelog");
+  REQUIRE(fails_with(std::move(streams), "was deleted while the application ran"));
+}
+
+void resets_a_store_without_a_changelog(const string& topic) {
+  StreamsBuilder builder;
+  builder.stream<string, string>(topic).group_by_key().count({.name = "counts", .logging = false});
+  create(topic);
+  for (const int total : {1, 2}) {
+    send(topic);
+    auto streams = start(builder, "unlogged");
+    EVENTUALLY(count_of(streams) == total);
+    REQUIRE(streams.close());
+  }
+  tool("streams-application-reset", "--application-id unlogged-" + protocol + " --input-topics " + topic);
+  send(topic);
+  auto streams = start(builder, "unlogged");
+  EVENTUALLY(count_of(streams) >= 3);
+  REQUIRE(count_of(streams) == 3);
+}
+
+// The operator's times were committed with the offsets of the old input.
+void emits_no_window_again_for_a_new_input(const string& topic) {
+  const std::int64_t start_ms = (std::time(nullptr) / 10 - 10) * 10'000;
+  std::atomic<int> results = 0;
+  const auto version = [&](const string& input) {
+    StreamsBuilder builder;
+    builder.stream<string, string>(input)
+        .group_by_key()
+        .windowed_by(TimeWindows::of_size_with_no_grace(10s))
+        .emit_strategy(EmitStrategy::kOnWindowClose)
+        .count({.name = "counts", .retention = 1h})
+        .to_stream()
+        .foreach (
+            [&](const Windowed<string>& key, std::int64_t) { results += key.window.start_ms == start_ms ? 1 : 10; });
+    return builder;
+  };
+  const auto send_at = [&](const string& to, std::int64_t ms) { send(to, 1, "k", start_ms + ms); };
+  create(topic, 1);
+  create(topic + "2", 1);
+  send_at(topic, 0);
+  send_at(topic, 10'000);
+  auto streams = start(version(topic), "moved");
+  EVENTUALLY(results == 1);
+  REQUIRE(streams.close());
+  send_at(topic + "2", 20'000);
+  streams = start(version(topic + "2"), "moved");
+  EVENTUALLY(results > 10);
+  REQUIRE(results == 11);
 }
 
 void switches_the_protocol(const string& topic) {
@@ -199,12 +261,19 @@ void shares_tasks_and_keeps_standbys(const string& topic) {
   EVENTUALLY(count_of(standby) == 4);
 }
 
+// Whether the coordinator protects the group's offsets of the topic, as it also does from expiry.
+bool is_subscribed(const string& group, const string& topic) {
+  const string arguments = "--delete-offsets --group " + group + " --topic " + topic + ":0 2>&1 || true";
+  return tool("consumer-groups", arguments).find("subscribed") != string::npos;
+}
+
 void follows_a_pattern(const string& topic) {
   StreamsBuilder builder;
   builder.stream<string, string>(TopicPattern(topic + "-.*"))
       .group_by([](const string& value) { return value; })
       .count({.name = "counts"});
-  auto streams = start(builder, "pattern", {{"processing.guarantee", "exactly_once_v2"}});
+  auto streams =
+      start(builder, "pattern", {{"processing.guarantee", "exactly_once_v2"}, {"auto.offset.reset", "latest"}});
   EVENTUALLY(streams.state() == State::kRunning);
   create(topic + "-eu", 1);
   send(topic + "-eu", 2);
@@ -212,6 +281,7 @@ void follows_a_pattern(const string& topic) {
   create(topic + "-us", 3);
   send(topic + "-us", 3);
   EVENTUALLY(count_of(streams) == 5);
+  EVENTUALLY(is_subscribed("pattern-classic", topic + "-us"));
   tool("topics", "--delete --topic " + topic + "-eu");
   send(topic + "-us");
   EVENTUALLY(count_of(streams) == 6);
@@ -241,8 +311,13 @@ int main(int argc, char** argv) {
   state_dir = argv[2];
   protocol = argv[3];
 #define CASE(function) std::pair(#function, &(function))
-  std::vector cases = {CASE(keeps_offsets_and_state), CASE(names_a_store_that_it_cannot_keep),
-                       CASE(names_records_that_it_would_leave_behind), CASE(skips_what_its_topic_rejects)};
+  std::vector cases = {CASE(keeps_offsets_and_state),
+                       CASE(names_a_store_that_it_cannot_keep),
+                       CASE(names_records_that_it_would_leave_behind),
+                       CASE(skips_what_its_topic_rejects),
+                       CASE(reports_a_changelog_that_is_deleted_while_idle),
+                       CASE(resets_a_store_without_a_changelog),
+                       CASE(emits_no_window_again_for_a_new_input)};
   if (protocol == "streams") cases.push_back(CASE(switches_the_protocol));
   if (protocol == "classic") {
     cases.insert(cases.end(),

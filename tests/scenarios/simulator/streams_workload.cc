@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include <dohle/streams/builder.h>
@@ -102,10 +103,14 @@ class DrawnTopology final : public StreamsWorkload {
 // The input has the wall clock's time, so no record is late. A key is a group, and a value is "group:number".
 class CountingTopology final : public StreamsWorkload {
  public:
-  CountingTopology(runtime::Random& random, bool is_idle) : random_(random), is_idle_(is_idle) {
+  // With `is_slow`, event time advances in rare steps while records keep arriving. The tasks that hold records back
+  // then never become idle, and those after them do.
+  CountingTopology(runtime::Random& random, bool is_idle, bool is_slow)
+      : random_(random), is_idle_(is_idle), is_slow_(is_slow) {
     for (auto count = random.below(3) + (is_idle && random.below(2) == 0 ? 1 : 0); count > 0; --count) {
       if (steps_.size() < kMaxSteps) steps_.push_back(one_of({"repartition", "join", "suppress"}));
     }
+    if (is_slow) steps_ = {one_of({"join", "suppress"}), "repartition"};
     hold_ = dsl::Duration(500 + random.below(2500));
     emit_ =
         is_idle ? one_of({"update", "close", "suppress"}) : one_of({"table", "table", "update", "close", "suppress"});
@@ -117,7 +122,7 @@ class CountingTopology final : public StreamsWorkload {
     settings = {{"processing.guarantee", is_exactly_once ? "exactly_once_v2" : "at_least_once"},
                 {"commit.interval.ms", is_exactly_once ? "200" : one_of({"300", "2000"})},
                 {"statestore.cache.max.bytes", one_of({"0", "2000", "1000000"})}};
-    if (is_idle) settings["stream.time.idle.ms"] = one_of({"200", "1000"});
+    if (is_idle) settings["stream.time.idle.ms"] = is_slow ? "1000" : one_of({"200", "1000"});
     description = fmt::format("steps [{}] of {} ms, emit {}, {} partitions, {}", fmt::join(steps_, " "), hold_.count(),
                               emit_, partitions, settings);
   }
@@ -147,6 +152,9 @@ class CountingTopology final : public StreamsWorkload {
 
   [[nodiscard]] std::vector<StreamsInput> next_input(std::int64_t wall_ms) override {
     constexpr std::uint64_t kGroups = 25;
+    constexpr std::int64_t kStepMs = 6000;
+    if (!began_ms_) began_ms_ = wall_ms;
+    if (is_slow_) wall_ms = *began_ms_ + (wall_ms - *began_ms_) / kStepMs * hold_.count();
     std::vector<StreamsInput> records;
     for (auto count = 1 + random_.below(4); count > 0; --count) {
       const std::string group = fmt::format("g{}", random_.below(1 + random_.below(kGroups)));
@@ -190,6 +198,8 @@ class CountingTopology final : public StreamsWorkload {
 
   runtime::Random& random_;
   const bool is_idle_;
+  const bool is_slow_;
+  std::optional<std::int64_t> began_ms_;
   std::vector<std::string> steps_;
   dsl::Duration hold_{};
   std::string emit_;
@@ -268,7 +278,7 @@ std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, 
   if (kind == "exact") return std::make_unique<DrawnTopology>(random, wall_ms);
   if (kind == "cached") return std::make_unique<CachedCount>(random);
   if (kind == "late") return std::make_unique<LateRecords>(random);
-  return std::make_unique<CountingTopology>(random, kind == "idle");
+  return std::make_unique<CountingTopology>(random, kind == "idle" || kind == "held", kind == "held");
 }
 
 }  // namespace dohle::scenarios
