@@ -83,6 +83,7 @@ runtime::Task<void> StreamThread::follow_topics() {
 
     // A limit that has been lowered is learned when a broker rejects a record.
     std::vector<std::string> limited;
+    limited.reserve(output_context_.size_limits.size());
     for (const auto& [topic, bytes] : output_context_.size_limits) limited.push_back(topic);
     for (const auto& [topic, bytes] : co_await topic_settings(admin_, std::move(limited), "max.message.bytes")) {
       std::size_t& limit = output_context_.size_limits[topic];
