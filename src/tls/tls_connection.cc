@@ -152,6 +152,8 @@ class TlsConnection::Stream {
   [[nodiscard]] Result<std::size_t> read_now(MutableBytes into);
   [[nodiscard]] Result<bool> write_now(Fragments& fragments);
   void close();
+  [[nodiscard]] bool detach();
+  static void attach(const std::shared_ptr<Stream>& self, runtime::Network& network);
 
   [[nodiscard]] runtime::Connection& inner() { return *inner_; }
   [[nodiscard]] const TlsSession& session() const { return *session_; }
@@ -162,6 +164,7 @@ class TlsConnection::Stream {
 
  private:
   static void watch_revocation(const std::shared_ptr<Stream>& self);
+  static void check_revocation(const std::shared_ptr<Stream>& self);
   [[nodiscard]] Task<Result<>> await_revocation_status();
   [[nodiscard]] Task<Result<>> receive_handshake(std::size_t& total);
   [[nodiscard]] Result<std::size_t> receive(std::size_t capacity);
@@ -183,6 +186,7 @@ class TlsConnection::Stream {
   Slice input_;                        // what the session was fed with
   std::optional<TlsSession> session_;  // a server makes it when the client has sent something
   std::optional<Error> ended_;         // what reads return from now on
+  runtime::TimerId revocation_timer_ = runtime::kNoTimer;
   bool has_received_ = false;
   bool writing_ = false;
   bool closed_ = false;
@@ -257,15 +261,31 @@ Task<Result<>> TlsConnection::Stream::await_revocation_status() {
 
 // A status that becomes unknown leaves the connection open: an outage of the CRL server must not stop a cluster.
 void TlsConnection::Stream::watch_revocation(const std::shared_ptr<Stream>& self) {
-  runtime::Executor::current()->start_timer(kRevocationCheckInterval, [weak = std::weak_ptr(self)] {
-    const auto stream = weak.lock();
-    if (stream == nullptr || stream->closed_) return;
-    const RevocationStatus status = stream->context_->revocation()->check(*stream->session_->peer_chain());
-    if (status.state != RevocationStatus::State::kRevoked) return watch_revocation(stream);
-    log::warn("security", "Closing the connection with {}: {}", stream->inner_->peer().to_string(),
-              status.error.message);
-    stream->close();
+  runtime::Executor& executor = *runtime::Executor::current();
+  self->revocation_timer_ = executor.start_timer(kRevocationCheckInterval, [weak = std::weak_ptr(self)] {
+    if (const auto stream = weak.lock()) check_revocation(stream);
   });
+}
+
+void TlsConnection::Stream::check_revocation(const std::shared_ptr<Stream>& self) {
+  if (self->closed_) return;
+  const RevocationStatus status = self->context_->revocation()->check(*self->session_->peer_chain());
+  if (status.state != RevocationStatus::State::kRevoked) return watch_revocation(self);
+  log::warn("security", "Closing the connection with {}: {}", self->inner_->peer().to_string(), status.error.message);
+  self->close();
+}
+
+bool TlsConnection::Stream::detach() {
+  const bool holds_buffers = !input_.empty() || !output_.pending().empty();
+  if (ended_ || holds_buffers || !inner_->detach()) return false;
+  runtime::Executor::current()->cancel_timer(std::exchange(revocation_timer_, runtime::kNoTimer));
+  return true;
+}
+
+// Checks for revocation at once: a new interval after each move could postpone the check for ever.
+void TlsConnection::Stream::attach(const std::shared_ptr<Stream>& self, runtime::Network& network) {
+  self->inner_->attach(network);
+  if (self->session_->peer_chain() != nullptr) check_revocation(self);
 }
 
 // Adds to `filled` also when it fails.
@@ -425,6 +445,8 @@ Result<bool> TlsConnection::write_now(Fragments& fragments) { return stream_->wr
 void TlsConnection::close() { stream_->close(); }
 const runtime::Endpoint& TlsConnection::peer() const { return stream_->inner().peer(); }
 const runtime::Endpoint& TlsConnection::local() const { return stream_->inner().local(); }
+bool TlsConnection::detach() { return stream_->detach(); }
+void TlsConnection::attach(runtime::Network& network) { Stream::attach(stream_, network); }
 bool TlsConnection::is_readable() { return stream_->is_readable(); }
 void TlsConnection::resume_when_readable(std::coroutine_handle<> reader) {
   stream_->inner().readable().await_suspend(reader);

@@ -85,7 +85,10 @@ void EventLoop::post(Work work) {
     posted_.push_back(std::move(work));
     return;
   }
-  if (this_loop != nullptr) this_loop->crossed_ = true;
+  if (this_loop != nullptr) {
+    this_loop->crossed_ = true;
+    count(this_loop->counters_.crossings);
+  }
   auto* letter = new Letter{inbox_.load(std::memory_order_relaxed), std::move(work)};
   while (!inbox_.compare_exchange_weak(letter->next, letter)) {
   }
@@ -271,6 +274,8 @@ void EventLoop::add(int descriptor, Watch& watch) {
   epoll_event event{.events = kBothWays, .data = {.ptr = &watch}};
   DOHLE_CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event) == 0);
 }
+
+void EventLoop::remove(int descriptor) { DOHLE_CHECK(epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor, nullptr) == 0); }
 
 void EventLoop::wake(Watch& watch) {
   for (auto* readiness : {&watch.readable, &watch.writable}) {

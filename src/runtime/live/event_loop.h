@@ -75,6 +75,7 @@ class EventLoop final : public Executor {
 
   // Closing the descriptor takes it out again.
   void add(int descriptor, Watch& watch);
+  void remove(int descriptor);
   // Wakes whoever waits on `watch`, so that it tries its system call again or finds its descriptor closed.
   void wake(Watch& watch);
 
@@ -92,6 +93,7 @@ class EventLoop final : public Executor {
     std::atomic<std::uint64_t> reads{0};
     std::atomic<std::uint64_t> writes{0};
     std::atomic<std::uint64_t> wakes{0};
+    std::atomic<std::uint64_t> crossings{0};
   };
   Counters& counters() { return counters_; }
   // One writer: this shard's thread.

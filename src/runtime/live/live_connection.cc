@@ -15,6 +15,7 @@
 #include <boost/smart_ptr/make_local_shared.hpp>
 
 #include "errno_error.h"
+#include "live_network.h"
 #include "socket_address.h"
 
 namespace dohle::runtime {
@@ -155,6 +156,11 @@ void Socket::close() {
   loop_->wake(watch_);
 }
 
+void Socket::attach(EventLoop& loop) {
+  loop_ = &loop;
+  loop_->add(descriptor_, watch_);
+}
+
 Result<std::size_t> Socket::receive(MutableBytes into) {
   EventLoop::count(loop_->counters().reads);
   const auto got = ::recv(descriptor_, into.data(), into.size(), 0);
@@ -182,6 +188,15 @@ LiveConnection::LiveConnection(SocketRef socket, Endpoint peer) : socket_(std::m
   SocketAddress address;
   if (getsockname(socket_->descriptor(), address.get(), &address.length) == 0) local_ = address.endpoint();
 }
+
+bool LiveConnection::detach() {
+  DOHLE_CHECK(!socket_->watch().readable.waiter && !socket_->watch().writable.waiter);
+  if (!socket_->is_open()) return false;
+  socket_->detach();
+  return true;
+}
+
+void LiveConnection::attach(Network& network) { socket_->attach(dynamic_cast<LiveNetwork&>(network).loop()); }
 
 Task<Result<std::size_t>> LiveConnection::read_some(MutableBytes into) {
   DOHLE_CHECK(!into.empty());

@@ -27,6 +27,9 @@ class Socket {
   [[nodiscard]] Until until_writable() { return Until{&watch_.writable}; }
   [[nodiscard]] Watch& watch() { return watch_; }
   void close();
+  // Leaves its loop, and joins another one.
+  void detach() { loop_->remove(descriptor_); }
+  void attach(EventLoop& loop);
 
   // recv: kWouldBlock when there is nothing now; 0 at the end of the stream.
   [[nodiscard]] Result<std::size_t> receive(MutableBytes into);
@@ -55,6 +58,8 @@ class LiveConnection final : public Connection {
   void close() override { socket_->close(); }
   [[nodiscard]] const Endpoint& peer() const override { return peer_; }
   [[nodiscard]] const Endpoint& local() const override { return local_; }
+  [[nodiscard]] bool detach() override;
+  void attach(Network& network) override;
 
  private:
   [[nodiscard]] bool is_readable() override { return socket_->until_readable().await_ready(); }

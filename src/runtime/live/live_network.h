@@ -20,6 +20,7 @@ class LiveNetwork final : public Network {
   [[nodiscard]] Result<std::unique_ptr<Connection>> attach(std::unique_ptr<AcceptedPeer> peer) override;
   [[nodiscard]] Task<Result<std::unique_ptr<Connection>>> connect(Endpoint endpoint, Duration timeout) override;
   [[nodiscard]] std::string canonical_host_name() override;
+  [[nodiscard]] EventLoop& loop() const { return *loop_; }
 
  private:
   EventLoop* loop_;

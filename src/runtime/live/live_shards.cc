@@ -147,6 +147,7 @@ LiveCounters LiveShards::counters() const {
     sum.polls += counters.polls.load(std::memory_order_relaxed);
     sum.reads += counters.reads.load(std::memory_order_relaxed);
     sum.writes += counters.writes.load(std::memory_order_relaxed);
+    sum.crossings += counters.crossings.load(std::memory_order_relaxed);
     sum.wakes += counters.wakes.load(std::memory_order_relaxed);
   }
   return sum;

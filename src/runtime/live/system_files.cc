@@ -38,6 +38,8 @@ class LiveFile final : public File {
   [[nodiscard]] Result<> allocate(std::uint64_t offset, std::uint64_t length) override;
   [[nodiscard]] Result<std::uint64_t> size() const override;
   [[nodiscard]] Result<> sync() override;
+  void start_writeback() override;
+  void drop_cached(std::uint64_t offset, std::uint64_t length) override;
   [[nodiscard]] int descriptor() const override { return descriptor_; }
 
  private:
@@ -172,6 +174,15 @@ Result<> LiveFile::sync() {
   was_synced_.store(true, std::memory_order_relaxed);
   if (::fdatasync(descriptor_) != 0) return system_failure(path_, errno);
   return {};
+}
+
+// Not with a flag that waits: that would consume a write error, and the next fdatasync would report success.
+void LiveFile::start_writeback() { static_cast<void>(::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE)); }
+
+void LiveFile::drop_cached(std::uint64_t offset, std::uint64_t length) {
+  if (length == 0) return;  // which would mean the rest of the file
+  static_cast<void>(
+      ::posix_fadvise(descriptor_, static_cast<off_t>(offset), static_cast<off_t>(length), POSIX_FADV_DONTNEED));
 }
 
 int flags_of(OpenMode mode) {

@@ -81,6 +81,8 @@ class MemoryConnection final : public Connection {
 
   [[nodiscard]] const Endpoint& peer() const override { return is_server_ ? pipes_->client : pipes_->server; }
   [[nodiscard]] const Endpoint& local() const override { return is_server_ ? pipes_->server : pipes_->client; }
+  [[nodiscard]] bool detach() override { return !closed_; }
+  void attach(Network& /*network*/) override {}
 
  private:
   [[nodiscard]] bool is_readable() override { return readable(in()); }

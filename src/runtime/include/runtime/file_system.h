@@ -48,6 +48,11 @@ class File {
   [[nodiscard]] virtual Result<std::uint64_t> size() const = 0;
   // fdatasync; blocks.
   [[nodiscard]] virtual Result<> sync() = 0;
+  // Starts writing the file's dirty pages to the disk, so that a following sync() waits less. Makes nothing durable,
+  // and leaves errors to sync(). May block.
+  virtual void start_writeback() {}
+  // Removes the clean pages of a range from the page cache. Their contents stay readable. May block.
+  virtual void drop_cached(std::uint64_t /*offset*/, std::uint64_t /*length*/) {}
   // The descriptor for sendfile, or -1.
   [[nodiscard]] virtual int descriptor() const { return -1; }
 };

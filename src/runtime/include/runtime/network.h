@@ -21,6 +21,8 @@ struct Endpoint {
   [[nodiscard]] std::string to_string() const;  // host:port, [v6]:port
 };
 
+class Network;
+
 class Connection {
  public:
   virtual ~Connection() = default;
@@ -48,6 +50,11 @@ class Connection {
   virtual void close() = 0;
   [[nodiscard]] virtual const Endpoint& peer() const = 0;
   [[nodiscard]] virtual const Endpoint& local() const = 0;
+  // Takes the connection off its shard; no read or write may be pending. False, and nothing has changed, if it is
+  // closed or holds buffers of that shard. After true it may be moved to another thread, and attach() comes next.
+  [[nodiscard]] virtual bool detach() = 0;
+  // On the shard of `network`. Bytes that arrived meanwhile are read there.
+  virtual void attach(Network& network) = 0;
 
  private:
   [[nodiscard]] virtual bool is_readable() = 0;

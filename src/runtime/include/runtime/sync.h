@@ -25,6 +25,7 @@ class StopSource {
   // Runs `callback` at stop(), or at once when already stopped. Returns a handle for remove().
   std::uint64_t on_stop(Work callback);
   void remove(std::uint64_t handle) { callbacks_.erase(handle); }
+  [[nodiscard]] bool has_callbacks() const { return !callbacks_.empty(); }
 
  private:
   bool stopped_ = false;

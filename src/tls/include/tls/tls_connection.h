@@ -63,6 +63,9 @@ class TlsConnection final : public runtime::Connection {
   void close() override;
   [[nodiscard]] const runtime::Endpoint& peer() const override;
   [[nodiscard]] const runtime::Endpoint& local() const override;
+  // After the handshake.
+  [[nodiscard]] bool detach() override;
+  void attach(runtime::Network& network) override;
 
  private:
   class Stream;

@@ -14,6 +14,7 @@
 #include <runtime/fragment.h>
 #include <runtime/network.h>
 #include <runtime/sync.h>
+#include <transport/shard_affinity.h>
 
 namespace dohle::transport {
 
@@ -38,6 +39,9 @@ class ConnectionContext {
   std::string principal = "User:ANONYMOUS";
   bool token_authenticated = false;
   void set_authenticated() { authenticated_ = true; }
+  // Handlers vote for the shards on which they work. Between two requests the server may move the connection to the
+  // preferred one, unless a callback is registered with closed().
+  ShardAffinity affinity;
 
  protected:
   std::string listener_;

@@ -80,6 +80,7 @@ struct AuthenticationCounts {
 struct ServerCounts {
   std::uint64_t connections = 0;
   std::uint64_t evictions = 0;          // connections closed by evict_connections()
+  std::uint64_t moves = 0;              // connections that came from another shard
   std::uint64_t frame_bytes = 0;        // admitted now
   std::uint64_t waits_for_memory = 0;   // frames that waited for it so far
   std::uint64_t waits_for_buffers = 0;  // requests that waited until others' answers had been taken

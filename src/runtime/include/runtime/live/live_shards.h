@@ -33,6 +33,7 @@ struct LiveCounters {
   std::uint64_t reads = 0;   // recv
   std::uint64_t writes = 0;  // send, sendmsg and sendfile
   std::uint64_t wakes = 0;   // eventfd writes to a sleeping shard
+  std::uint64_t crossings = 0;  // messages to another shard
 };
 
 class LiveShards final : public Shards {
