@@ -14,7 +14,7 @@ add_dependencies(tier_programs dohle)
 # The load generator of tests/bench, and the floor it is driven against.
 file(GLOB load CONFIGURE_DEPENDS bench/load/*.cc)
 add_executable(dohle_load ${load})
-target_link_libraries(dohle_load PRIVATE dohle_protocol dohle_records fmt::fmt)
+target_link_libraries(dohle_load PRIVATE dohle_protocol dohle_records fmt::fmt OpenSSL::SSL)
 dohle_batch(dohle_load)
 add_executable(dohle_floor bench/floor/main.cc)
 target_link_libraries(dohle_floor PRIVATE dohle_base)

@@ -4,17 +4,15 @@
 #include <cstring>
 
 #include <protocol/error_code.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "wires.h"
 
 namespace dohle::load {
 namespace {
 
-void receive(int fd, std::uint8_t* into, std::size_t size) {
+void receive(Channel& channel, std::uint8_t* into, std::size_t size) {
   while (size > 0) {
-    const auto n = recv(fd, into, size, MSG_WAITALL);
+    const auto n = channel.receive(MutableBytes(into, size));
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) give_up(n == 0 ? "the broker closed a connection" : std::string("recv: ") + std::strerror(errno));
     into += n;
@@ -33,20 +31,18 @@ Frame frame_of(protocol::Writer& writer) {
   return frame;
 }
 
-Caller::Caller(const Endpoint& broker) : fd_(connect_to(broker)) {}
-
-Caller::~Caller() { close(fd_); }
+Caller::Caller(const Endpoint& broker) : Caller(connect_to(broker), broker.tls) {}
 
 void Caller::exchange(const Frame& frame) {
   for (std::size_t sent = 0; sent < frame.size();) {
-    const auto n = send(fd_, frame.data() + sent, frame.size() - sent, MSG_NOSIGNAL);
+    const auto n = channel_.send(Bytes(frame).subspan(sent));
     if (n < 0 && errno != EINTR) give_up(std::string("send: ") + std::strerror(errno));
     if (n > 0) sent += static_cast<std::size_t>(n);
   }
   std::uint8_t length[4];
-  receive(fd_, length, sizeof(length));
+  receive(channel_, length, sizeof(length));
   answer_.resize(load_be<std::uint32_t>(length));
-  receive(fd_, answer_.data(), answer_.size());
+  receive(channel_, answer_.data(), answer_.size());
 }
 
 void check_error(std::int16_t code, const std::string& what) {

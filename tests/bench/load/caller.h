@@ -8,6 +8,7 @@
 #include <protocol/header.h>
 #include <protocol/writer.h>
 
+#include "channel.h"
 #include "options.h"
 
 namespace dohle::load {
@@ -49,10 +50,9 @@ class Caller {
  public:
   explicit Caller(const Endpoint& broker);
   // Over a socket that is connected already.
-  explicit Caller(int fd) : fd_(fd) {}
+  Caller(int fd, bool tls) : channel_(fd, tls) {}
   Caller(const Caller&) = delete;
   Caller& operator=(const Caller&) = delete;
-  ~Caller();
 
   // Views in the answer last until the next call.
   template <typename Request>
@@ -63,7 +63,7 @@ class Caller {
 
  private:
   void exchange(const Frame& frame);
-  int fd_;
+  Channel channel_;
   Frame answer_;
 };
 

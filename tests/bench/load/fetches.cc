@@ -1,8 +1,26 @@
 #include "fetches.h"
 
+#include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/list_offsets_response.h>
 #include <records/batch.h>
 
 namespace dohle::load {
+
+std::int64_t end_offset(const Endpoint& leader, const std::string& topic, std::int32_t partition) {
+  constexpr std::int64_t kLatest = -1;
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  auto& row = request.topics.emplace_back();
+  row.name = Text(topic);
+  auto& target = row.partitions.emplace_back();
+  target.partition_index = partition;
+  target.timestamp = kLatest;
+  Caller caller(leader);
+  const auto response = caller.call(request, 5);
+  const auto& result = response.topics.at(0).partitions.at(0);
+  check_error(result.error_code, "ListOffsets");
+  return result.offset;
+}
 
 PartitionReader::PartitionReader(const std::string& topic, std::int32_t partition, std::int32_t max_bytes,
                                  std::int64_t from)

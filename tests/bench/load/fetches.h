@@ -12,6 +12,9 @@ namespace dohle::load {
 
 inline constexpr std::int16_t kFetchVersion = 11;
 
+// The high watermark, from ListOffsets.
+[[nodiscard]] std::int64_t end_offset(const Endpoint& leader, const std::string& topic, std::int32_t partition);
+
 class PartitionReader {
  public:
   PartitionReader(const std::string& topic, std::int32_t partition, std::int32_t max_bytes, std::int64_t from);

@@ -52,11 +52,12 @@ std::chrono::nanoseconds Options::duration(const std::string& key, double otherw
 
 std::vector<Endpoint> Options::brokers() const {
   std::vector<Endpoint> out;
+  const bool tls = number("tls", 0) != 0;
   std::istringstream list(required("broker"));
   for (std::string text; std::getline(list, text, ',');) {
     const auto colon = text.find_last_of(':');
     if (colon == std::string::npos) give_up("not HOST:PORT: " + text);
-    out.push_back({text.substr(0, colon), static_cast<std::uint16_t>(std::atoi(text.c_str() + colon + 1))});
+    out.push_back({text.substr(0, colon), static_cast<std::uint16_t>(std::atoi(text.c_str() + colon + 1)), tls});
   }
   if (out.empty()) give_up("broker= is empty");
   return out;

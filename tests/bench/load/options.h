@@ -16,6 +16,7 @@ namespace dohle::load {
 struct Endpoint {
   std::string host;
   std::uint16_t port = 0;
+  bool tls = false;
 };
 
 class Options {
@@ -26,7 +27,7 @@ class Options {
   [[nodiscard]] std::int64_t number(const std::string& key, std::int64_t otherwise) const;
   // In seconds, with a fraction.
   [[nodiscard]] std::chrono::nanoseconds duration(const std::string& key, double otherwise_s) const;
-  // broker=HOST:PORT,... A load that uses one broker takes the first.
+  // broker=HOST:PORT,... A load that uses one broker takes the first. With tls=1, these are TLS listeners.
   [[nodiscard]] std::vector<Endpoint> brokers() const;
   [[nodiscard]] Endpoint broker() const;
   // Settings of a topic: every key with a dot in it.

@@ -4,6 +4,7 @@
 //   in_flight=1 (requests on a connection) idempotent=0 check_offsets=1
 //   seconds=5, or requests=N in all; rate=0 (closed loop), or requests a second over all connections (open loop)
 //   settle=0 (seconds of the same load before, which do not count)
+//   consume=0 (1: a consumer for each partition reads at its end, and end-to-end latency is reported) tls=0
 //
 // Connection i sends to the partitions i, i + connections, ... in turn. With n brokers it goes to broker i modulo n,
 // which must lead them. In an open loop, latency counts from when a request was to be sent, whatever is before it.
@@ -18,6 +19,7 @@
 #include "loads.h"
 #include "open_loop.h"
 #include "report.h"
+#include "tail_consumer.h"
 
 namespace dohle::load {
 namespace {
@@ -32,6 +34,7 @@ struct Shape {
         json(options.number("json", 0) != 0),
         in_flight(static_cast<std::size_t>(options.number("in_flight", 1))),
         idempotent(options.number("idempotent", 0) != 0),
+        consumers(options.number("consume", 0) != 0 ? partitions : 0),
         checks_offsets(options.number("check_offsets", 1) != 0 && partitions >= connections),
         requests(options.number("requests", INT64_MAX)),
         duration(options.duration("seconds", requests == INT64_MAX ? 5 : 600)),
@@ -50,6 +53,7 @@ struct Shape {
   bool json;
   std::size_t in_flight;
   bool idempotent;
+  int consumers;
   bool checks_offsets;  // where one connection alone writes to a partition, they have no gaps
   std::int64_t requests;
   Duration duration;
@@ -76,9 +80,19 @@ struct Producer {
   std::deque<Time> due;  // of an open loop: requests that were to be sent already
 };
 
+// The producers' connections, and then one for each consumer.
+std::vector<Endpoint> endpoints_of(const Shape& shape, const std::vector<Endpoint>& brokers) {
+  std::vector<Endpoint> endpoints;
+  for (const int count : {shape.connections, shape.consumers}) {
+    for (int i = 0; i < count; ++i) endpoints.push_back(brokers[static_cast<std::size_t>(i) % brokers.size()]);
+  }
+  return endpoints;
+}
+
 class Producers final : public Load {
  public:
-  Producers(Shape shape, const std::vector<Endpoint>& brokers) : shape_(std::move(shape)), wires_(*this, brokers, shape_.connections) {
+  Producers(Shape shape, const std::vector<Endpoint>& brokers)
+      : shape_(std::move(shape)), wires_(*this, endpoints_of(shape_, brokers), shape_.connections + shape_.consumers) {
     for (int i = 0; i < shape_.connections; ++i) {
       const auto batch =
           make_batch(shape_.records, shape_.bytes, shape_.codec, shape_.json, static_cast<std::uint32_t>(i));
@@ -88,6 +102,11 @@ class Producers final : public Load {
       if (shape_.idempotent) make_idempotent(producer, brokers.front());
     }
     next_offsets_.resize(static_cast<std::size_t>(shape_.partitions), kUnknownOffset);
+    for (int i = 0; i < shape_.consumers; ++i) {
+      auto& consumer = consumers_.emplace_back(brokers[static_cast<std::size_t>(i) % brokers.size()], shape_.topic, i,
+                                               shape_.records);
+      wires_.at(shape_.connections + i).send(consumer.next_request());
+    }
   }
 
   void run() {
@@ -102,6 +121,7 @@ class Producers final : public Load {
   }
 
   void answered(Wire& wire, Bytes bytes) override {
+    if (wire.index() >= shape_.connections) return consume(wire, bytes);
     Producer& producer = of(wire);
     const auto sent = producer.in_flight.front();
     producer.in_flight.pop_front();
@@ -114,15 +134,37 @@ class Producers final : public Load {
       give_up("an answer to another request");
     }
     check_offset(sent.partition, answer.base_offset());
+    if (!consumers_.empty()) {
+      consumers_[static_cast<std::size_t>(sent.partition)].on_acknowledged(answer.base_offset(), sent.intended);
+    }
     pump(producer, wire);
   }
 
-  void sent(Wire& wire) override { pump(of(wire), wire); }
+  void sent(Wire& wire) override {
+    if (wire.index() < shape_.connections) pump(of(wire), wire);
+  }
 
  private:
   static constexpr std::int64_t kUnknownOffset = -1;
 
   Producer& of(const Wire& wire) { return producers_[static_cast<std::size_t>(wire.index())]; }
+
+  void consume(Wire& wire, Bytes response) {
+    auto& consumer = consumers_[static_cast<std::size_t>(wire.index() - shape_.connections)];
+    consumer.on_response(response);
+    wire.send(consumer.next_request());
+  }
+
+  void wait_for_consumers() {
+    const auto deadline = now() + std::chrono::seconds(60);
+    while (!std::ranges::all_of(consumers_, &TailConsumer::has_caught_up)) {
+      if (now() > deadline) give_up("a consumer did not receive all acknowledged records");
+      wires_.turn(deadline);
+    }
+    for (auto& consumer : consumers_) {
+      for (const auto latency : consumer.take_latencies()) report_.add_end_to_end(latency);
+    }
+  }
 
   static void make_idempotent(Producer& producer, const Endpoint& broker) {
     Caller caller(broker);
@@ -151,6 +193,7 @@ class Producers final : public Load {
     end_ = now() + duration;
     shape_.rate == 0 ? closed_loop() : open_loop(duration);
     while (outstanding_ > 0) wires_.turn(now() + std::chrono::seconds(1));
+    wait_for_consumers();
   }
 
   void closed_loop() {
@@ -205,6 +248,7 @@ class Producers final : public Load {
   Shape shape_;
   Wires wires_;
   std::vector<Producer> producers_;
+  std::deque<TailConsumer> consumers_;
   std::vector<std::int64_t> next_offsets_;
   std::size_t uncompressed_bytes_ = 0;
   std::int64_t started_ = 0;

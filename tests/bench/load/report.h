@@ -16,6 +16,8 @@ class Report {
   void ready();
   void add_latency(Duration latency) { latencies_ns_.push_back(latency.count()); }
   void add_bytes(std::uint64_t bytes) { bytes_ += bytes; }
+  // From when a batch was due to be sent until a consumer received it.
+  void add_end_to_end(Duration latency) { end_to_end_ns_.push_back(latency.count()); }
   // A figure of this load alone.
   void note(const std::string& name, double value) { notes_.emplace_back(name, value); }
   [[nodiscard]] std::size_t requests() const { return latencies_ns_.size(); }
@@ -23,9 +25,9 @@ class Report {
   void print(Duration elapsed);
 
  private:
-  [[nodiscard]] double percentile_us(double share) const;
   double cpu_s_before_ = 0;
   std::vector<std::int64_t> latencies_ns_;
+  std::vector<std::int64_t> end_to_end_ns_;
   std::uint64_t bytes_ = 0;
   std::vector<std::pair<std::string, double>> notes_;
 };

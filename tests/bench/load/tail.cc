@@ -5,9 +5,6 @@
 // A request here is a batch that came to a reader; its latency counts from when it was to be produced.
 #include <algorithm>
 
-#include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
-
 #include "batches.h"
 #include "fetches.h"
 #include "loads.h"
@@ -18,20 +15,6 @@ namespace dohle::load {
 namespace {
 
 constexpr std::int32_t kFetchBytes = 1 << 20;
-constexpr std::int64_t kLatest = -1;
-
-std::int64_t end_of(const std::string& topic, const Endpoint& broker) {
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -1;
-  auto& row = request.topics.emplace_back();
-  row.name = Text(topic);
-  row.partitions.emplace_back().timestamp = kLatest;
-  Caller caller(broker);
-  const auto answer = caller.call(request, 5);
-  const auto& partition = answer.topics.at(0).partitions.at(0);
-  check_error(partition.error_code, "ListOffsets");
-  return partition.offset;
-}
 
 class Tail final : public Load {
  public:
@@ -43,7 +26,7 @@ class Tail final : public Load {
         duration_(options.duration("seconds", 5)),
         frame_(topic_, make_batch(records_, static_cast<int>(options.number("bytes", 100)),
                                   records::CompressionType::kNone, false, 0)),
-        start_offset_(end_of(topic_, broker)),
+        start_offset_(end_offset(broker, topic_, 0)),
         wires_(*this, broker, readers_count_ + 1, 1 << 16) {
     options.check_all_used();
     for (int i = 0; i < readers_count_; ++i) readers_.emplace_back(topic_, 0, kFetchBytes, start_offset_);

@@ -141,7 +141,7 @@ void create(const Options& options) {
   const auto start = now();
   Report report;
   {
-    Caller caller(connect_within(broker, patience));
+    Caller caller(connect_within(broker, patience), broker.tls);
     create_topic(caller, topic, partitions, exists, options);
   }
   options.check_all_used();

@@ -60,15 +60,14 @@ int connect_to(const Endpoint& broker, bool may_fail) {
   return fd;
 }
 
-Wire::Wire(int epoll, int fd, int index) : epoll_(epoll), fd_(fd), index_(index) {
-  fcntl(fd_, F_SETFL, O_NONBLOCK);
+Wire::Wire(int epoll, const Endpoint& broker, int index)
+    : epoll_(epoll), channel_(connect_to(broker), broker.tls), index_(index) {
+  fcntl(channel_.fd(), F_SETFL, O_NONBLOCK);
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.u32 = static_cast<std::uint32_t>(index);
-  if (epoll_ctl(epoll_, EPOLL_CTL_ADD, fd_, &event) != 0) give_up(error_text("epoll_ctl"));
+  if (epoll_ctl(epoll_, EPOLL_CTL_ADD, channel_.fd(), &event) != 0) give_up(error_text("epoll_ctl"));
 }
-
-Wire::~Wire() { close(fd_); }
 
 void Wire::send(Bytes frame) {
   if (is_sending()) give_up("two requests at once");
@@ -78,7 +77,7 @@ void Wire::send(Bytes frame) {
 
 void Wire::write() {
   while (!unsent_.empty()) {
-    const auto n = ::send(fd_, unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
+    const auto n = channel_.send(unsent_);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && errno != EAGAIN) give_up(error_text("send"));
     if (n < 0) return want_to_write(true);
@@ -92,7 +91,7 @@ void Wire::want_to_write(bool want) {
   epoll_event event{};
   event.events = EPOLLIN | (want ? EPOLLOUT : 0U);
   event.data.u32 = static_cast<std::uint32_t>(index_);
-  if (epoll_ctl(epoll_, EPOLL_CTL_MOD, fd_, &event) != 0) give_up(error_text("epoll_ctl"));
+  if (epoll_ctl(epoll_, EPOLL_CTL_MOD, channel_.fd(), &event) != 0) give_up(error_text("epoll_ctl"));
 }
 
 Wires::Wires(Load& load, const Endpoint& broker, int count, std::size_t input_bytes)
@@ -106,7 +105,7 @@ Wires::Wires(Load& load, std::span<const Endpoint> brokers, int count, std::size
   prctl(PR_SET_TIMERSLACK, 1000UL, 0UL, 0UL, 0UL);
   for (int i = 0; i < count; ++i) {
     const Endpoint& broker = brokers[static_cast<std::size_t>(i) % brokers.size()];
-    wires_.emplace_back(epoll_, connect_to(broker), i).input_.resize(input_bytes);
+    wires_.emplace_back(epoll_, broker, i).input_.resize(input_bytes);
   }
 }
 
@@ -125,13 +124,15 @@ void Wires::turn(Time until) {
       wire.write();
       if (!wire.is_sending()) load_->sent(wire);
     }
-    if ((event.events & ~static_cast<std::uint32_t>(EPOLLOUT)) != 0) read(wire);
+    if ((event.events & ~static_cast<std::uint32_t>(EPOLLOUT)) == 0) continue;
+    while (read(wire) && wire.channel_.has_buffered_input()) {
+    }
   }
 }
 
-void Wires::read(Wire& wire) {
-  const auto n = recv(wire.fd_, wire.input_.data() + wire.end_, wire.input_.size() - wire.end_, 0);
-  if (n < 0 && (errno == EAGAIN || errno == EINTR)) return;
+bool Wires::read(Wire& wire) {
+  const auto n = wire.channel_.receive(MutableBytes(wire.input_).subspan(wire.end_));
+  if (n < 0 && (errno == EAGAIN || errno == EINTR)) return false;
   if (n < 0) give_up(error_text("recv"));
   if (n == 0) give_up("the broker closed a connection");
   wire.end_ += static_cast<std::size_t>(n);
@@ -142,7 +143,7 @@ void Wires::read(Wire& wire) {
       std::memmove(wire.input_.data(), wire.input_.data() + wire.begin_, wire.end_ - wire.begin_);
       wire.end_ -= std::exchange(wire.begin_, 0);
       if (wire.input_.size() < size) wire.input_.resize(size);
-      return;
+      return true;
     }
     const Bytes answer(wire.input_.data() + wire.begin_ + kLengthBytes, size - kLengthBytes);
     wire.begin_ += size;
@@ -153,6 +154,7 @@ void Wires::read(Wire& wire) {
     std::memmove(wire.input_.data(), wire.input_.data() + wire.begin_, wire.end_ - wire.begin_);
     wire.end_ -= std::exchange(wire.begin_, 0);
   }
+  return true;
 }
 
 }  // namespace dohle::load

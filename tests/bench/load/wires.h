@@ -10,6 +10,7 @@
 
 #include <base/bytes.h>
 
+#include "channel.h"
 #include "options.h"
 
 namespace dohle::load {
@@ -28,10 +29,9 @@ void pause_for(Duration duration);
 
 class Wire {
  public:
-  Wire(int epoll, int fd, int index);
+  Wire(int epoll, const Endpoint& broker, int index);
   Wire(const Wire&) = delete;
   Wire& operator=(const Wire&) = delete;
-  ~Wire();
   [[nodiscard]] int index() const { return index_; }
   // Writes a whole frame. What the kernel does not take yet goes later: `frame` must stay as it is while is_sending().
   void send(Bytes frame);
@@ -43,7 +43,7 @@ class Wire {
   void want_to_write(bool want);
 
   int epoll_;
-  int fd_;
+  Channel channel_;
   int index_;
   bool waits_for_room_ = false;
   Bytes unsent_;
@@ -77,7 +77,8 @@ class Wires {
   void turn(Time until);
 
  private:
-  void read(Wire& wire);
+  // Returns whether there was input.
+  bool read(Wire& wire);
 
   Load* load_;
   int epoll_;
