@@ -19,7 +19,8 @@ help:
 	@echo 'make test       build, then unit tests, simulation and a short end-to-end run of every component'
 	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, packages, faults on real nodes"
 	@echo 'make build      build the release binary; bin/ works with it'
-	@echo 'make bench      the full benchmarks (most of an hour; small ones are part of make test-long TIER=extra)'
+	@echo 'make bench      the full benchmarks, over an hour: SUITE=x for one, RESUME=1 to continue'
+	@echo 'make bench-report   put their results into docs/PERFORMANCE.md and README.md'
 	@echo 'make sim        simulated scenarios: SEEDS=n, FIRST=s, SCENARIO=x, SEED=s, BRIEF=1'
 	@echo 'make mutants    plant bugs, one at a time, and check that the scenarios catch each'
 	@echo 'make lint       the lint, with clang-tidy'
@@ -102,7 +103,13 @@ mutants: packages
 
 .PHONY: bench
 bench: build
-	@python3 tools/dev/test.py --bench
+	@$(call install,test servers bench)
+	@$(if $(SUITE)$(RESUME),,rm -rf build/bench)
+	@DOHLE_BENCH_RESUME=$(RESUME) python3 tools/dev/test.py --bench $(SUITE:%=--tier bench/%)
+
+.PHONY: bench-report
+bench-report:
+	@python3 tests/bench/report.py
 
 # In a build directory of its own, so that it can run beside the tests.
 .PHONY: lint

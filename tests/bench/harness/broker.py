@@ -126,6 +126,9 @@ class Process(Loaded):
     def spawn(self, command):
         self.process = subprocess.Popen(command, stdout=self.log, stderr=self.log, env=self.environment)
 
+    def pids(self):
+        return [self.process.pid] if self.process is not None and self.process.poll() is None else []
+
     def cpu_s(self):
         """CPU time of all its threads, ended ones too, to the nanosecond; what the kernel calls system time of it only in ticks."""
         fields = pathlib.Path(f'/proc/{self.process.pid}/stat').read_text().rsplit(')', 1)[1].split()

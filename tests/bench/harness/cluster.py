@@ -59,8 +59,9 @@ class Cluster(brokers.Loaded):
         self.assign(topic, ['1:2:3'] * partitions)
         brokers.run_load('create', broker=self.address, topic=topic, partitions=partitions, exists=1, wait_s=60)
 
-    def assign(self, topic, replicas):
-        self.retry_tool('topics', '--create', '--if-not-exists', '--topic', topic, '--replica-assignment', ','.join(replicas))
+    def assign(self, topic, replicas, configs=()):
+        self.retry_tool('topics', '--create', '--if-not-exists', '--topic', topic, '--replica-assignment', ','.join(replicas),
+                        *(word for config in configs for word in ('--config', config)))
 
     def retry_tool(self, name, *arguments):
         command = [brokers.DOHLE, name, '--bootstrap-server', self.bootstrap, *arguments]
@@ -69,6 +70,9 @@ class Cluster(brokers.Loaded):
             if time.monotonic() > until:
                 raise SystemExit(f'{self.name}: {name} failed: {done.stdout}\n{self.end_of_log()}')
             time.sleep(0.1)  # not all brokers have registered, or know the topic
+
+    def pids(self):
+        return [pid for member in self.members for pid in member.pids()]
 
     def cpu_s(self):
         total, system = zip(*(member.cpu_s() for member in self.members))
@@ -104,8 +108,15 @@ class SpreadCluster(Cluster):
     def address(self):
         return self.bootstrap
 
-    def create(self, topic, partitions=1):
-        self.assign(topic, [('1:2:3', '2:3:1', '3:1:2')[partition % 3] for partition in range(partitions)])
+    def add_tls_listeners(self, settings):
+        """Before start(): each node gets a listener named SSL, and `settings`. Their addresses are `tls_bootstrap`."""
+        addresses = [f'127.0.0.1:{brokers.free_port()}' for _ in self.members]
+        self.tls_bootstrap = ','.join(addresses)
+        for member, address in zip(self.members, addresses):
+            member.config.write_text(member.config.read_text().replace('\nlisteners=', f'\nlisteners=SSL://{address},') + '\n'.join([*settings, '']))
+
+    def create(self, topic, partitions=1, configs=()):
+        self.assign(topic, [('1:2:3', '2:3:1', '3:1:2')[partition % 3] for partition in range(partitions)], configs)
         # The response may come before the logs exist, and a load does not retry.
         self.retry_tool('get-offsets', '--topic', topic)
 

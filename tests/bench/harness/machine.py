@@ -6,6 +6,7 @@ import os
 import pathlib
 import platform
 import struct
+import subprocess
 import threading
 import time
 
@@ -17,6 +18,30 @@ def processor():
         if line.startswith('model name'):
             return line.split(':', 1)[1].strip()
     return platform.machine()
+
+
+def description(directory):
+    """One phrase, with the file system of `directory`."""
+    kind = 'a virtual machine' if ' hypervisor' in pathlib.Path('/proc/cpuinfo').read_text() else 'a machine'
+    file_system = subprocess.check_output(['df', '--output=fstype', directory], text=True).split()[-1]
+    gib = os.sysconf('SC_PHYS_PAGES') * os.sysconf('SC_PAGE_SIZE') / 2**30
+    return f'{kind} with {os.cpu_count()} cores ({processor()}), {gib:.0f} GiB of memory, Linux {platform.release()} and {file_system}'
+
+
+def busy_s():
+    """CPU time of all processes, kernel threads and interrupts."""
+    user, nice, system, _, _, irq, softirq = map(int, pathlib.Path('/proc/stat').read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / TICKS
+
+
+def wait_until_idle(max_share, attempts=20):
+    """The busy share of all cores in the first second in which it is at most `max_share`, or else in the last attempt."""
+    for _ in range(attempts):
+        before = busy_s()
+        time.sleep(1)
+        if (share := (busy_s() - before) / os.cpu_count()) <= max_share:
+            break
+    return share
 
 
 def returned_pages_kib():

@@ -1,8 +1,18 @@
-"""A table must notice what was missed: python3 -m unittest tests.bench.harness.self_test"""
+"""The harness's own logic: python3 -m unittest tests.bench.harness.self_test"""
+import dataclasses
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
 import unittest
 
+from . import disk, layout, open_loop, page, results, warm_up
+from .page import Block, LayoutError, Row
 from .table import Mark, Table
+from .warm_up import Round
 
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 OURS = [4.0, 1.0, 2.0]
 THEIRS = [4.0, 4.0, 4.0]
 
@@ -50,6 +60,144 @@ class Tables(unittest.TestCase):
         table.row('load', {'Dohle': OURS, 'floor': THEIRS}, marks=[Mark(0.1), Mark(0.1, 'floor')])
         self.assertEqual(table.missed, ['load: 0.5, wanted ≤ 0.1 of the floor'])
         self.assertIn('≤ 0.1 of Kafka (not measured)', self.lines[-1])
+
+    def test_a_lower_bound(self):
+        table = self.table()
+        table.row('load', {'Dohle': OURS, 'Kafka': THEIRS}, marks=[Mark(0.5, at_least=True), Mark(0.51, at_least=True)])
+        self.assertEqual(table.missed, ['load: 0.5, wanted ≥ 0.51 of Kafka'])
+
+
+class WarmUps(unittest.TestCase):
+    def test_needs_two_level_rounds_after_the_cheapest(self):
+        rounds = [Round(cost, 0) for cost in (900, 300, 200, 199, 205)]
+        self.assertEqual([warm_up.is_warm(rounds[:count]) for count in range(6)], [False] * 5 + [True])
+
+    def test_slow_steady_fall_is_not_warm(self):
+        self.assertFalse(warm_up.is_warm([Round(100 * 0.98**step, 0) for step in range(20)]))
+
+    def test_level_cost_with_a_busy_compiler_is_not_warm(self):
+        self.assertFalse(warm_up.is_warm([Round(1400, 0.2)] * 10))
+        self.assertFalse(warm_up.is_warm([Round(1400, 0.2)] * 10 + [Round(1400, 0)]))
+
+    def test_stops_when_warm(self):
+        costs = iter([9, 3, 3, 3, 1])
+        done = warm_up.warm_up(warm_up.Jvms([]), lambda: {'cpu_s': next(costs), 'requests': 1}, 60)
+        self.assertEqual((len(done.rounds), done.has_converged), (4, True))
+
+    def test_reports_a_warm_up_that_reaches_its_limit(self):
+        done = warm_up.warm_up(warm_up.Jvms([]), lambda: {'cpu_s': 1, 'requests': 1}, 0)
+        self.assertIn('DID NOT CONVERGE', str(done))
+
+    def test_finds_compiler_threads_and_restores_their_priority(self):
+        script = ("import sys, time; open('/proc/self/comm', 'w').write('C2 CompilerThre'); print(flush=True); input()\n"
+                  "end = time.process_time() + 0.05\nwhile time.process_time() < end: pass\nprint(flush=True); sys.stdin.read()")
+        with subprocess.Popen([sys.executable, '-c', script], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+            def compile_something():
+                print(file=process.stdin, flush=True)
+                process.stdout.readline()
+                return {}
+
+            process.stdout.readline()
+            jvms = warm_up.Jvms([os.getpid(), process.pid])
+            self.assertEqual(jvms.pids, [process.pid])
+            with jvms.compilers_first():
+                self.assertGreater(jvms.with_compiler_share(compile_something)['compiler_share'], warm_up.MAX_COMPILER_SHARE)
+            self.assertEqual(os.getpriority(os.PRIO_PROCESS, process.pid), os.getpriority(os.PRIO_PROCESS, 0))
+
+
+class OpenLoop(unittest.TestCase):
+    def test_an_overloaded_product_gets_no_point_and_no_higher_load(self):
+        capacity, asked = {'Dohle': 4000, 'Kafka': 1800}, []
+
+        def measure(rate, names):
+            asked.append((rate, names))
+            return {name: [{'requests': rate, 'seconds': max(1, rate / capacity[name])}] for name in names}
+
+        curves = open_loop.sweep([1000, 2000, 4000, 8000, 16000], list(capacity), measure)
+        self.assertEqual({rate: list(runs) for rate, runs in curves.items()}, {1000: ['Dohle', 'Kafka'], 2000: ['Dohle'], 4000: ['Dohle']})
+        self.assertEqual(asked[2:], [(4000, ['Dohle']), (8000, ['Dohle'])])
+
+
+class Disk(unittest.TestCase):
+    def test_reports_the_bytes_of_one_of_the_files_that_it_wrote(self):
+        with tempfile.TemporaryDirectory() as directory:
+            written = disk.write_and_flush(pathlib.Path(directory), 3, disk.WRITE_BYTES + 1)
+            contents = [path.read_bytes() for path in pathlib.Path(directory).iterdir()]
+        self.assertEqual([len(content) for content in contents], [written['bytes']] * 3)
+        self.assertTrue(all(any(content[-100:]) for content in contents))
+
+
+def measured(name='one', **changes):
+    table = Table('Loads', ['Dohle', 'Kafka'], True, lambda line: None)
+    table.row('8 connections: CPU, us', {'Dohle': [1000, 1500, 3000], 'Kafka': [4000] * 3}, marks=[Mark(0.3), Mark(2000, '')])
+    table.row('8 connections: MiB/s', {'Dohle': OURS, 'Kafka': THEIRS})
+    return dataclasses.replace(results.Results(name, 'a machine', '2026-01-02', 'abc', True, 5, 0.01, 3, 60, [], table.rows), **changes)
+
+
+class Pages(unittest.TestCase):
+    CPU = Row('CPU', 'one', '*: CPU, us', 'µs')
+    BLOCKS = [Block('first', [CPU, Row('Throughput', 'one', '*: MiB/s', 'MiB/s', is_higher_better=True)]),
+              Block('second', [CPU, dataclasses.replace(CPU, suite='two')])]
+    PAGE = ''.join(f'Before {name}.\n<!-- bench {name} -->\nold {name}\n<!-- end -->\n' for name in ('machine', 'first', 'second'))
+
+    def test_table_shows_missed_targets_and_where_dohle_is_worse(self):
+        self.assertEqual(page.render(self.BLOCKS[0], {'one': measured()}).splitlines(), [
+            '| | Dohle | Kafka | Ratio (range) | Target |',
+            '|---|---|---|---|---|',
+            '| CPU | 1.5 ms | 4.0 ms | 0.38 (0.25 to 0.75) | ≤ 0.3, **missed**; ≤ 2.0 ms |',
+            '| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50** (0.25 to 1.0) | |',
+            '',
+            '**Kafka is better in:** Throughput.'])
+
+    def test_says_when_kafka_was_not_warm(self):
+        for has_converged in (False, True):
+            text = page.render(self.BLOCKS[0], {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
+            self.assertEqual('did not converge' in text, not has_converged)
+
+    def test_table_keeps_its_content_until_all_of_its_suites_have_run(self):
+        partial = page.update(self.PAGE, self.BLOCKS, {'one': measured()})
+        self.assertEqual([f'old {name}' in partial for name in ('machine', 'first', 'second')], [False, False, True])
+        self.assertIn('Only these suites were run: one.', partial)
+        both = {'one': measured(), 'two': measured('two')}
+        complete = page.update(partial, self.BLOCKS, both)
+        self.assertEqual(complete, page.update(self.PAGE, self.BLOCKS, both))
+        self.assertEqual([complete.count(text) for text in ('old ', 'Only these', 'a machine', 'Before')], [0, 0, 1, 3])
+
+    def test_names_suites_with_too_few_pairs(self):
+        self.assertTrue(page.describe_machine([measured(), measured('two', pairs=1)], True).endswith('specifies: two.'))
+
+    def test_rejects_results_of_different_machines(self):
+        with self.assertRaisesRegex(LayoutError, 'different machines'):
+            page.update(self.PAGE, self.BLOCKS, {'one': measured(), 'two': measured('two', machine='another')})
+
+    def test_missing_end_marker_does_not_swallow_the_next_table(self):
+        with self.assertRaisesRegex(LayoutError, 'markers for first'):
+            page.update(self.PAGE.replace('old first\n<!-- end -->', ''), self.BLOCKS, {'one': measured()})
+
+    def test_row_must_match_exactly_once(self):
+        for title in ('renamed', '8 connections*'):
+            with self.assertRaises(LayoutError):
+                page.check([Block('first', [Row('CPU', 'one', title)])], measured())
+        page.check([Block('first', [Row('CPU', 'one', 'absent', is_optional=True), Row('CPU', 'two', 'absent')])], measured())
+
+    def test_numbers(self):
+        self.assertEqual([page.number(value) for value in (0, 0.00412, 0.999, 9.96, 42.4, 996, 42_340)], ['0', '0.0041', '1.0', '10', '42', '996', '42,300'])
+        self.assertEqual([page.quantity(180, 'ns'), page.quantity(3900, 'ms'), page.quantity(float('inf'), 's')], ['0.18 µs', '3.9 s', 'inf s'])
+
+    def test_manual_has_markers_for_every_block(self):
+        for path, blocks in layout.PAGES.items():
+            for block in blocks:
+                page.replace((ROOT / path).read_text(), block.name, '')
+
+    def test_small_forms_and_loaded_machines_are_not_published(self):
+        self.assertIsNone(measured().why_not_publishable())
+        with tempfile.TemporaryDirectory() as directory:
+            measured('production', is_full=False).save(pathlib.Path(directory))
+            measured('small', other_load=0.5).save(pathlib.Path(directory))
+            ran = subprocess.run([sys.executable, ROOT / 'tests/bench/report.py', '--results', directory], capture_output=True, text=True, check=False)
+        self.assertIn('no usable results', ran.stderr)
+        self.assertIn('it is a small form', ran.stdout)
+        self.assertIn('other programs used 50%', ran.stdout)
 
 
 if __name__ == '__main__':

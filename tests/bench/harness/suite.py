@@ -2,35 +2,35 @@
 
 DOHLE is the binary, beside which tests/dohle_load and tests/dohle_floor lie; DOHLE_SHARDS the number of shards; DOHLE_BENCH small or full.
 Small: Dohle alone and the floor, one short run each, no mark is judged. Full: Apache Kafka 4.4 too, from the jars that tests/java/libs.sh finds, and
-Dohle with two shards beside one; five runs each in turn, one before them that does not count. The tables also go to build/bench/SUITE.md.
+Dohle with two shards beside one; five runs each in turn, one before them that does not count. The tables also go to build/bench/SUITE.md, and their figures to SUITE.json.
 """
 import contextlib
 import datetime
-import math
 import os
-import platform
 import subprocess
 import sys
+import tempfile
 import time
 
 from . import broker as brokers
-from . import machine
+from . import layout, machine, page, results as saved
 from .table import Mark, Table
+from .warm_up import Jvms, warm_up
 
 FULL = os.environ.get('DOHLE_BENCH', 'small') == 'full'
 SHARDS = int(os.environ.get('DOHLE_SHARDS', '1'))
-PAIRS = int(os.environ.get('DOHLE_BENCH_PAIRS', '5')) if FULL else 1
+PAIRS = int(os.environ.get('DOHLE_BENCH_PAIRS', saved.DEFAULT_PAIRS)) if FULL else 1
+FEW_PAIRS = min(PAIRS, 3)  # where a run takes many seconds
 SECONDS = 2 if FULL else 0.3
-# A JVM compiles what runs often while it runs. It is warm when two loads in a row cost no less than the cheapest before them.
-WARM_UP_S = 4
-WARM_UPS = 20
+WARM_UP_S = 2
+WARM_UP_LIMIT_S = 80
 # A run of which the host took a larger share is made again, and the least disturbed of its TRIES counts, for all brokers alike; for so long in a suite.
 LEFT_ALONE = 0.02
 TRIES = 4
-PATIENCE_S = 240
+PATIENCE_S = 60
 TWO_SHARDS = 'Dohle, 2 shards'
 SMALL_WRITES = 2**26  # more than a run of small requests writes
-REPORTS = brokers.ROOT / 'build' / 'bench'
+RESULTS = saved.DIRECTORY if FULL else saved.SMALL_DIRECTORY
 USUAL_SETTINGS = f'`{brokers.PAGE_CACHE}`, replication factor 1 where a table does not say otherwise, and defaults'
 PERCENTILES = {'p50_us': 'p50', 'p99_us': 'p99', 'p999_us': 'p99.9'}
 
@@ -52,11 +52,20 @@ def first_line(command):
 
 
 class Suite:
-    def __init__(self, name, about, awake, writes_gib, settings=USUAL_SETTINGS):
+    def __init__(self, name, about, awake, writes_gib, settings=USUAL_SETTINGS, parts=()):
         self.name = name
+        self.parts = parts or [name]
+        self.began = time.monotonic()
+        self.other_load = machine.wait_until_idle(saved.MAX_OTHER_LOAD) if FULL else 0
+        self.machine = machine.description(os.environ.get('DOHLE_BENCH_DIRECTORY') or tempfile.gettempdir())
+        self.commit = first_line(['git', 'describe', '--always', '--dirty'])
+        self.longest_pause_ms = 0
+        self.warm_ups = []
+        self.saved_tables = 0
         self.awake = machine.keep_cores_awake() if awake and FULL else None
         self.expect_writes(writes_gib)
         self.lines = []
+        self.closing_lines = []  # they would interrupt a table
         self.tables = []
         self.nodes = []
         self.patience_s = PATIENCE_S if FULL else 0
@@ -65,13 +74,14 @@ class Suite:
         if FULL and self.libs is None:
             self.say(f'Apache Kafka is not measured: {why}')
         self.say(f'# bench/{name}\n\n{about}\n')
-        self.say(f'Measured on {datetime.date.today()}, commit {first_line(["git", "describe", "--always", "--dirty"])}; Linux {platform.release()}, {os.cpu_count()} x {machine.processor()}; '
+        self.say(f'Measured on {datetime.date.today()}, commit {self.commit}, on {self.machine}; '
                  f'{first_line(["java", "-version"]) if self.libs else "no Java"}; load average at the start {os.getloadavg()[0]:.1f}. '
                  f'Both brokers: {settings}; Kafka 4.4.0: `{" ".join(brokers.JAVA[1:])}`. '
                  f'{PAIRS} pair{"s" * (PAIRS != 1)}. Cores {"are kept awake" if self.awake else "may sleep"}.')
         if FULL:
-            longest_ms, share = machine.stops()
-            self.say(f'With all cores busy, and no broker yet, this machine was stopped for up to {longest_ms:.0f} ms, {share:.0%} of the time.')
+            self.longest_pause_ms, share = machine.stops()
+            self.say(f'With all cores busy, and no broker yet, this machine was stopped for up to {self.longest_pause_ms:.0f} ms, {share:.0%} of the time. '
+                     f'Other programs used {self.other_load:.0%} of it.')
         self.returned = machine.returned_pages_kib()
         self.stolen = machine.stolen_s()
 
@@ -90,8 +100,8 @@ class Suite:
                 print(f'SKIPPED: there is no {program}')
                 sys.exit(77)
 
-    def start(self, floor=False, two_shards=False, settings=()):
-        """Fresh brokers, started: Dohle; with two shards beside it when it pays to see; Kafka where it is; the floor."""
+    def start(self, floor=False, two_shards=False, settings=(), warm=True):
+        """Fresh brokers, started: Dohle; with two shards beside it when it pays to see; Kafka where it is; the floor. Without `warm`, the suite warms Kafka up itself."""
         made = [brokers.dohle(SHARDS, settings)]
         self.nodes += made
         if two_shards and FULL:
@@ -102,7 +112,7 @@ class Suite:
             self.nodes.append(made[-1])
         for node in made:
             node.start_until_accepted('first')
-            if node.name == 'Kafka':
+            if node.name == 'Kafka' and warm:
                 self.warm_up(node)
         if floor:
             made.append(brokers.Floor())
@@ -122,19 +132,15 @@ class Suite:
         """A cold JVM is no broker to compare with."""
         node.create('warm-up', 32)
         self.warm_up_by(lambda: node.load('produce', topic='warm-up', connections=32, seconds=WARM_UP_S))
-        node.load('fetch', topic='warm-up', connections=4, partitions=32, bytes=65536, seconds=WARM_UP_S)
+        node.load('fetch', topic='warm-up', connections=4, partitions=32, bytes=65536, seconds=2 * WARM_UP_S)
 
-    @staticmethod
-    def warm_up_by(run):
-        """Until the same load costs no less any more; for one whose way through the broker is its own."""
-        cheapest, since = math.inf, 0
-        for _ in range(WARM_UPS):
-            done = run()
-            cost = done['cpu_s'] / done['requests']
-            since = 0 if cost < cheapest * 0.97 else since + 1
-            cheapest = min(cheapest, cost)
-            if since == 2:
-                break
+    def warm_up_by(self, run, limit_s=WARM_UP_LIMIT_S):
+        """Repeats `run` until Kafka is warm, and reports how that went."""
+        done = warm_up(Jvms([pid for node in self.nodes for pid in node.pids()]), run, limit_s)
+        self.warm_ups.append(done)
+        print(done, flush=True)
+        self.closing_lines.append(str(done))
+        return done
 
     def table(self, title, columns):
         table = Table(title, columns, FULL, self.say)
@@ -183,7 +189,7 @@ class Suite:
     def measure(self, table, title, nodes, run, per='requests', marks=None, two_shards_beat_one=False, **how):
         """A load's rows. `marks`: by row, of 'cpu', 'p50', 'p99', 'p99.9' and 'p99 to p50'. `two_shards_beat_one`: in a closed loop over many connections."""
         marks = marks or {}
-        results = self.runs(nodes, run, **how)
+        results = self.runs([node for node in nodes if two_shards_beat_one or node.name != TWO_SHARDS], run, **how)
         unit, scale, digits = {'requests': ('us CPU a request', 1e6, 1), 'bytes': ('CPU-s/GiB', 2**30, 2)}[per]
         figures = {name: [r['cpu_s'] / max(r[per], 1) * scale for r in of] for name, of in results.items()}
         notes = {name: f'({sum(r["system_s"] for r in of) / max(sum(r["cpu_s"] for r in of), 1e-9):.0%} sys)' for name, of in results.items()}
@@ -202,6 +208,24 @@ class Suite:
                       2, [Mark(1, '')])
         return results
 
+    def write_text(self):
+        RESULTS.mkdir(parents=True, exist_ok=True)
+        (RESULTS / f'{self.parts[0]}.md').write_text('\n'.join([*self.lines, *(f'\n{line}' for line in self.closing_lines)]) + '\n')
+
+    def save(self, name):
+        """Writes the tables since the last call as the results of `name`. Fails if a row that the manual shows is missing."""
+        rows = [row for table in self.tables[self.saved_tables:] for row in table.rows]
+        if not rows:
+            return
+        warm_ups = [{'seconds': each.seconds, 'has_converged': each.has_converged} for each in self.warm_ups]
+        results = saved.Results(name, self.machine, str(datetime.date.today()), self.commit, FULL, PAIRS, self.other_load, self.longest_pause_ms,
+                                time.monotonic() - self.began, warm_ups, rows)
+        results.save(RESULTS)
+        self.write_text()
+        self.saved_tables, self.began = len(self.tables), time.monotonic()
+        for blocks in layout.PAGES.values():
+            page.check(blocks, results)
+
     def finish(self):
         for node in self.nodes:
             node.remove()
@@ -212,18 +236,24 @@ class Suite:
         missed = [text for table in self.tables for text in table.missed]
         for text in missed:
             self.say(f'MISSED: {text}')
-        if FULL:
-            REPORTS.mkdir(parents=True, exist_ok=True)
-            (REPORTS / f'{self.name}.md').write_text('\n'.join(self.lines) + '\n')
+        self.write_text()
+        self.save(self.name)
         return 1 if missed else 0
 
 
-def run_suite(name, about, body, awake=True, writes_gib=None, settings=USUAL_SETTINGS):
+def run_suite(name, about, body, awake=True, writes_gib=None, settings=USUAL_SETTINGS, parts=None):
     """`body(suite)` measures; the exit status is 1 when it missed a mark. Cores that may not sleep: see machine.keep_cores_awake.
 
     `writes_gib`: in a run, where that is much and nothing reads it.
+    `parts`: the names under which `body` saves results, if it has several. It measures those in `suite.parts`.
     """
-    suite = Suite(name, about, awake, writes_gib, settings)
+    parts = parts or [name]
+    if os.environ.get('DOHLE_BENCH_RESUME'):
+        done = {part for part, results in saved.load(RESULTS).items() if not results.why_not_publishable()}
+        if not (parts := [part for part in parts if part not in done]):
+            print(f'bench/{name} has results already.')
+            sys.exit(0)
+    suite = Suite(name, about, awake, writes_gib, settings, parts)
     suite.skip_without_programs()
     try:
         body(suite)
@@ -234,4 +264,4 @@ def run_suite(name, about, body, awake=True, writes_gib=None, settings=USUAL_SET
     sys.exit(suite.finish())
 
 
-__all__ = ['FULL', 'Mark', 'PAIRS', 'SECONDS', 'SHARDS', 'run_suite']
+__all__ = ['FEW_PAIRS', 'FULL', 'Mark', 'PAIRS', 'SECONDS', 'SHARDS', 'run_suite']

@@ -5,12 +5,13 @@ import statistics
 
 @dataclasses.dataclass(frozen=True)
 class Mark:
-    """The median of Dohle's figures, or of their ratio to those of `against`, is at most `limit`."""
+    """The median of Dohle's figures, or of their ratio to those of `against`, is at most `limit`, or with `at_least` no less than it."""
     limit: float
     against: str = 'Kafka'  # 'Kafka', 'floor', or '' for the figure itself
+    at_least: bool = False
 
     def __str__(self):
-        return f'≤ {self.limit:g}' + (f' of {"the floor" if self.against == "floor" else self.against}' if self.against else '')
+        return f'{"≥" if self.at_least else "≤"} {self.limit:g}' + (f' of {"the floor" if self.against == "floor" else self.against}' if self.against else '')
 
 
 def ratios_of(ours, theirs):
@@ -24,10 +25,12 @@ def in_words(ratios):
 class Table:
     def __init__(self, title, columns, judged, out):
         """`columns`: names of brokers, Dohle first. `judged`: whether marks are looked at. `out`: takes each line."""
+        self.title = title
         self.columns = columns
         self.judged = judged
         self.out = out
         self.missed = []
+        self.rows = []  # the figures and targets, as JSON values
         self.rest = [name for name in columns[1:] if not name.startswith('Dohle')]
         heads = ['', *columns, *(f'of {name}: median (range)' for name in self.rest), 'mark']
         out(f'\n{title}:\n')
@@ -41,9 +44,12 @@ class Table:
             text = f'{statistics.median(figures[name]):.{digits}f}' if figures.get(name) else ''
             cells.append(text + (f' {notes[name]}' if notes and name in notes and text else ''))
         for name in self.rest:
-            is_something = figures.get(name) and round(min(figures[name]), digits) > 0
+            is_something = figures.get('Dohle') and figures.get(name) and round(min(figures[name]), digits) > 0
             cells.append(in_words(ratios_of(figures['Dohle'], figures[name])) if is_something else '')
-        cells.append('; '.join(self.judge(title, figures, mark) for mark in marks))
+        verdicts = [self.judge(title, figures, mark) for mark in marks]
+        cells.append('; '.join(verdicts))
+        targets = [dict(dataclasses.asdict(mark), is_missed=verdict.endswith('MISSED')) for mark, verdict in zip(marks, verdicts)]
+        self.rows.append({'table': self.title, 'title': title, 'figures': {name: list(of) for name, of in figures.items() if of}, 'targets': targets})
         self.out('| ' + ' | '.join([title, *cells]) + ' |')
 
     def judge(self, title, figures, mark):
@@ -52,7 +58,7 @@ class Table:
         if mark.against and not figures.get(mark.against):
             return f'{mark} (not measured)'
         reached = statistics.median(ratios_of(figures['Dohle'], figures[mark.against]) if mark.against else figures['Dohle'])
-        if reached <= mark.limit:
+        if reached >= mark.limit if mark.at_least else reached <= mark.limit:
             return str(mark)
         self.missed.append(f'{title}: {reached:.3g}, wanted {mark}')
         return f'{mark}: MISSED'

@@ -1,0 +1,164 @@
+"""Which rows of which suites the manual shows."""
+from .page import Block, Row
+
+CPU_REQUEST = 'us CPU a request'
+DEFAULTS, BOTH, NEITHER = 'Defaults*', 'Both flush*', 'Neither flushes*'
+
+
+def production(label: str, title: str, unit: str, table: str = DEFAULTS) -> Row:
+    return Row(label, 'production', title, unit, table, is_higher_better=unit in ('MiB/s', ''))
+
+
+def same_durability(name: str, table: str) -> list[Row]:
+    return [production(f'{name}, large batches: throughput', 'large batches: MiB/s', 'MiB/s', table),
+            production(f'{name}, large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's', table),
+            production(f'{name}, single records: requests per second', 'single records: requests/s', '', table),
+            production(f'{name}, single records: CPU per request', 'single records: broker CPU, µs/request', 'µs', table),
+            production(f'{name}, single records: p99 latency', 'single records: p99, µs', 'µs', table)]
+
+
+def latency(name: str, table: str) -> list[Row]:
+    return [Row(f'{name}: highest load sustained, requests per second', 'latency', 'highest load sustained*', '', table, is_higher_better=True),
+            Row(f'{name}, 2,000 per second: Produce p50', 'latency', '2,000/s: Produce p50, µs', 'µs', table),
+            Row(f'{name}, 2,000 per second: Produce p99', 'latency', '2,000/s: Produce p99, µs', 'µs', table),
+            Row(f'{name}, 2,000 per second: end-to-end p99', 'latency', '2,000/s: End to end p99, µs', 'µs', table)]
+
+
+def connect(name: str, table: str, is_optional: bool = False) -> list[Row]:
+    return [Row(f'{name}: time per row', 'connect', 'us a row', 'µs', table, is_optional=is_optional),
+            Row(f'{name}: CPU per row', 'connect', 'us CPU a row', 'µs', table, is_optional=is_optional)]
+
+
+def mirror(name: str, codec: str) -> list[Row]:
+    return [Row(f'{name}: time per GiB', 'mirror', f'compression {codec}: s/GiB', 's'),
+            Row(f'{name}: CPU per GiB', 'mirror', f'compression {codec}: CPU-s/GiB', 's')]
+
+
+def streams(name: str, title: str) -> list[Row]:
+    return [Row(f'{name}: CPU per record', 'streams', f'{title}: ns CPU', 'ns'), Row(f'{name}: memory', 'streams', f'{title}: MiB', 'MiB')]
+
+
+BULK_THROUGHPUT = production('Large batches: throughput', 'large batches: MiB/s', 'MiB/s')
+BULK_CPU = production('Large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's')
+SMALL_THROUGHPUT = production('Single records: requests per second', 'single records: requests/s', '')
+SMALL_CPU = production('Single records: CPU per request', 'single records: broker CPU, µs/request', 'µs')
+SMALL_P99 = production('Single records: p99 latency', 'single records: p99, µs', 'µs')
+MEMORY = production('Resident memory of the three nodes', 'large batches: resident memory, MiB', 'MiB')
+
+README = [
+    Block('headline', [BULK_THROUGHPUT, BULK_CPU, SMALL_THROUGHPUT, SMALL_CPU, SMALL_P99, MEMORY],
+          caption="Three nodes with three replicas, `acks=all` and each product's defaults: Dohle flushes to disk before it acknowledges, and Kafka does not."),
+]
+
+PERFORMANCE = [
+    Block('production', [
+        BULK_THROUGHPUT,
+        production('Large batches: throughput until all is on disk', 'large batches: MiB/s until all is on disk', 'MiB/s'),
+        BULK_CPU,
+        production('Large batches: CPU of the whole machine per GiB', 'large batches: machine CPU, s/GiB', 's'),
+        production('Large batches with consumers: throughput', 'large batches with consumers: MiB/s', 'MiB/s'),
+        production('Large batches with consumers: CPU per GiB', 'large batches with consumers: broker CPU, s/GiB', 's'),
+        SMALL_THROUGHPUT,
+        SMALL_CPU,
+        production('Single records: CPU of the whole machine per request', 'single records: machine CPU, µs/request', 'µs'),
+        SMALL_P99,
+        production('Single records: CPU with `shards=4` over `shards=1`', 'single records: broker CPU with four shards*', ''),
+        MEMORY,
+    ], notes=[
+        production('Without a broker, the disk writes and flushes three copies at {} each.', 'MiB/s for each*', 'MiB/s', 'The disk*'),
+        Row("Kafka's warm-up took {}.", 'production', "Kafka's warm-up, s", 's', is_optional=True),
+    ]),
+    Block('same-durability', [*same_durability('Both flush', BOTH), *same_durability('Neither flushes', NEITHER)]),
+    Block('latency', [*latency('Plaintext', 'Plaintext*'), *latency('TLS', 'TLS*')],
+          images={'latency.svg': 'The p50, p99 and p99.9 latency of Dohle and Kafka against offered load'}),
+    Block('java-tools', [
+        Row('`kafka-producer-perf-test`: throughput', 'java-tools', 'producer: MiB/s', 'MiB/s', is_higher_better=True),
+        Row('`kafka-producer-perf-test`: broker CPU per GiB', 'java-tools', 'producer: broker CPU, s/GiB', 's'),
+        Row('`kafka-consumer-perf-test`: throughput', 'java-tools', 'consumer: MiB/s', 'MiB/s', is_higher_better=True),
+        Row('`kafka-consumer-perf-test`: broker CPU per GiB', 'java-tools', 'consumer: broker CPU, s/GiB', 's'),
+        Row('`kafka-e2e-latency`: mean', 'java-tools', 'end-to-end latency: mean, ms', 'ms'),
+    ]),
+    Block('one-node', [
+        Row('Produce of one record, 1 connection: CPU per request', 'small', f'1 connection: {CPU_REQUEST}', 'µs'),
+        Row('Produce of one record, 32 connections: CPU per request', 'small', f'32 connections: {CPU_REQUEST}', 'µs'),
+        Row('Produce of one record, 32 connections: p99 latency', 'small', '32 connections: p99, us', 'µs'),
+        Row('Produce of one record, 32 connections: resident memory', 'small', '32 connections: resident memory, MiB', 'MiB'),
+        Row('1,000 connections with 10 requests per second each: CPU per request', 'small', f'* requests a second each: {CPU_REQUEST}', 'µs'),
+        Row('Both flush, 32 connections, 1,000 partitions: requests per second', 'small', 'after fdatasync*: requests a second', is_higher_better=True),
+        Row('1 KiB records in batches of 128 KiB: CPU per GiB', 'batches', '1 KiB records*: CPU-s/GiB', 's'),
+        Row('100-byte records in batches of 16 KiB: CPU per GiB', 'batches', '100 B records*: CPU-s/GiB', 's'),
+        Row('JSON in zstd batches: CPU per uncompressed GiB', 'batches', 'zstd*: CPU-s/GiB', 's'),
+        Row('Fetches of 1 MiB, 16 consumers: CPU per GiB', 'fetch', '16 readers: CPU-s/GiB', 's'),
+        Row('16 consumers at the end of a partition: CPU per batch delivered', 'fetch', f'16 readers, a batch that came: {CPU_REQUEST}', 'µs'),
+        Row('Reading 8 GiB from disk while producing 50 MB/s', 'fetch', 'until it has read all, s', 's'),
+        Row("The producers' p99 latency meanwhile", 'fetch', "producers' p99 meanwhile, us", 'µs'),
+    ]),
+    Block('features', [
+        Row('A classic group of 500 members joins: CPU', 'groups', '* classic members joins: CPU, ms', 'ms'),
+        Row('A consumer-protocol group of 500 members becomes stable: CPU', 'groups', '* settles: CPU, ms', 'ms'),
+        Row('100 idle consumers of 1,000 partitions each: share of a core', 'idle', '*00 partitions each: CPU, % of a core', '%'),
+        Row('A transaction of 100 records over 4 partitions: CPU', 'transactions', f'*: {CPU_REQUEST}', 'µs'),
+        Row("One of Java's share consumers: CPU per record", 'share', '1 consumer: ns CPU a record', 'ns'),
+        Row('50 share consumers: CPU per record', 'share', '* consumers: ns CPU a record', 'ns'),
+        Row('Compacting 4 GiB with a million keys: CPU per GiB', 'compaction', 'CPU-s/GiB', 's'),
+        Row('Produce over TLS, batches of 128 KiB: CPU per GiB', 'security', 'produce: CPU-s/GiB', 's'),
+        Row('Fetch over TLS: CPU per GiB', 'security', 'fetch: CPU-s/GiB', 's'),
+        Row('Produce during 500 concurrent TLS handshakes: p99 latency', 'security', 'p99, us', 'µs'),
+        Row('Produce of one record with 10,000 ACLs: CPU per request', 'security', f'32 connections: {CPU_REQUEST}', 'µs'),
+    ]),
+    Block('startup', [
+        Row('Format and start, to the first accepted Produce', 'start', 'format and start*', 'ms'),
+        Row('An idle node: resident memory', 'start', 'resident memory idle, MiB', 'MiB'),
+        Row('5,000 partitions: clean restart', 'start', 'clean restart*', 'ms'),
+        Row('5,000 partitions: resident memory', 'start', 'resident memory with*', 'MiB'),
+        Row('100,000 partitions: start after a clean shutdown', 'scale', '*: clean start, s', 's'),
+        Row('100,000 partitions: start after `kill -9`', 'scale', '*: start after kill -9, s', 's'),
+        Row('100,000 partitions: resident memory', 'scale', '* each: resident memory, MiB', 'MiB'),
+    ]),
+    Block('clients', [
+        Row('Producing 100-byte records: CPU per record', 'clients', 'sends 100 bytes: ns*', 'ns'),
+        Row('Producing 1 KiB records: CPU per record', 'clients', 'sends 1024 bytes: ns*', 'ns'),
+        Row('Consuming 100-byte records: CPU per record', 'clients', 'reads 100 bytes: ns*', 'ns'),
+        Row('Consuming 1 KiB records: CPU per record', 'clients', 'reads 1024 bytes: ns*', 'ns'),
+    ], against='librdkafka'),
+    Block('connect', [
+        *connect('PostgreSQL snapshot', '* rows of a table into a topic'),
+        *connect('PostgreSQL changes', '*[0-9] changes in transactions*'),
+        *connect('MariaDB snapshot', '* rows of a MariaDB table*', is_optional=True),
+        *connect('MariaDB changes', '* MariaDB changes*', is_optional=True),
+        *connect('JDBC sink into PostgreSQL', '* into a table'),
+        Row('Resident memory after these PostgreSQL loads', 'connect', 'resident memory, MiB', 'MiB', '* into a table'),
+        Row('Peak memory for MariaDB changes of 500 kB each', 'connect', 'changes', 'MiB', is_optional=True),
+    ]),
+    Block('mirror', [
+        *mirror('Uncompressed source', 'none'),
+        *mirror('LZ4 source', 'lz4'),
+        Row('Resident memory', 'mirror', 'compression none: resident memory, MiB', 'MiB'),
+        Row('`dohle mirror --verify`, uncompressed: CPU per GiB', 'mirror', 'compression none: CPU-s/GiB of --verify', 's'),
+        Row('50 ms of round trip to the source: time per GiB', 'mirror', '* to the source: s/GiB', 's'),
+        Row('50 ms of round trip to the target: time per GiB', 'mirror', '* to the target: s/GiB', 's'),
+    ]),
+    Block('console', [
+        Row('Start', 'console', 'start, ms', 'ms'),
+        Row('First list after the start, which waits for the first sample of the cluster', 'console', 'first list*', 'ms'),
+        Row('List of topics: API response', 'console', '/topics, ms', 'ms'),
+        Row('List of groups: API response', 'console', '/groups, ms', 'ms'),
+        Row('List of topics in Chromium, from loading the URL to the first row', 'console', 'page *topics in Chromium, ms', 'ms', is_optional=True),
+        Row('Search without a match in uncompressed 200-byte records', 'console', 'search from the oldest record: MB/s', 'MB/s'),
+        Row('That search: CPU per GB', 'console', 'search from the oldest record: CPU-s/GB', 's'),
+        Row('A field filter with two conditions on JSON: CPU per GB', 'console', 'field filter*', 's'),
+        Row('Peak resident memory, with idle topics', 'console', 'peak resident memory, MiB', 'MiB'),
+    ], against=None),
+    Block('streams', [
+        *streams('Word count, 10 million words', 'word count, a word'),
+        *streams('Windowed count, 2 million records', 'windowed count'),
+        *streams('Stream-table join, 2 million', 'stream-table join'),
+        *streams('Stream-stream join, 2 million', 'stream-stream join'),
+        Row('Restoring the stream-stream join: time', 'streams', 'restore*: s', 's'),
+        Row('Restoring the stream-stream join: CPU', 'streams', 'restore*: s CPU', 's'),
+        Row('Memory that a store of 320 MiB adds, with a budget of 32 MiB', 'streams', 'resident with the store*', 'MiB'),
+    ], against='Java'),
+]
+
+# By path from the repository's root.
+PAGES = {'README.md': README, 'docs/PERFORMANCE.md': PERFORMANCE}

@@ -1,0 +1,170 @@
+"""Turns results into the Markdown between `<!-- bench NAME -->` and `<!-- end -->`. layout.py selects the rows; report.py reads and writes the files."""
+import dataclasses
+import fnmatch
+import math
+import re
+import statistics
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from .results import DEFAULT_PAIRS, Results
+from .table import ratios_of
+
+MACHINE = 'machine'
+SECONDS_IN = {'s': 1, 'ms': 1e-3, 'µs': 1e-6, 'ns': 1e-9}
+
+
+class LayoutError(Exception):
+    """The layout, the results and the page do not fit together."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    label: str
+    suite: str
+    # Wildcard patterns for the suite's row and table. They must match exactly one row, in the small and in the full form.
+    title: str
+    unit: str = ''
+    table: str = '*'
+    is_higher_better: bool = False
+    # The suite measures it only where the software for it is installed.
+    is_optional: bool = False
+
+    def find(self, results: Results) -> dict[str, Any] | None:
+        found = [row for row in results.rows if fnmatch.fnmatchcase(row['title'], self.title) and fnmatch.fnmatchcase(row['table'], self.table)]
+        if len(found) > 1 or not (found or self.is_optional):
+            raise LayoutError(f'"{self.title}" in harness/layout.py matches {len(found)} rows of {self.suite}')
+        return found[0] if found else None
+
+
+@dataclasses.dataclass(frozen=True)
+class Block:
+    """A table. It is replaced only when all of its suites have results."""
+    name: str
+    rows: Sequence[Row]
+    # The suites' column that Dohle is compared with, if any.
+    against: str | None = 'Kafka'
+    caption: str = ''
+    # Sentences below the table. The `{}` in a label becomes the median of the row's only column.
+    notes: Sequence[Row] = ()
+    # Alternative text by file name.
+    images: Mapping[str, str] = dataclasses.field(default_factory=dict)
+
+    @property
+    def suites(self) -> list[str]:
+        return list(dict.fromkeys(row.suite for row in self.rows))
+
+
+def check(blocks: Iterable[Block], results: Results) -> None:
+    """Raises LayoutError unless the suite has every row that the blocks take from it."""
+    for block in blocks:
+        for row in (*block.rows, *block.notes):
+            if row.suite == results.name:
+                row.find(results)
+
+
+def number(value: float) -> str:
+    """Two significant digits, and three from 100."""
+    if value == 0 or math.isinf(value):
+        return f'{value:g}'
+    rounded = float(f'{value:.{3 if abs(value) >= 100 else 2}g}')
+    return f'{rounded:,.{max(0, 1 - math.floor(math.log10(abs(rounded))))}f}'
+
+
+def quantity(value: float, unit: str) -> str:
+    if unit in SECONDS_IN and 0 < value < math.inf:
+        seconds = value * SECONDS_IN[unit]
+        unit = next((name for name in ('s', 'ms') if seconds >= SECONDS_IN[name]), 'µs')
+        value = seconds / SECONDS_IN[unit]
+    return f'{number(value)} {unit}'.rstrip()
+
+
+def _target(target: dict[str, Any], row: Row, against: str | None) -> str:
+    if target['against']:
+        limit = f'{target["limit"]:.3g}' + ('' if target['against'] == against else f' × {target["against"]}')
+    elif row.unit in SECONDS_IN:
+        limit = quantity(target['limit'], row.unit)
+    else:
+        limit = f'{target["limit"]:,.4g} {row.unit}'.rstrip()
+    return f'{"≥" if target["at_least"] else "≤"} {limit}' + (', **missed**' if target['is_missed'] else '')
+
+
+def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[list[str], bool]:
+    """A line of the table, and whether Dohle is worse in it."""
+    sides = [measured['figures'].get(name) for name in ('Dohle', against) if name]
+    cells = [row.label, *(quantity(statistics.median(side), row.unit) if side else '' for side in sides)]
+    is_worse = False
+    if against and all(sides) and min(sides[1]) > 0:
+        ratios = ratios_of(*sides)
+        median = statistics.median(ratios)
+        is_worse = median < 1 if row.is_higher_better else median > 1
+        spread = f' ({number(ratios[0])} to {number(ratios[-1])})' if len(ratios) > 1 else ''
+        cells.append((f'**{number(median)}**' if is_worse else number(median)) + spread)
+    elif against:
+        cells.append('')
+    return [*cells, '; '.join(_target(target, row, against) for target in measured['targets'])], is_worse
+
+
+def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]]:
+    """The table, and the labels of the rows in which Dohle is worse."""
+    lines = [['', 'Dohle', block.against, 'Ratio (range)', 'Target'] if block.against else ['', 'Measured', 'Target']]
+    worse = []
+    for row in block.rows:
+        if measured := row.find(results[row.suite]):
+            cells, is_worse = _cells(row, measured, block.against)
+            lines.append(cells)
+            worse += [row.label] * is_worse
+    if not any(line[-1] for line in lines[1:]):
+        lines = [line[:-1] for line in lines]
+    text = [''.join(f'| {cell} ' if cell else '| ' for cell in line) + '|' for line in lines]
+    return '\n'.join([text[0], '|' + '---|' * len(lines[0]), *text[1:]]), worse
+
+
+def render(block: Block, results: Mapping[str, Results]) -> str:
+    table, worse = _table(block, results)
+    notes = [f'**{block.against} is better in:** {"; ".join(worse)}.'] if worse else []
+    for row in block.notes:
+        for figures in ((row.find(results[row.suite]) or {}).get('figures') or {}).values():
+            notes.append(row.label.format(quantity(statistics.median(figures), row.unit)))
+    if any(not warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups):
+        notes.append("**Kafka's warm-up did not converge**, so these ratios may favour Dohle.")
+    images = [f'![{text}]({file})' for file, text in block.images.items()]
+    return '\n\n'.join(filter(None, [block.caption, *images, table, '\n'.join(notes)]))
+
+
+def describe_machine(results: Iterable[Results], is_complete: bool) -> str:
+    """`is_complete`: every table of the page is from these results."""
+    results = list(results)
+    machines = sorted({each.machine for each in results})
+    if len(machines) != 1:
+        raise LayoutError(f'the results are from different machines: {" and ".join(machines)}')
+    dates, commits = (' and '.join(sorted({getattr(each, field) for each in results})) for field in ('date', 'commit'))
+    text = (f'Unless a section says otherwise, the figures were measured on {dates} at commit {commits}, on {machines[0]}.\n'
+            f'Brokers and clients share this machine, which was otherwise idle. With all cores busy, it paused a thread for up to '
+            f'{max(each.longest_pause_ms for each in results):.0f} ms.')
+    if shortened := sorted(each.name for each in results if each.pairs < DEFAULT_PAIRS):
+        text += f'\nThese suites had fewer pairs of runs than the method specifies: {", ".join(shortened)}.'
+    return text if is_complete else f'{text}\nOnly these suites were run: {", ".join(sorted(each.name for each in results))}. The other tables are from an earlier run.'
+
+
+def replace(text: str, name: str, content: str) -> str:
+    pattern = re.compile(rf'^(<!-- bench {re.escape(name)} -->\n)(?:(?!<!-- bench ).*\n)*?(<!-- end -->)$', re.MULTILINE)
+    replaced, count = pattern.subn(lambda match: f'{match[1]}\n{content}\n\n{match[2]}', text)
+    if count != 1:
+        raise LayoutError(f'the page has {count} pairs of markers for {name}')
+    return replaced
+
+
+def measured_blocks(blocks: Iterable[Block], results: Mapping[str, Results]) -> list[Block]:
+    return [block for block in blocks if all(suite in results for suite in block.suites)]
+
+
+def update(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
+    """The page with every block replaced whose suites have results, and with the machine's description if it has a marker for it."""
+    measured = measured_blocks(blocks, results)
+    for block in measured:
+        text = replace(text, block.name, render(block, results))
+    if measured and f'<!-- bench {MACHINE} -->' in text:
+        used = {suite: results[suite] for block in measured for suite in block.suites}
+        text = replace(text, MACHINE, describe_machine(used.values(), len(measured) == len(blocks)))
+    return text
