@@ -186,6 +186,8 @@ Checked<> check_writable(const Catalog& catalog, const Subject& subject) {
 
 Checked<> check_subject_name(const Subject& subject, bool is_scope) {
   const std::string name = subject.qualified();
+  // Such a name would be written to the topic, but skipped when the record is read.
+  if (!parse_json(Json(name).dump())) return refuse(kInvalidSubject, "The subject's name is not valid UTF-8.");
   const bool has_control =
       std::ranges::any_of(name, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
   const bool holds_schemas = !is_whole(subject) && subject.context != kGlobalContext;

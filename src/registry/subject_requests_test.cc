@@ -505,6 +505,16 @@ TEST_F(SubjectRequests, MetadataValuesAreStrings) {
   EXPECT_EQ(catalog_.find("old", 1)->guid, guid_of(old));
 }
 
+TEST_F(SubjectRequests, RejectSubjectsThatAreNotUtf8) {
+  // Latin-1, an overlong sequence, a surrogate, and in a context.
+  for (const std::string_view subject : {"caf\xE9", "\xC0\xAF", "\xED\xA0\x80", ":.\xE9:a"}) {
+    EXPECT_THAT(add(subject, kOne), HasSubstr("42208"));
+    EXPECT_THAT(configure(subject, R"({"compatibility":"FULL"})"), HasSubstr("42208"));
+  }
+  EXPECT_EQ(add("caf\xC3\xA9", kOne), "1");
+  EXPECT_EQ(add("other", kTwo), "2");
+}
+
 TEST_F(SubjectRequests, StoredSubjectThatLooksLikeAContextKeepsItsId) {
   SchemaContent old;
   old.text = kOne;
