@@ -1,9 +1,11 @@
-// What the console parses: cursors from the page, metrics pages from brokers, and the fields of records.
+// What the console parses: cursors and cookies from the page, metrics pages from brokers, and the fields of records.
 #include <cstdint>
+#include <string>
 
 #include <base/check.h>
 #include <base/text_encoding.h>
 
+#include "api/sessions.h"
 #include "core/oidc_rules.h"
 #include "monitor/connector_status.h"
 #include "monitor/metrics_page.h"
@@ -22,6 +24,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const FieldFormat format : {FieldFormat::kText, FieldFormat::kHex, FieldFormat::kInteger, FieldFormat::kFloat}) {
     DOHLE_CHECK(dohle::looks_like_utf8(format_field(bytes, format).value_or("")));
   }
+  const dohle::http::Request request{.headers = {{"Cookie", std::string(dohle::as_text(bytes))}}};
+  DOHLE_CHECK(!cookie_value(request, "dohle_login").contains(';'));
   if (const auto attempt = OidcAttempt::from_cookie(dohle::as_text(bytes))) {
     DOHLE_CHECK(attempt->return_path.starts_with('/') && !attempt->return_path.starts_with("//"));
   }

@@ -1,10 +1,12 @@
 // A manifest, a zero byte, the .indexes object, and then the .log object: everything that a reader gets from the store.
+// The first part is also read as the name of an object.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 
+#include <tiering/object_names.h>
 #include <tiering/segment_reader.h>
 
 namespace {
@@ -29,6 +31,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string_view rest = as_text(Bytes(data, size));
   const std::string_view text = rest.substr(0, rest.find('\0'));
   if (const auto described = parse_described_segment(text); described && !described->segment.is_valid()) std::abort();
+  const ObjectNames names("", "t", {});
+  static_cast<void>(names.parse(names.folder() + std::string(text)));
   const auto manifest = parse_manifest(text);
   if (!manifest || text.size() == size || manifest->chunks.segment_size > kMaxFuzzedSegmentBytes) return 0;
   rest.remove_prefix(text.size() + 1);

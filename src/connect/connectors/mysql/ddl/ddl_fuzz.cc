@@ -1,4 +1,5 @@
 // Statements, separated by zero bytes, for one catalog. Every table that results can be captured, or has a problem.
+// The next statement is also read as the text of each of its columns.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -22,6 +23,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (!change.definition) continue;
       const bool is_usable = mysql::CapturedTable::make(change.table, change.definition, kRules).has_value();
       DOHLE_CHECK(is_usable == change.definition->problem.empty());
+      if (!is_usable) continue;
+      for (const mysql::ColumnDefinition& column : change.definition->columns) {
+        static_cast<void>(
+            mysql::ColumnConverter(column, kRules.modes).from_text(rest.substr(0, rest.find('\0')), false));
+      }
     }
   }
   return 0;
