@@ -13,6 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 HERE = pathlib.Path(__file__).resolve().parent
 README = pathlib.Path('README.md')
 LINK = re.compile(r'(?<=\]\()(?![a-z]+:|#)([^)#\s]+)(?=[)#])')
+PUBLIC_BASES = 'StreamAggregations|WindowedAggregations|TypedProcessor'
 API_PAGE = '# API reference\n\nThe <a href="api/annotated.html">classes</a> and <a href="api/files.html">headers</a> of `include/dohle`.\n'
 
 
@@ -77,11 +78,18 @@ def with_doc_comments(header: str) -> str:
     return '/// @file\n' + re.sub(r'^( *)//(?![/<]| NOLINT)', r'\1///', head + pragma + body, flags=re.MULTILINE)
 
 
+def with_public_bases(header: str) -> str:
+    """Moves the classes from which public ones inherit calls out of the namespace `detail`, which the reference leaves out."""
+    header = re.sub(rf'\bdetail::(?=(?:{PUBLIC_BASES})<)', '', header)
+    definition = rf'^(?:(?://|template ).*\n)+class (?:{PUBLIC_BASES})\b(?s:.*?)^}};\n'
+    return re.sub(definition, r'}\n\g<0>namespace detail {\n', header, flags=re.MULTILINE)
+
+
 def build_reference(folder: pathlib.Path) -> None:
     for header in (ROOT / 'include').rglob('*.h'):
         staged = folder / header.relative_to(ROOT)
         staged.parent.mkdir(parents=True, exist_ok=True)
-        staged.write_text(with_doc_comments(header.read_text().replace('::DOHLE_V1', '')))
+        staged.write_text(with_doc_comments(with_public_bases(header.read_text().replace('::DOHLE_V1', ''))))
     subprocess.run(['doxygen', str(HERE / 'Doxyfile')], cwd=folder, check=True)
 
 
