@@ -6,4 +6,10 @@ for engine in docker podman ''; do "$engine" info >/dev/null 2>&1 && break; done
 cd "$(dirname "$0")/.."
 mkdir -p build/image
 strip -o build/image/dohle "$1"
-"$engine" build --target prebuilt --tag "$2" .
+version=$(build/image/dohle --version | cut -d ' ' -f 2)
+"$engine" build --target prebuilt --label "org.opencontainers.image.version=$version" --tag "$2" .
+# An image without a tag also gets the one that the Helm chart uses by default.
+case ${2##*/} in
+  *:*) ;;
+  *) "$engine" tag "$2" "$2:$version" ;;
+esac

@@ -4,7 +4,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 build=$1
 out=$2
-version=${3:-$(sed -n 's/^project(dohle VERSION \([0-9.]*\).*/\1/p' "$here/../../CMakeLists.txt")}
+version=${3:-$("$build/dohle" --version | cut -d ' ' -f 2)}
 architecture=$(dpkg --print-architecture)
 umask 022
 stage=$(mktemp -d)
