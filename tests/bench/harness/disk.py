@@ -8,13 +8,13 @@ import random
 import tempfile
 import time
 
-WRITE_BYTES = 2**20
+WRITE_BYTES = 2**23  # the kernel splits it, which keeps the device's queue full
 
 
-def write_and_flush(directory: pathlib.Path, writers: int, size: int) -> dict[str, float]:
+def write_and_flush(directory: pathlib.Path, writers: int, size: int, is_direct: bool) -> dict[str, float]:
     """Each writer fills a new, preallocated file with `size` bytes, and flushes it once. Returns `bytes` of one file, and `seconds`.
 
-    It uses direct I/O where the file system allows it. The files stay, because discarding their blocks would slow the next run.
+    `is_direct` selects direct I/O, where the file system allows it. The files stay, because discarding their blocks would slow the next run.
     """
     block = mmap.mmap(-1, WRITE_BYTES)  # aligned to a page
     block.write(random.randbytes(WRITE_BYTES))
@@ -23,7 +23,7 @@ def write_and_flush(directory: pathlib.Path, writers: int, size: int) -> dict[st
     def write(_: int) -> None:
         created, path = tempfile.mkstemp(dir=directory)
         os.close(created)
-        descriptor = _open_direct(path)
+        descriptor = _open_direct(path) if is_direct else os.open(path, os.O_WRONLY)
         try:
             os.posix_fallocate(descriptor, 0, len(offsets) * WRITE_BYTES)
             for offset in offsets:

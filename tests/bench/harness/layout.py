@@ -19,9 +19,9 @@ def same_durability(name: str, table: str) -> list[Row]:
 
 def latency(name: str, table: str) -> list[Row]:
     return [Row(f'{name}: highest load sustained, requests per second', 'latency', 'highest load sustained*', '', table, is_higher_better=True),
-            Row(f'{name}, 2,000 per second: Produce p50', 'latency', '2,000/s: Produce p50, µs', 'µs', table),
-            Row(f'{name}, 2,000 per second: Produce p99', 'latency', '2,000/s: Produce p99, µs', 'µs', table),
-            Row(f'{name}, 2,000 per second: end-to-end p99', 'latency', '2,000/s: End to end p99, µs', 'µs', table)]
+            Row(f'{name}, 1,000 per second: Produce p50', 'latency', '1,000/s: Produce p50, µs', 'µs', table),
+            Row(f'{name}, 1,000 per second: Produce p99', 'latency', '1,000/s: Produce p99, µs', 'µs', table),
+            Row(f'{name}, 1,000 per second: end-to-end p99', 'latency', '1,000/s: End to end p99, µs', 'µs', table)]
 
 
 def connect(name: str, table: str, is_optional: bool = False) -> list[Row]:
@@ -65,7 +65,7 @@ PERFORMANCE = [
         production('Single records: CPU with `shards=4` over `shards=1`', 'single records: broker CPU with four shards*', ''),
         MEMORY,
     ], notes=[
-        production('Without a broker, the disk writes and flushes three copies at {} each.', 'MiB/s for each*', 'MiB/s', 'The disk*'),
+        production('Without a broker, the disk writes and flushes three copies at {} each.', 'MiB/s for each*: the faster', 'MiB/s', 'The disk*'),
         Row("Kafka's warm-up took {}.", 'production', "Kafka's warm-up, s", 's', is_optional=True),
     ]),
     Block('same-durability', [*same_durability('Both flush', BOTH), *same_durability('Neither flushes', NEITHER)]),

@@ -68,21 +68,25 @@ class Tables(unittest.TestCase):
 
 
 class WarmUps(unittest.TestCase):
-    def test_needs_two_level_rounds_after_the_cheapest(self):
-        rounds = [Round(cost, 0) for cost in (900, 300, 200, 199, 205)]
-        self.assertEqual([warm_up.is_warm(rounds[:count]) for count in range(6)], [False] * 5 + [True])
+    def test_needs_four_level_rounds_after_the_cheapest(self):
+        rounds = [Round(cost, 0) for cost in (900, 300, 200, 199, 205, 260, 198)]
+        self.assertEqual([warm_up.is_warm(rounds[:count]) for count in range(8)], [False] * 7 + [True])
 
     def test_slow_steady_fall_is_not_warm(self):
         self.assertFalse(warm_up.is_warm([Round(100 * 0.98**step, 0) for step in range(20)]))
 
     def test_level_cost_with_a_busy_compiler_is_not_warm(self):
         self.assertFalse(warm_up.is_warm([Round(1400, 0.2)] * 10))
-        self.assertFalse(warm_up.is_warm([Round(1400, 0.2)] * 10 + [Round(1400, 0)]))
+        self.assertFalse(warm_up.is_warm([Round(1400, 0.2)] * 10 + [Round(1400, 0)] * 2))
+
+    def test_short_burst_of_the_compiler_is_accepted_in_a_warm_up_but_not_in_a_measured_run(self):
+        self.assertTrue(warm_up.is_warm([Round(400, share) for share in (0.1, 0.01, 0.12, 0.02, 0.01)]))
+        self.assertEqual([warm_up.compiler_excess(result) > 1 for result in ({'compiler_share': 0.12}, {'compiler_share': 0.02}, {}, 7)], [True, False, False, False])
 
     def test_stops_when_warm(self):
-        costs = iter([9, 3, 3, 3, 1])
+        costs = iter([9, 3, 3, 3, 3, 3, 1])
         done = warm_up.warm_up(warm_up.Jvms([]), lambda: {'cpu_s': next(costs), 'requests': 1}, 60)
-        self.assertEqual((len(done.rounds), done.has_converged), (4, True))
+        self.assertEqual((len(done.rounds), done.has_converged), (6, True))
 
     def test_reports_a_warm_up_that_reaches_its_limit(self):
         done = warm_up.warm_up(warm_up.Jvms([]), lambda: {'cpu_s': 1, 'requests': 1}, 0)
@@ -120,11 +124,12 @@ class OpenLoop(unittest.TestCase):
 
 class Disk(unittest.TestCase):
     def test_reports_the_bytes_of_one_of_the_files_that_it_wrote(self):
-        with tempfile.TemporaryDirectory() as directory:
-            written = disk.write_and_flush(pathlib.Path(directory), 3, disk.WRITE_BYTES + 1)
-            contents = [path.read_bytes() for path in pathlib.Path(directory).iterdir()]
-        self.assertEqual([len(content) for content in contents], [written['bytes']] * 3)
-        self.assertTrue(all(any(content[-100:]) for content in contents))
+        for is_direct in (False, True):
+            with tempfile.TemporaryDirectory() as directory:
+                written = disk.write_and_flush(pathlib.Path(directory), 2, 1, is_direct)
+                contents = [path.read_bytes() for path in pathlib.Path(directory).iterdir()]
+            self.assertEqual([len(content) for content in contents], [written['bytes']] * 2)
+            self.assertTrue(all(any(content[-100:]) for content in contents))
 
 
 def measured(name='one', **changes):

@@ -15,7 +15,7 @@ import time
 from . import broker as brokers
 from . import layout, machine, page, results as saved
 from .table import Mark, Table
-from .warm_up import Jvms, warm_up
+from .warm_up import Jvms, compiler_excess, warm_up
 
 FULL = os.environ.get('DOHLE_BENCH', 'small') == 'full'
 SHARDS = int(os.environ.get('DOHLE_SHARDS', '1'))
@@ -160,7 +160,7 @@ class Suite:
                 other.go_on()
 
     def left_alone(self, run, node):
-        """The result of a run that the host did not disturb, or of the one that it disturbed least."""
+        """The result of a run that the host did not disturb, or of the one that it disturbed least. A busy JIT compiler is a disturbance too."""
         tries = []
         while True:
             began = time.monotonic()
@@ -169,8 +169,9 @@ class Suite:
                 share, result = machine.share_stolen(lambda: run(node))
                 if FULL:
                     self.spare.hold()
-            tries.append((share, len(tries), result))
-            if share <= LEFT_ALONE or len(tries) == TRIES or self.patience_s <= 0:
+            disturbance = max(share / LEFT_ALONE, compiler_excess(result))
+            tries.append((disturbance, len(tries), result))
+            if disturbance <= 1 or len(tries) == TRIES or self.patience_s <= 0:
                 return min(tries)[2]
             self.patience_s -= time.monotonic() - began
             self.made_again += 1
@@ -232,7 +233,7 @@ class Suite:
         if self.returned is not None:
             self.say(f'\nMemory given back to the host meanwhile: {(machine.returned_pages_kib() - self.returned) / 2**20:.1f} GiB.')
         self.say(f'Load average at the end: {os.getloadavg()[0]:.1f}; {machine.stolen_s() - self.stolen:.1f} s of processor time were stolen; '
-                 f'{self.made_again} runs were made again for that.')
+                 f'{self.made_again} runs were repeated because of that or of the JIT compiler.')
         missed = [text for table in self.tables for text in table.missed]
         for text in missed:
             self.say(f'MISSED: {text}')

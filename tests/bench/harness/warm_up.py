@@ -3,10 +3,11 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import statistics
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-STABLE_ROUNDS = 2
+STABLE_ROUNDS = 4
 MIN_IMPROVEMENT = 0.03
 MAX_COMPILER_SHARE = 0.05
 COMPILER_NICE = -10
@@ -28,18 +29,26 @@ class WarmUp:
         return is_warm(self.rounds)
 
     def __str__(self) -> str:
-        costs = ', '.join(f'{each.cpu_s_per_request * 1e6:.3g} ({each.compiler_share:.0%})' for each in self.rounds)
+        costs = ', '.join(f'{each.cpu_s_per_request * 1e6:.1f} ({each.compiler_share:.0%})' for each in self.rounds)
         outcome = 'converged after' if self.has_converged else 'DID NOT CONVERGE in'
         return f"Kafka's warm-up {outcome} {self.seconds:.0f} s. µs of CPU per request in each round, and the JIT compiler's share: {costs}."
 
 
 def is_warm(rounds: Sequence[Round]) -> bool:
-    """A level cost alone proves nothing: it is also level while a compiler that gets little CPU works through its queue."""
+    """A level cost alone proves nothing: it is also level while a compiler that gets little CPU works through its queue.
+
+    The compiler's share is averaged, because a warm JVM still recompiles in short bursts when it takes a rare branch.
+    """
     earlier, latest = rounds[:-STABLE_ROUNDS], rounds[-STABLE_ROUNDS:]
     if not earlier:
         return False
     threshold = min(each.cpu_s_per_request for each in earlier) * (1 - MIN_IMPROVEMENT)
-    return all(each.cpu_s_per_request >= threshold and each.compiler_share <= MAX_COMPILER_SHARE for each in latest)
+    return all(each.cpu_s_per_request >= threshold for each in latest) and statistics.mean(each.compiler_share for each in latest) <= MAX_COMPILER_SHARE
+
+
+def compiler_excess(result: object) -> float:
+    """The compiler's share in a measured run, relative to the most that is accepted; 0 if the result does not have it."""
+    return float(result.get('compiler_share', 0)) / MAX_COMPILER_SHARE if isinstance(result, dict) else 0
 
 
 class Jvms:

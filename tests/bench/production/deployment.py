@@ -19,6 +19,7 @@ DEFAULT_TOPIC, OTHER_TOPIC = 'default', 'other'
 SINGLE_RECORDS = {'connections': 32, 'partitions': PARTITIONS}
 LARGE_BATCHES = {'connections': PARTITIONS, 'records': 128, 'bytes': 1000}
 WARM_UP_LIMIT_S = 300
+REPEAT_FOR_S = 90  # in each part, for runs that the host or the JIT compiler disturbed
 # A cluster is suspended while another one is measured. That must not cause a controller election at the start of its own next run.
 QUORUM_TIMEOUTS = ['controller.quorum.fetch.timeout.ms=120000', 'controller.quorum.request.timeout.ms=120000']
 
@@ -49,7 +50,8 @@ def warm_up_round(kafka: SpreadCluster) -> Result:
     """
     produce(kafka, OTHER_TOPIC, seconds=0.5, **SINGLE_RECORDS)
     produce(kafka, seconds=1, consume=1, **SINGLE_RECORDS)
-    produce(kafka, seconds=0.5, **{**LARGE_BATCHES, 'bytes': 1})
+    for topic in (DEFAULT_TOPIC, OTHER_TOPIC):
+        produce(kafka, topic, seconds=0.5, **{**LARGE_BATCHES, 'bytes': 1})
     for topic, consume in ((DEFAULT_TOPIC, 0), (DEFAULT_TOPIC, 1), (OTHER_TOPIC, 0)):
         produce(kafka, topic, requests=3 * PARTITIONS, consume=consume, **LARGE_BATCHES)
     return produce(kafka, seconds=3, **SINGLE_RECORDS)

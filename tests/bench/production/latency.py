@@ -15,10 +15,10 @@ from harness.suite import FEW_PAIRS, FULL, RESULTS, Suite
 # By offered load, and then by product.
 Curves = dict[int, dict[str, list[Result]]]
 
-RATES = [1000 * 2**step for step in range(9)] if FULL else [1000, 2000]
-ALWAYS_REPORTED = RATES[:2]
+RATES = [500 * 2**step for step in range(10)] if FULL else [500, 1000]
+ALWAYS_REPORTED = RATES[:2]  # the manual shows the second
 RUN_S = 3 if FULL else 0.3
-MIN_REQUESTS = 5000 if FULL else 0  # so that five are above the p99.9
+MIN_REQUESTS = 3000 if FULL else 0  # so that three are above the p99.9
 SETTLE_S = 0.3 if FULL else 0.05
 KINDS = {'Produce': '', 'End to end': 'end_to_end_'}
 PERCENTILES = {'p50': 'p50_us', 'p99': 'p99_us', 'p99.9': 'p999_us'}

@@ -1,5 +1,6 @@
 """Closed loops of single records and of large batches: with each product's defaults, with both flushing, and with neither."""
 import functools
+import statistics
 from collections.abc import Callable, Mapping, Sequence
 
 from deployment import DEFAULT_TOPIC, LARGE_BATCHES, OTHER_TOPIC, PARTITIONS, SINGLE_RECORDS, Deployment, Result, Variant, measure
@@ -12,7 +13,8 @@ Runs = Mapping[str, Sequence[Result]]
 
 BATCHES = 1600 if FULL else 120
 BYTES = BATCHES * LARGE_BATCHES['records'] * LARGE_BATCHES['bytes']
-DOHLE_UNFLUSHED, KAFKA_FLUSHING, FOUR_SHARDS, DISK = 'Dohle, not flushing', 'Kafka, flushing', 'Dohle, 4 shards', 'disk'
+DOHLE_UNFLUSHED, KAFKA_FLUSHING, FOUR_SHARDS = 'Dohle, not flushing', 'Kafka, flushing', 'Dohle, 4 shards'
+DISK_IS_DIRECT = {'direct I/O': True, 'page cache': False}
 SMALL, BULK, TAILED = 'single records', 'large batches', 'large batches with consumers'
 THROUGHPUT, BROKER_CPU, P99 = 'throughput', 'broker CPU', 'p99'
 HALF = {BROKER_CPU: Mark(0.5), P99: Mark(0.5)}
@@ -40,7 +42,7 @@ def with_and_without_flushing(deployment: Deployment, load: Mapping[str, float])
 
 def compare(deployment: Deployment, variants: Sequence[Variant]) -> Runs:
     if FULL:
-        deployment.compare(variants, 1)  # discarded
+        deployment.compare([each for each in variants if each.name not in DISK_IS_DIRECT], 1)  # discarded
     return deployment.compare(variants, PAIRS)
 
 
@@ -56,9 +58,10 @@ def measure_small(deployment: Deployment) -> Runs:
 def measure_bulk(deployment: Deployment) -> tuple[Runs, Runs]:
     """Without consumers, and with them."""
     load = {**LARGE_BATCHES, 'requests': BATCHES}
-    floor = Variant(DISK, deployment.dohle, lambda: disk.write_and_flush(deployment.directory, len(IDS), BYTES))
+    floors = [Variant(name, deployment.dohle, functools.partial(disk.write_and_flush, deployment.directory, len(IDS), BYTES, is_direct))
+              for name, is_direct in DISK_IS_DIRECT.items()]
     deployment.suite.expect_writes(1.2 * len(IDS) * BYTES / 2**30)
-    results = compare(deployment, [floor, *with_and_without_flushing(deployment, load)]), compare(deployment, with_defaults(deployment, {**load, 'consume': 1}))
+    results = compare(deployment, [*floors, *with_and_without_flushing(deployment, load)]), compare(deployment, with_defaults(deployment, {**load, 'consume': 1}))
     deployment.suite.expect_writes(None)
     return results
 
@@ -105,5 +108,7 @@ def run_part(deployment: Deployment) -> None:
         table.row(f'{SMALL}: broker CPU with four shards, over that with {SHARDS}', {'Dohle': ratios}, 2, [Mark(1.3, '')])
         if warm_up := deployment.warm_up:
             table.row("Kafka's warm-up, s", {'Kafka': [warm_up.seconds]}, notes={'Kafka': '(converged)' if warm_up.has_converged else '(DID NOT CONVERGE)'})
-    table = suite.table('The disk without a broker, in turn with the large batches', [DISK])
-    table.row(f'MiB/s for each of {len(IDS)} writers, flushed', {DISK: [mib_per_s(run) for run in bulk[DISK]]})
+    table = suite.table('The disk without a broker, in turn with the large batches', ['disk'])
+    rates = {name: [mib_per_s(run) for run in bulk[name]] for name in DISK_IS_DIRECT}
+    for name, figures in (*rates.items(), ('the faster', max(rates.values(), key=statistics.median))):
+        table.row(f'MiB/s for each of {len(IDS)} writers, flushed: {name}', {'disk': figures})
