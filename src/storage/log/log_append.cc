@@ -104,7 +104,26 @@ runtime::Task<Result<AppendInfo>> Log::State::append_as_follower_waiting(Slice r
         fmt::format("the log was truncated to offset {} before fetched records were written", log_end.value()));
   }
   DOHLE_CO_TRY(check_given(append));
+  release_follower_pages();
   co_return co_await write_in_turn(append);
+}
+
+// Dirty pages cannot be dropped, and the cleaner reads a compacted log on every replica.
+void Log::State::release_follower_pages() {
+  if (!config.flush_before_ack() || config.cleanup_compact) return;
+  if (!follower_cache) follower_cache = std::make_unique<FollowerCache>();
+  Segment& segment = segments.active();
+  const auto range = follower_cache->advance({.offset = log_end,
+                                              .position = segment.size(),
+                                              .segment_bytes = static_cast<std::uint64_t>(config.segment_bytes),
+                                              .high_watermark = high_watermark,
+                                              .producers = producers.producers()});
+  if (!range) return;
+  ColdSpot closed;
+  if (auto file = segment.file(&closed)) {
+    services.commit_log.run_in_background(
+        [file = std::move(*file), pages = *range] { file->drop_cached(pages.position, pages.length); });
+  }
 }
 
 Result<> Log::State::check_given(Append& append) const {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <base/mark.h>
 #include <runtime/io_thread.h>
 
 #include "log/log_state.h"
@@ -29,8 +30,8 @@ runtime::Task<Result<bool>> Log::State::truncate_to_waiting(Offset offset, std::
   co_return truncated;
 }
 
-// Reads from the newest snapshot on, which may be a whole segment. In steps, so that other logs' appends that need the
-// write thread do not wait for all of it.
+// Reads from the follower's mark, or else from the newest snapshot on, which may be a whole segment. In steps, so that
+// other logs' appends that need the write thread do not wait for all of it.
 runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
   DOHLE_CO_TRY(guard(snapshots.remove_outside(log_start, Offset(kMaxLong))));
   ProducerReplay::Setup work{.files = services.files,
@@ -41,6 +42,12 @@ runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
                              .upto = end,
                              .now_ms = made_ms,
                              .expiration_ms = setup.producer_id_expiration_ms};
+  if (const auto* mark = follower_cache ? follower_cache->mark_before(end) : nullptr) {
+    DOHLE_MARK("storage.replay_from_follower_mark");
+    work.start.emplace(setup.producer_id_expiration_ms).load(mark->producers, mark->offset, made_ms);
+    // The replay finds the mark through the index file. Without its newest entries the search only takes longer.
+    static_cast<void>(segments.active().offset_index().file().write_out());
+  }
   for (auto& [base, segment] : segments) work.segments.emplace_back(base, segment->size());
   ProducerReplay replay(std::move(work));
   Result<bool> done = false;
@@ -70,6 +77,7 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
   ++journaled_log->cuts;
   touched = true;
   tail.clear();
+  follower_cache.reset();
   while (segments.active().base() > offset) DOHLE_TRY(guard(retire_segment(segments.active().base())));
   auto cut = guard(segments.active().truncate_to(offset, services.clock.wall_ms()));
   if (!cut) return fail(cut.error());
@@ -106,6 +114,7 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   ++journaled_log->cuts;
   touched = true;
   tail.clear();
+  follower_cache.reset();
   while (!segments.empty()) DOHLE_TRY(guard(retire_segment(segments.active().base())));
   auto fresh = guard(Segment::create(segment_setup(offset)));
   if (!fresh) return fail(fresh.error());

@@ -51,6 +51,7 @@ Result<> check_batch_after_gap(Segment& segment, const BatchPlace& batch, Offset
 }  // namespace
 
 Result<ReadInfo> LogReader::read(Offset from, const ReadLimits& limits) {
+  if (log_.follower_cache) log_.follower_cache->note_read();
   auto info = read_records(from, limits);
   if (!info && info.error().code == Errc::kCorrupt) log_.suspects.add(segment_);
   return info;

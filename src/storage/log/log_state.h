@@ -23,6 +23,7 @@
 #include "durability/group_commit.h"
 #include "durability/unsynced_files.h"
 #include "log/append.h"
+#include "log/follower_cache.h"
 #include "log/leader_epoch_cache.h"
 #include "log/placement.h"
 #include "log/retention.h"
@@ -172,6 +173,8 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
     Slice bytes;
   };
   Uncommitted uncommitted;
+  // Of the active segment; reset when that changes, or the producers do other than by an append. Null in most logs.
+  std::unique_ptr<FollowerCache> follower_cache;
 
   // Held by whoever changes files in more than one step. While a write runs elsewhere its append holds it: others wait,
   // and readers see the log as it was before.
@@ -219,6 +222,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] Result<Placement> prepare_placement(const Append& append, Probe probe);
   void finish_placement(Placement& placement);
   void note_epochs();
+  void release_follower_pages();
   [[nodiscard]] Result<> finish_append(const Append& append);
 
   // log_write.cc

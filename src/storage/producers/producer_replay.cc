@@ -22,7 +22,11 @@ Result<bool> ProducerReplay::step() {
   ProducerHistory history(segments_, setup_.snapshots, setup_.now_ms, setup_.expiration_ms);
   if (!std::exchange(has_begun_, true)) {
     DOHLE_TRY(open_segments());
-    DOHLE_ASSIGN(state_, history.snapshot_before(setup_.upto, setup_.from));
+    if (setup_.start) {
+      state_ = std::move(*setup_.start);
+    } else {
+      DOHLE_ASSIGN(state_, history.snapshot_before(setup_.upto, setup_.from));
+    }
   }
   return history.replay(state_, setup_.upto, kReplayStepBytes);
 }

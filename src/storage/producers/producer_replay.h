@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,7 @@ class ProducerReplay {
     Offset upto;  // exclusive
     std::int64_t now_ms = 0;
     std::int64_t expiration_ms = 0;
+    std::optional<ProducerState> start;  // at or below `upto`; replaces the snapshot
   };
   explicit ProducerReplay(Setup setup) : setup_(std::move(setup)), state_(setup_.expiration_ms) {}
 

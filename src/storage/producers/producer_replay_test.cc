@@ -11,7 +11,9 @@ namespace dohle::storage {
 namespace {
 
 // Three producers take turns with batches of two records; the first has an open transaction.
-Log& log_of_three_producers(StorageWorld& world, int batches, std::size_t value_bytes, std::int32_t segment_bytes) {
+// With `commits`, the log is flushed and its high watermark follows, so that it keeps marks of its producers.
+Log& log_of_three_producers(StorageWorld& world, int batches, std::size_t value_bytes, std::int32_t segment_bytes,
+                            bool commits = false) {
   world.start();
   Log& log = world.log("t", 0, {.segment_bytes = segment_bytes});
   for (int i = 0; i < batches; ++i) {
@@ -25,6 +27,10 @@ Log& log_of_three_producers(StorageWorld& world, int batches, std::size_t value_
                          .transactional = i % 3 == 0};
     EXPECT_TRUE(world.shards.run(
         0, [&] { return log.append_as_follower_waiting(make_batch(spec), LeaderEpoch(0), [] { return true; }); }));
+    if (!commits) continue;
+    EXPECT_TRUE(world.commit(log));
+    const auto scope = world.shards.enter(0);
+    log.set_high_watermark(spec.base_offset);
   }
   return log;
 }
@@ -52,6 +58,33 @@ TEST(ProducerReplay, GivesTheStateOfALogThatEndsThere) {
               producer_facts(log_of_three_producers(shorter, static_cast<int>(offset / 2), 10, 500)))
         << offset;
   }
+}
+
+TEST(ProducerReplay, FollowersMarkGivesTheSameState) {
+  for (std::int64_t offset = 40; offset < 80; ++offset) {
+    StorageWorld truncated;
+    Log& log = log_of_three_producers(truncated, 40, 10, 2500, true);
+    ASSERT_TRUE(truncate_waiting(truncated, log, offset));
+    StorageWorld shorter;
+    EXPECT_EQ(producer_facts(log),
+              producer_facts(log_of_three_producers(shorter, static_cast<int>(offset / 2), 10, 2500)))
+        << offset;
+  }
+}
+
+TEST(ProducerReplay, FollowerReadsOnlyItsTail) {
+  StorageWorld world;
+  Log& log = log_of_three_producers(world, 180, 100'000, 1 << 30, true);
+  int reads = 0;
+  world.files().slow_down(
+      {.operation = runtime::FileOperation::kRead, .path_part = ".log", .takes = runtime::Duration(1)});
+  world.files().set_pass_time([&](runtime::Duration) { ++reads; });
+  ASSERT_TRUE(truncate_waiting(world, log, 356));
+  world.files().clear_delays();
+  EXPECT_LE(reads, 20) << "the segment has 34 MiB, and a read takes one at most";
+  ASSERT_EQ(log.producer_states().size(), 3U);
+  EXPECT_EQ(log.producer_states().front().last_offset, Offset(355));
+  EXPECT_EQ(log.producer_states().front().current_txn_first_offset, Offset(0));
 }
 
 TEST(ProducerReplay, LargeSegmentIsNotReadOnTheShard) {

@@ -299,6 +299,7 @@ Task<Result<>> LogRepair::replay_producers(Offset base) {
   state.on_log_start(log_->log_start);
   state.on_high_watermark(log_->high_watermark);
   log_->producers = std::move(state);
+  log_->follower_cache.reset();
   log_->unsynced.directory = true;
   log_->commit_in_background();
   co_return Result<>{};
