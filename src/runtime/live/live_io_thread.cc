@@ -2,16 +2,23 @@
 
 #include <pthread.h>
 
+#include <runtime/io_pause.h>
 #include <runtime/live/io_threads.h>
 
 namespace dohle::runtime {
 namespace {
 constexpr std::size_t kLongestThreadName = 15;
+thread_local bool is_io_thread = false;
+}  // namespace
+
+void pause_io_thread(Duration duration) {
+  if (is_io_thread && duration > Duration(0)) std::this_thread::sleep_for(duration);
 }
 
 LiveIoThread::LiveIoThread(std::string name)
     : thread_([this, name = name.substr(0, kLongestThreadName)] {
         pthread_setname_np(pthread_self(), name.c_str());
+        is_io_thread = true;
         run();
       }) {}
 

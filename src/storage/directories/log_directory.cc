@@ -43,7 +43,7 @@ class LogDirectory::State {
         shards(all_shards),
         owner_shard(owner),
         files(all_shards.at(owner).files()),
-        commit_log(path, files, all_shards.at(owner).executor(),
+        commit_log(path, all_shards.at(owner),
                    {.syncs = all_shards.make_io_thread("sync " + path),
                     .reads = all_shards.make_io_thread("read " + path),
                     .writes = all_shards.make_io_thread("write " + path),

@@ -74,6 +74,8 @@ Result<runtime::FileRef> make_file(runtime::FileSystem& fs, const std::string& p
     DOHLE_TRY(file->write_at(at, Bytes(zeros).first(std::min<std::uint64_t>(zeros.size(), bytes - at))));
   }
   DOHLE_TRY(file->sync());
+  // Large writes leave large folios in the page cache, and the kernel would walk a whole one for each small group.
+  file->drop_cached(0, bytes);
   return file;
 }
 

@@ -10,6 +10,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
+#include <runtime/io_pause.h>
 
 namespace dohle::storage {
 
@@ -31,13 +32,14 @@ bool is_done(const Commit& commit) {
 
 }  // namespace
 
-FileCommitLog::FileCommitLog(std::string directory, runtime::FileSystem& fs, runtime::Executor& owner, Threads threads,
+FileCommitLog::FileCommitLog(std::string directory, runtime::Shard& owner, Threads threads,
                              std::function<void(const Error&)> on_failure)
     : directory_(std::move(directory)),
-      fs_(fs),
-      owner_(owner),
+      fs_(owner.files()),
+      clock_(owner.clock()),
+      owner_(owner.executor()),
       on_failure_(std::make_shared<std::function<void(const Error&)>>(std::move(on_failure))),
-      journal_(directory_, fs, std::move(threads.checkpoints),
+      journal_(directory_, fs_, std::move(threads.checkpoints),
                {.offline = [this] { return offline(); },
                 .lives_on_reserve = [this] { return lives_on_reserve(); },
                 .failed = [this](const Error& error) { report_failure(error); }}),
@@ -66,6 +68,10 @@ void FileCommitLog::commit_all(Commits commits) {
 }
 
 void FileCommitLog::take(Commits commits) {
+  // A shard sends one message a turn, so its second one is not from the same request.
+  is_shared_ = is_shared_ || (!commits.empty() && std::ranges::any_of(batch_, [&](const auto& earlier) {
+                 return earlier->home == commits.front()->home;
+               }));
   std::ranges::move(commits, std::back_inserter(batch_));
   const bool last = posted_.fetch_sub(1) == 1;
   if (last || batch_.size() >= kMaxBatch) sync_batch();
@@ -73,14 +79,18 @@ void FileCommitLog::take(Commits commits) {
 
 void FileCommitLog::sync_batch() {
   sync_turns_.fetch_add(1, std::memory_order_relaxed);
+  const auto began = clock_.now();
   Result<> result;
   if (offline()) result = fail(Errc::kStorage, fmt::format("log directory {} is offline", directory_));
   if (result) result = journal_runs();
+  // Before the release, after which a single sender's next commit may be waiting too.
+  const bool is_shared = std::exchange(is_shared_, false) || posted_.load() > 0;
   if (result) {
     const auto rest = std::ranges::partition(batch_, [](const auto& commit) { return is_done(*commit); });
     Commits done(std::make_move_iterator(batch_.begin()), std::make_move_iterator(rest.begin()));
     batch_.erase(batch_.begin(), rest.begin());
     release(std::move(done), result);
+    if (batch_.empty()) return runtime::pause_io_thread(pacer_.pause_after(began, clock_.now(), is_shared));
     result = sync_files();
   }
   release(std::exchange(batch_, {}), result);
@@ -146,6 +156,8 @@ Result<> FileCommitLog::sync_files() {
 Result<> FileCommitLog::sync_set(const std::vector<runtime::FileRef>& files, const std::set<std::string>& small_files,
                                  const std::vector<std::string>& directories) {
   if (files.size() + small_files.size() + directories.size() >= kManyFiles) return fs_.sync_all(directory_);
+  // The disk then works on all of them at once, and a journaling file system commits their sizes together.
+  if (files.size() > 1) std::ranges::for_each(files, &runtime::File::start_writeback);
   for (auto at = files.begin(); at != files.end(); ++at) {
     if (std::find(files.begin(), at, *at) != at) continue;
     if (auto synced = (*at)->sync(); !synced) return synced;

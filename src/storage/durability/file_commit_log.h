@@ -18,6 +18,7 @@
 #include <storage/commit_log.h>
 
 #include "durability/directory_journal.h"
+#include "durability/flush_pacer.h"
 #include "durability/read_ahead.h"
 
 namespace dohle::storage {
@@ -34,7 +35,7 @@ class FileCommitLog final : public CommitLog {
     std::unique_ptr<runtime::IoThread> checkpoints;
   };
   // `on_failure` is called on `owner`, once.
-  FileCommitLog(std::string directory, runtime::FileSystem& fs, runtime::Executor& owner, Threads threads,
+  FileCommitLog(std::string directory, runtime::Shard& owner, Threads threads,
                 std::function<void(const Error&)> on_failure);
 
   [[nodiscard]] runtime::Task<Result<>> commit(CommitSet set) override;
@@ -95,6 +96,7 @@ class FileCommitLog final : public CommitLog {
 
   std::string directory_;
   runtime::FileSystem& fs_;
+  const runtime::Clock& clock_;
   runtime::Executor& owner_;
   std::shared_ptr<std::function<void(const Error&)>> on_failure_;
   std::atomic<bool> offline_{false};
@@ -112,7 +114,9 @@ class FileCommitLog final : public CommitLog {
   std::atomic<runtime::Duration> last_slow_{runtime::Duration{0}};  // when the last slow write ended
   std::atomic<runtime::Duration> watched_until_{runtime::Duration{0}};
   std::atomic<std::size_t> posted_{0};  // messages on their way to syncs_
-  Commits batch_;                       // of syncs_ alone
+  Commits batch_;                       // of syncs_ alone, as are the next two
+  bool is_shared_ = false;              // the batch has commits of several senders
+  FlushPacer pacer_;
   DirectoryJournal journal_;
   ReadAhead ahead_;           // of reads_ alone
   bool reads_ahead_ = false;  // and this: there is a message for it on the way
