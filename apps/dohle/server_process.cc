@@ -95,7 +95,7 @@ runtime::Task<void> run_beside(runtime::Task<int> program, Ending* ending, runti
   if (const int exit_code = co_await std::move(program); exit_code != 0) ending->with(exit_code);
 }
 
-runtime::Task<int> serve(runtime::Shards& shards, ServerProcess process, Ending* ending) {
+runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, Ending* ending) {
   broker::NodeOptions options;
   options.advertise_peer_address = process.advertise_peer_address;
   const auto limit = process.config.values().get_long("memory.limit");
@@ -105,6 +105,10 @@ runtime::Task<int> serve(runtime::Shards& shards, ServerProcess process, Ending*
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;
   options.process_usage = runtime::process_usage;
+  options.shard_traffic = [&shards] {
+    const runtime::LiveCounters counters = shards.counters();
+    return runtime::ShardTraffic{.messages = counters.crossings, .wakeups = counters.wakes};
+  };
   options.open_segments_per_shard = open_segments(shards.size());
   runtime::reserve_descriptors();
   options.is_short_of_descriptors = runtime::is_short_of_descriptors;

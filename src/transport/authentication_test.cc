@@ -37,6 +37,7 @@ class RecordingSink final : public RequestSink {
       Reader body(request->body());
       generations.push_back(HeartbeatRequest::decode(body, header.api_version)->generation_id);
       principal = request->connection().principal;
+      testing_echo::prefer(request->connection(), generations.size() % shards);
       protocol::HeartbeatResponse{}.encode(writer, header.api_version);
     } else {
       protocol::ApiVersionsResponse response;
@@ -48,12 +49,15 @@ class RecordingSink final : public RequestSink {
     co_return;
   }
   std::int16_t sasl_version = 2;
+  std::size_t shards = 1;  // each Heartbeat prefers the next one
   std::string principal;
   std::vector<std::int32_t> generations;
 };
 
 class AuthenticationTest : public testing::Test, public security::CredentialStore {
  protected:
+  explicit AuthenticationTest(std::size_t shard_count = 1) : shards(shard_count) { sink.shards = shard_count; }
+
   [[nodiscard]] std::optional<security::ScramCredential> find_scram(security::SaslMechanism,
                                                                     std::string_view) const override {
     return {};
@@ -80,9 +84,11 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
       return security::PrincipalMapper::parse("RULE:CN=(a.*)/$1/")->map(subject);
     };
     if (users.empty()) return out;
-    out->sasl[0] = std::make_shared<security::SaslServer>(
-        security::read_sasl_server_config(plain_settings(users), {}, "L").value(), sasl_runtime(shards.at(0), {}),
-        *this, "key");
+    for (std::size_t id = 0; id < shards.size(); ++id) {
+      out->sasl[id] = std::make_shared<security::SaslServer>(
+          security::read_sasl_server_config(plain_settings(users), {}, "L").value(), sasl_runtime(shards.at(id), {}),
+          *this, "key");
+    }
     return out;
   }
   void listen(const std::string& users) {
@@ -127,7 +133,7 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
   }
 
   static constexpr Errc kServed = Errc::kInternal;
-  runtime::MemoryShards shards{1};
+  runtime::MemoryShards shards;
   tls::TestAuthority authority{"ca"};
   RecordingSink sink;
   std::shared_ptr<Reloadable<ListenerSecurity>> listener;
@@ -189,6 +195,27 @@ TEST_F(AuthenticationTest, RemovedUserIsServedOnlyUntilTheSessionEnds) {
   EXPECT_NE(call(), kServed);
   EXPECT_EQ(call(), Errc::kAuthenticationFailed);
   EXPECT_EQ(counts().failed_reauthentications, 1);
+}
+
+class MovingAuthenticationTest : public AuthenticationTest {
+ protected:
+  MovingAuthenticationTest() : AuthenticationTest(2) {}
+};
+
+TEST_F(MovingAuthenticationTest, SessionAndItsExpiryMoveWithTheConnection) {
+  listen("user_alice=secret");
+  connect(authority.trust(), "secret");
+  for (int round = 0; round < 50; ++round) {
+    ASSERT_EQ(call(), kServed);
+    ASSERT_EQ(sink.principal, "User:alice");
+    shards.advance(std::chrono::milliseconds(shards.random().below(6'000)));
+  }
+  EXPECT_EQ(counts().successful, 1);
+  EXPECT_GT(server->counts_on(1).moves, 10);
+  EXPECT_GT(server->counts_on(1).authentications["L"].successful_reauthentications, 0);
+  listener->replace(listener_with("user_bob=secret"));
+  shards.advance(seconds(11));
+  EXPECT_NE(call(), kServed);
 }
 
 TEST_F(AuthenticationTest, ClientThatCannotReauthenticateIsDisconnected) {

@@ -27,6 +27,7 @@ class FrameInput {
   // Goes on with what was received; see FrameSplitter.
   [[nodiscard]] Result<Step> step() { return splitter_.step(pending_); }
   [[nodiscard]] FrameSplitter& splitter() { return splitter_; }
+  [[nodiscard]] const FrameSplitter& splitter() const { return splitter_; }
   // After kSize, when the frame may have memory.
   void begin_body();
   // After kNeedBytes: reads what is there, without waiting: 0 when nothing is.
@@ -35,6 +36,9 @@ class FrameInput {
   // Before the coroutine suspends in any way: keeps what is left in the scratch buffer.
   void keep_pending();
   [[nodiscard]] Slice take_frame();
+  // Between frames, with nothing pending: releases the buffers of its shard, and continues with those of another.
+  void detach() { kept_ = Slice(); }
+  void attach(ReadScratch& scratch) { scratch_ = &scratch; }
 
  private:
   [[nodiscard]] Result<std::size_t> pull_alike();

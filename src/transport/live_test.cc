@@ -7,6 +7,8 @@
 #include <transport/client_connection.h>
 #include <transport/server.h>
 
+#include "testing/echo.h"
+
 namespace dohle::transport {
 namespace {
 
@@ -19,12 +21,14 @@ using std::chrono::seconds;
 
 constexpr std::int16_t kVersion = 4;
 
-// Answers with the generation id; waits first when that is odd.
+// Answers with the generation id; waits first when that is odd. Each request prefers another shard.
 class Heartbeats final : public RequestSink {
  public:
+  explicit Heartbeats(std::size_t shards) : shards_(shards) {}
   Task<void> handle(std::unique_ptr<Request> request) override {
     Reader reader(request->body());
     const auto heartbeat = HeartbeatRequest::decode(reader, kVersion).value();
+    testing_echo::prefer(request->connection(), static_cast<std::size_t>(heartbeat.generation_id) % shards_);
     request->enqueued();
     if (heartbeat.generation_id % 2 == 1) {
       co_await runtime::sleep_for(milliseconds(1), &request->connection().closed());
@@ -38,6 +42,9 @@ class Heartbeats final : public RequestSink {
     response.encode(writer, kVersion);
     request->respond(writer.finish_frame());
   }
+
+ private:
+  std::size_t shards_;
 };
 
 struct Counts {
@@ -64,6 +71,8 @@ Task<bool> session(runtime::Shard* shard, std::uint16_t port, Counts* counts) {
     spawn(ask(connection->get(), i, std::string(i % 10 == 0 ? 30'000 : 10, 'm'), counts, gate.enter()));
   }
   co_await gate.wait_empty();
+  // One at a time, so that the connection moves in between.
+  for (int i = 0; i < 20; ++i) co_await ask(connection->get(), i, "m", counts, gate.enter());
   co_await (*connection)->close();
   co_return true;
 }
@@ -90,6 +99,9 @@ Task<int> serve_sessions(LiveShards* shards, std::vector<std::unique_ptr<Heartbe
     spawn(session_on(&shards->at(i % shards->size()), port, counts, gate.enter()));
   }
   co_await gate.wait_empty();
+  const std::size_t last = shards->size() - 1;
+  const auto moves = co_await submit_to(shards->at(last), [&] { return server.counts_on(last).moves; });
+  EXPECT_EQ(moves > 0, last > 0);
   // One connection stays: stop() closes it.
   auto left = co_await ClientConnection::connect(shards->at(0), {"127.0.0.1", port}, {});
   co_await server.stop();
@@ -104,10 +116,10 @@ INSTANTIATE_TEST_SUITE_P(Shards, LiveTransport, testing::Values(1, 4));
 TEST_P(LiveTransport, ManyConnectionsManyRequests) {
   LiveShards shards({.shards = GetParam()});
   std::vector<std::unique_ptr<Heartbeats>> sinks;
-  for (std::size_t id = 0; id < shards.size(); ++id) sinks.push_back(std::make_unique<Heartbeats>());
+  for (std::size_t id = 0; id < shards.size(); ++id) sinks.push_back(std::make_unique<Heartbeats>(shards.size()));
   Counts counts;
   shards.run([&] { return serve_sessions(&shards, &sinks, &counts); });
-  EXPECT_EQ(counts.right, 800);
+  EXPECT_EQ(counts.right, 960);
   EXPECT_EQ(counts.wrong, 0);
 }
 

@@ -41,6 +41,10 @@ class SaslSession {
   // Once for each frame, in order, and not while handle() runs.
   [[nodiscard]] Route route(Bytes frame);
   [[nodiscard]] runtime::Task<Outcome> handle(Slice frame);
+  // False again during a re-authentication.
+  [[nodiscard]] bool is_authenticated() const { return state_ == State::kAuthenticated; }
+  // Only while it is authenticated: an exchange belongs to its shard.
+  void move_to(runtime::Shard& shard) { shard_ = &shard; }
   // Why the mechanism has turned the client down, if the client may have left before that became a failure.
   [[nodiscard]] const std::string& pending_cause() const { return pending_cause_; }
   // For the audit log: the mechanism once it is agreed, and the name that a client gave in a failed step.

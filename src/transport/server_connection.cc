@@ -186,25 +186,56 @@ bool ServerConnection::must_wait(Wait wait) {
   return wait == Wait::kMemory ? waiting_for_memory_ : !may_start() || !has_room();
 }
 
-Task<void> ServerConnection::run() {
+Task<ShardServer*> ServerConnection::run() {
   if (security_ != nullptr && security_->tls == nullptr && security_->sasl.empty()) {
     report_failure("the listener is closed, because its security settings cannot be loaded");
-    co_return close();
+    close();
+    co_return nullptr;
   }
   if (auto security = std::exchange(security_, nullptr); security != nullptr && security->tls != nullptr) {
-    if (!co_await accept_tls(std::move(security))) co_return close();
+    if (!co_await accept_tls(std::move(security))) {
+      close();
+      co_return nullptr;
+    }
   }
   for (;;) {
     const auto wait = serve_received();
-    if (!wait) co_return end(wait.error());
+    if (!wait) {
+      end(wait.error());
+      co_return nullptr;
+    }
     if (*wait == Wait::kBytes) {
       co_await connection_->readable();
+      if (ShardServer* const target = try_to_leave()) co_return target;
       continue;
     }
     input_.keep_pending();
     while (must_wait(*wait) && !is_closed_) co_await changed_.wait();
     last_active_ = server_->now();
   }
+}
+
+// Requests, responses on their way and throttles each hold a reference.
+bool ServerConnection::is_between_requests() const {
+  return use_count() == 1 && !input_.splitter().in_frame() && !input_.has_pending() && !waiting_for_room_ &&
+         !closed_.has_callbacks() && (sasl_ == nullptr || sasl_->is_authenticated());
+}
+
+ShardServer* ServerConnection::try_to_leave() {
+  const auto preferred = affinity.preferred();
+  if (!preferred || *preferred == server_->shard().id() || !is_between_requests()) return nullptr;
+  affinity = {};
+  ShardServer& target = server_->on_shard(*preferred);
+  if (!target.accepts_moves() || !connection_->detach()) return nullptr;
+  input_.detach();
+  return &target;
+}
+
+void ServerConnection::attach(ShardServer& server) {
+  server_ = &server;
+  connection_->attach(server.shard().network());
+  input_.attach(server.scratch());
+  if (sasl_ != nullptr) sasl_->move_to(server.shard());
 }
 
 void ServerConnection::enqueued(std::uint64_t number) {

@@ -30,8 +30,10 @@ class ServerConnection final : public ConnectionContext,
                    const ListenerOptions& listener, std::uint64_t number);
   ~ServerConnection() override;
 
-  // Serves until the connection ends.
-  [[nodiscard]] runtime::Task<void> run();
+  // Serves until the connection ends, and returns null; or until it moves, and returns where to. It is then detached
+  // and nothing else refers to it: the caller hands it to that shard, which calls attach() and run().
+  [[nodiscard]] runtime::Task<ShardServer*> run();
+  void attach(ShardServer& server);
   // Why a line in the log is due, or empty when it is not.
   void close(std::string_view why = {});
 
@@ -72,6 +74,8 @@ class ServerConnection final : public ConnectionContext,
   [[nodiscard]] bool must_wait(Wait wait);
   [[nodiscard]] bool get_memory(std::uint64_t bytes);
   void end(const Error& why);
+  [[nodiscard]] bool is_between_requests() const;
+  [[nodiscard]] ShardServer* try_to_leave();
   [[nodiscard]] Pool pool() const;
   [[nodiscard]] Error end_of_stream();
   [[nodiscard]] bool may_start() const;

@@ -6,6 +6,7 @@
 
 #include <base/check.h>
 #include <base/log.h>
+#include <base/mark.h>
 
 #include "server_connection.h"
 
@@ -38,20 +39,42 @@ void ShardServer::serve(const ListenerOptions& listener, std::unique_ptr<runtime
     report_end(std::move(address));
     return;
   }
-  ServerConnectionRef served(new ServerConnection(*this, std::move(*connection), listener, number));
-  connections_.emplace(number, served.get());
-  if (watch_timer_ == runtime::kNoTimer) watch();
-  spawn(run(std::move(served), std::move(address), gate_.enter()));
+  assigned_.fetch_add(1, std::memory_order_relaxed);
+  spawn(run(new ServerConnection(*this, std::move(*connection), listener, number), gate_.enter()));
 }
 
-runtime::Task<void> ShardServer::run(ServerConnectionRef connection, std::string address, runtime::Gate::Pass pass) {
+runtime::Task<void> ShardServer::run(ServerConnectionRef connection, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
-  co_await connection->run();
+  connections_.emplace(connection->number(), connection.get());
+  if (watch_timer_ == runtime::kNoTimer) watch();
+  ShardServer* const target = co_await connection->run();
   connections_.erase(connection->number());
+  assigned_.fetch_sub(1, std::memory_order_relaxed);
   if (connections_.empty()) {
     shard_->executor().cancel_timer(std::exchange(watch_timer_, runtime::kNoTimer));
   }
+  if (target == nullptr) co_return report_end(connection->peer().host);
+  target->assigned_.fetch_add(1, std::memory_order_relaxed);
+  target->shard_->executor().post(
+      [target, moved = std::move(connection)]() mutable { target->take_over(std::move(moved)); });
+}
+
+void ShardServer::take_over(ServerConnectionRef connection) {
+  DOHLE_MARK("transport.connection_moved");
+  ++moves_;
+  connection->attach(*this);
+  if (!stopping_) return spawn(run(std::move(connection), gate_.enter()));
+  std::string address = connection->peer().host;
+  connection.reset();
   report_end(std::move(address));
+}
+
+bool ShardServer::accepts_moves() const {
+  constexpr std::size_t kAlwaysAccepted = 16;
+  std::size_t total = 0;
+  for (const auto& part : server_->parts_) total += part->assigned_.load(std::memory_order_relaxed);
+  const std::size_t share = total / server_->parts_.size();
+  return assigned_.load(std::memory_order_relaxed) < share + (share / 2) + kAlwaysAccepted;
 }
 
 // The counts are kept where connections are accepted.
@@ -142,6 +165,7 @@ bool ShardServer::is_contended(Pool pool) const { return admission(pool).waiting
 ServerCounts ShardServer::counts() const {
   ServerCounts out{.connections = connections_.size(),
                    .evictions = evictions_,
+                   .moves = moves_,
                    .waits_for_memory = waits_for_memory_,
                    .waits_for_buffers = waits_for_buffers_,
                    .authentications = authentications_};

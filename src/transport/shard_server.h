@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -35,6 +36,10 @@ class ShardServer {
   void serve(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer, std::uint64_t number);
   // Closes all connections and waits until their requests have ended.
   [[nodiscard]] runtime::Task<bool> stop();
+
+  [[nodiscard]] ShardServer& on_shard(std::size_t id) { return *server_->parts_[id]; }
+  // From any shard. False if this one has far more connections than its share, as when all use the same partition.
+  [[nodiscard]] bool accepts_moves() const;
 
   // See Server::evict_connections().
   void evict_connections();
@@ -73,7 +78,8 @@ class ShardServer {
   [[nodiscard]] runtime::Gate& gate() { return gate_; }
 
  private:
-  [[nodiscard]] runtime::Task<void> run(ServerConnectionRef connection, std::string address, runtime::Gate::Pass pass);
+  [[nodiscard]] runtime::Task<void> run(ServerConnectionRef connection, runtime::Gate::Pass pass);
+  void take_over(ServerConnectionRef connection);
   runtime::Task<void> send_in_turn();
   void wake(Pool pool, const std::vector<Admission::Ticket>& tickets);
   void watch();
@@ -90,6 +96,8 @@ class ShardServer {
   std::array<Admission, 3> admission_;
   std::array<std::map<Admission::Ticket, ServerConnection*>, 3> waiting_;
   std::map<std::uint64_t, ServerConnection*> connections_;
+  std::atomic<std::size_t> assigned_ = 0;  // those, and the ones that are moving here
+  std::uint64_t moves_ = 0;
   std::uint64_t evictions_ = 0;
   std::uint64_t waits_for_memory_ = 0;
   std::uint64_t waits_for_buffers_ = 0;

@@ -238,6 +238,13 @@ Appends collect_appends(RequestContext& ctx, const ProduceRequest& request, cons
   return out;
 }
 
+// A large request does not vote: it costs far more than a crossing, and its decryption is better spread over the shards.
+void vote_for_shards(RequestContext& ctx, std::span<const AppendItem> items) {
+  constexpr std::size_t kLargeRequestBytes = std::size_t{32} << 10U;
+  if (ctx.broker.shard_count() == 1 || ctx.request.frame().size() >= kLargeRequestBytes) return;
+  for (const AppendItem& item : items) ctx.request.connection().affinity.vote(ctx.broker.shard_of(item.id));
+}
+
 // The coordinator of the transaction is asked first; what it does not confirm is not appended.
 runtime::Task<void> confirm(RequestContext& ctx, const ProduceRequest& request, Appends& appends,
                             ProduceResponse& response, AllShards<ShardTransactions> all_transactions) {
@@ -273,6 +280,7 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
   }
   if (request.transactional_id) co_await confirm(ctx, request, appends, out, all_transactions);
 
+  vote_for_shards(ctx, appends.items);
   auto pending = start_calls(ctx.here, std::span(appends.items), &append_on_partition, slow_appends);
   ctx.request.enqueued();  // appends are in order at their shards: the next request may start
   auto outcomes = co_await pending;

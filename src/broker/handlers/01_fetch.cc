@@ -72,6 +72,24 @@ FetchSessionRequest session_request(const RequestContext& ctx, const FetchReques
   return out;
 }
 
+// Each shard of a follower fetches its own partitions over its own connection. If the leader has as many shards, they
+// all live on one of them: the session is opened there, and the connection follows it.
+SessionHome session_home(RequestContext& ctx, const FetchRequest& request, AllShards<FetchSessions> sessions) {
+  if (replica_of(request) < 0) return {ctx.here, sessions, request.session_id};
+  if (request.session_id > kNoFetchSession) {
+    ctx.request.connection().affinity.vote(FetchSessions::shard_of(request.session_id, ctx.broker.shard_count()));
+    return {ctx.here, sessions, request.session_id};
+  }
+  std::optional<std::size_t> common;
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions) {
+      const std::size_t shard = ctx.broker.shard_of({{topic.topic_id}, partition.partition});
+      if (std::exchange(common, shard).value_or(shard) != shard) return {ctx.here, sessions, kNoFetchSession};
+    }
+  }
+  return {ctx.broker.at(common.value_or(ctx.here.index())), sessions, kNoFetchSession};
+}
+
 // What has become of a target: it was read, or why not.
 struct Found {
   ErrorCode error = ErrorCode::kNone;
@@ -382,7 +400,7 @@ void count_bytes(RequestContext& ctx, const Resolved& resolved, const FetchRound
 Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& request, const Access& access,
                                    AllShards<FetchSessions> sessions) {
   FetchResponse out;
-  SessionHome session(ctx.here, sessions, request.session_id);
+  SessionHome session = session_home(ctx, request, sessions);
   FetchPlan begun = co_await session.begin(session_request(ctx, request));
   if (begun.error != ErrorCode::kNone) {
     out.error_code = number(begun.error);

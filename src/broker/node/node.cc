@@ -325,6 +325,7 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .memory_bytes = options_.memory_bytes,
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
                                                              .process_usage = options_.process_usage,
+                                                             .shard_traffic = options_.shard_traffic,
                                                              .balancer = balancer},
                                                *health_, secured);
   const runtime::Endpoint bind{listener->host, static_cast<std::uint16_t>(listener->port)};

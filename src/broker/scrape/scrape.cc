@@ -128,6 +128,7 @@ Task<Samples> samples_on(const ScrapeSources* sources, std::size_t shard) {
   const auto counts = sources->server.counts_on(shard);
   out.add(Metric::kConnections, number(counts.connections));
   out.add(Metric::kEvictedConnections, number(counts.evictions));
+  out.add(Metric::kMovedConnections, number(counts.moves));
   for (const auto& [listener, of_listener] : counts.authentications) {
     const std::string labels = label_text({{"listener", listener}});
     out.add(Metric::kAuthentications, labels, number(of_listener.successful));
@@ -170,6 +171,11 @@ Task<Samples> cleaners(const ScrapeSources& sources) {
 Task<Samples> scrape(const ScrapeSources& sources) {
   Samples out;
   if (sources.process_usage) add_process(sources.process_usage(), out);
+  if (sources.shard_traffic) {
+    const runtime::ShardTraffic traffic = sources.shard_traffic();
+    out.add(Metric::kShardMessages, number(traffic.messages));
+    out.add(Metric::kShardWakeups, number(traffic.wakeups));
+  }
   if (const NodeSecurity* security = sources.broker.node_security()) security->add_samples(out);
   if (const security::AuditLog* audit = sources.broker.audit_log()) {
     const security::AuditCounts counts = audit->counts();

@@ -10,6 +10,7 @@
 #include <protocol/health_report.h>
 #include <raft/driver.h>
 #include <runtime/process_usage.h>
+#include <runtime/shard_traffic.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 #include <storage/log_manager.h>
@@ -37,6 +38,7 @@ struct ScrapeSources {
   std::uint64_t memory_bytes = 0;
   std::uint64_t buffer_bytes = 0;
   std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
+  std::function<runtime::ShardTraffic()> shard_traffic;  // may be empty
   std::function<const placement::Totals*()> balancer;    // may be empty, or return null
   // From one scrape to the next; only one runs at a time.
   std::shared_ptr<std::vector<LagMemory>> lags = std::make_shared<std::vector<LagMemory>>();

@@ -115,7 +115,6 @@ void EventLoop::take_inbox() {
     posted_.push_back(std::move(oldest->work));
     delete std::exchange(oldest, oldest->next);
   }
-  crossed_ = true;
 }
 
 void EventLoop::fire_timers() {

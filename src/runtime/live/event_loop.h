@@ -140,7 +140,7 @@ class EventLoop final : public Executor {
   std::optional<MonotonicTime> alarm_at_;  // until it has rung
   Watch rung_;                             // names it among the descriptors
   bool stopping_ = false;
-  bool crossed_ = false;                        // messages went to or came from another shard since the last wait
+  bool crossed_ = false;                        // messages went to another shard since the last wait
   std::optional<std::uint64_t> waited_before_;  // this turn
   std::deque<std::coroutine_handle<>> local_;
   std::deque<Work> posted_;

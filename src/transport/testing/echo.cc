@@ -49,6 +49,10 @@ std::string frame_of(std::int32_t correlation_id, std::string_view body) {
   return text_of(writer.finish_frame());
 }
 
+void prefer(ConnectionContext& connection, std::size_t shard) {
+  while (connection.affinity.preferred() != shard) connection.affinity.vote(shard);
+}
+
 Task<void> EchoSink::handle(std::unique_ptr<Request> request) {
   DOHLE_CHECK(shard_->executor().is_current());
   const std::string body(as_text(request->body()));
@@ -58,6 +62,8 @@ Task<void> EchoSink::handle(std::unique_ptr<Request> request) {
   if (body == "close") co_return request->close_connection("as asked");
   if (body == "silent") co_return request->no_response();
   if (body == "authenticate") request->connection().set_authenticated();
+  if (body == "watch") request->connection().closed().on_stop([] {});
+  if (body.starts_with("prefer ")) prefer(request->connection(), std::stoul(body.substr(7)));
   runtime::Duration throttle{0};
   if (body.starts_with("throttle ")) throttle = argument(body, "throttle ");
   if (body.starts_with("park ")) {

@@ -13,12 +13,17 @@ namespace dohle::transport::testing_echo {
 // A Metadata v0 request whose body is `body`, as a frame.
 [[nodiscard]] std::string frame_of(std::int32_t correlation_id, std::string_view body);
 
+// Votes until `shard` is the connection's preferred one.
+void prefer(ConnectionContext& connection, std::size_t shard);
+
 // Answers with correlation id and body. Bodies that begin with a command do more:
 //   "park N"           answers after N ms, or when the connection is closed
 //   "enqueue after N"  is enqueued and answered after N ms
 //   "throttle N"       answers with N ms of throttling
 //   "answer N"         answers with N bytes
 //   "authenticate"     makes the connection an authenticated one
+//   "prefer N"         makes shard N the connection's preferred one
+//   "watch"            registers a callback for the end of the connection
 //   "silent"           has no answer;  "close" closes;  "drop" is given up
 class EchoSink final : public RequestSink {
  public:

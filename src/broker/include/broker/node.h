@@ -14,6 +14,7 @@
 #include <metadata/stop_safety.h>
 #include <objects/object_store.h>
 #include <runtime/process_usage.h>
+#include <runtime/shard_traffic.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
@@ -31,6 +32,7 @@ struct NodeOptions {
   // Stopped on shard 0 while the node starts: start() ends soon, with kClosed. Outlives the start.
   runtime::StopSource* unwanted = nullptr;
   std::function<runtime::ProcessUsage()> process_usage;  // for the metrics; on shard 0
+  std::function<runtime::ShardTraffic()> shard_traffic;  // likewise
   // On shard 0. True: it was shown, and needs no line in the log.
   std::function<bool(const storage::LoadProgress&)> on_load_progress;
   // From any thread. While true, the node closes connections and files. May be empty.

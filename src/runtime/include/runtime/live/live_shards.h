@@ -17,7 +17,7 @@ class LiveShard;
 
 struct LiveOptions {
   std::size_t shards = 1;
-  // How long a shard that has just exchanged messages with another looks at its queue before it sleeps.
+  // How long a shard that has just sent a message to another looks at its queue before it sleeps.
   Duration spin = std::chrono::microseconds(5);
   // Runs on shard 0 for SIGTERM, SIGINT and SIGHUP, with the number of the signal; SIGHUP stays ignored where nohup has
   // seen to that. Without it signals keep their default effect. SIGPIPE is always ignored.
