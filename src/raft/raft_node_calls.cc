@@ -35,7 +35,8 @@ std::optional<runtime::Endpoint> RaftNodeImpl::leader_address() const {
 void RaftNodeImpl::send(Outgoing out) {
   const bool is_vote = std::holds_alternative<VoteCall>(out.call);
   const auto address = around_.outbound == nullptr ? std::nullopt : address_of(out.to, is_vote);
-  if (!address || !restrict_while_passive(out.call)) {
+  // Shutdown waits for the calls in flight. With two silent voters, each timeout would start a retry to the other.
+  if (!address || stop_.stopped() || !restrict_while_passive(out.call)) {
     core_.on_failure(out.to, out.correlation, now());
     return;
   }
