@@ -65,7 +65,7 @@ void RaftNodeImpl::note_health_report(const protocol::FetchRequest& request) {
   auto reports = protocol::read_health_reports(request.unknown_tags, kMaxHealthReportBytes);
   if (!reports || reports->size() != 1) return;
   const NodeId node = reports->front().node_id;
-  if (!health_reports_.contains(node)) {
+  if (health_reports_.size() == kMaxHealthReports && !health_reports_.contains(node)) {
     std::erase_if(health_reports_,
                   [this](const auto& entry) { return now() - entry.second.received_at > kHealthReportRetentionMs; });
     if (health_reports_.size() == kMaxHealthReports) return;

@@ -69,7 +69,7 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::Fetc
   const auto call = wire::to_call(request);
   if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
   const std::int32_t max_bytes = request.max_bytes;
-  const std::int32_t max_wait_ms = request.max_wait_ms;
+  TimeMs max_wait_ms = request.max_wait_ms;
   note_health_report(request);
   if (max_wait_ms < 0) {
     const ReplyHead head{.error = ErrorCode::kInvalidRequest,
@@ -78,6 +78,12 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::Fetc
                          .leader_endpoints = core_.leader_endpoints()};
     co_return wire::to_response(FetchReply{.head = head}, log_->start(), context);
   }
+  const auto pass = gate_.enter();
+  const TimeMs delay_ms = is_leader() ? std::min(core_.leading()->progress.fetch_delay(call->replica), max_wait_ms) : 0;
+  if (delay_ms > 0) {
+    co_await runtime::sleep_for(std::chrono::milliseconds(delay_ms), &stop_);
+    max_wait_ms -= delay_ms;
+  }
   Response response = co_await fetch_now(*call, max_bytes, context);
   const auto& partition = response.responses[0].partitions[0];
   const bool says_something = partition.error_code != 0 || !partition.records->empty() ||
@@ -85,7 +91,6 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::Fetc
                               call->high_watermark.value() < partition.high_watermark;
   if (says_something || max_wait_ms == 0 || stopping_ || failed_) co_return response;
 
-  const auto pass = gate_.enter();
   const auto parked = parked_fetches_.emplace(parked_fetches_.end());
   const runtime::TimerId timer = around_.shard.executor().start_timer(
       std::chrono::milliseconds(max_wait_ms), [promise = *parked]() mutable { promise.try_set(false); });

@@ -108,6 +108,36 @@ TEST_F(RaftRequestsTest, FetchAtTheEndWaitsForTheNextBatch) {
   EXPECT_EQ(records::BatchView::parse(bytes)->base_offset(), Offset(5));
 }
 
+TEST_F(RaftRequestsTest, FetchesOfManyObserversAreDelayed) {
+  const auto delay_ms = [this](std::int32_t replica, std::int32_t max_wait_ms) {
+    protocol::FetchRequest request = fetch(3, 1, 1, max_wait_ms);
+    request.replica_id = request.replica_state.replica_id = replica;
+    const auto start = world_.shards().clock().now();
+    EXPECT_FALSE(fetched(request).records->empty());
+    return (world_.shards().clock().now() - start) / std::chrono::milliseconds(1);
+  };
+  for (std::int32_t id = 100; id < 120; ++id) EXPECT_EQ(delay_ms(id, 500), 0);
+  EXPECT_EQ(delay_ms(100, 500), 1);
+  for (std::int32_t id = 120; id < 1100; ++id) EXPECT_EQ(delay_ms(id, 0), 0);
+  EXPECT_EQ(delay_ms(100, 500), 50);
+  EXPECT_EQ(delay_ms(100, 7), 7);
+  EXPECT_EQ(delay_ms(1, 500), 0);  // a voter
+  for (std::int32_t id = 1100; id < 2200; ++id) delay_ms(id, 0);
+  EXPECT_EQ(delay_ms(100, 500), 100);
+}
+
+TEST(RaftShutdownTest, LeaderStopsAlthoughBothOtherVotersAreSilent) {
+  RaftWorld world;
+  world.format(3);
+  world.config.request_timeout_ms = 51;  // as long as an unanswered call takes here
+  for (auto& node : world.nodes()) ASSERT_TRUE(world.start(*node));
+  RaftWorld::Node& leader = world.await_leader();
+  world.isolate(leader.id);
+  const auto start = world.shards().clock().now();
+  world.stop(leader);
+  EXPECT_LT(world.shards().clock().now() - start, std::chrono::seconds(1));
+}
+
 TEST_F(RaftRequestsTest, AStopAnswersWhoWaits) {
   std::optional<protocol::FetchResponse> late;
   const protocol::FetchRequest request = fetch(5, 1, 1, 60'000);

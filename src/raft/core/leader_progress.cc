@@ -11,6 +11,9 @@ namespace {
 constexpr TimeMs kObserverSessionMs = 300'000;
 // Nobody has that many brokers; a peer that invents replica ids gets no more memory.
 constexpr std::size_t kMaxObservers = 10'000;
+// 20,000 requests a second from all observers together, up to 2,000 observers.
+constexpr TimeMs kObserverFetchesPerMs = 20;
+constexpr TimeMs kMaxFetchDelayMs = 100;
 
 // Kafka's rule: a key without a directory id stands for any directory.
 bool matches(const ReplicaKey& known, const ReplicaKey& asked) {
@@ -168,6 +171,11 @@ std::vector<ReplicaProgress> LeaderProgress::observers(TimeMs now) {
   std::vector<ReplicaProgress> out;
   for (const auto& [key, progress] : observers_) out.push_back(progress);
   return out;
+}
+
+TimeMs LeaderProgress::fetch_delay(const ReplicaKey& replica) const {
+  if (voters_.contains(replica.id)) return 0;
+  return std::min(static_cast<TimeMs>(observers_.size()) / kObserverFetchesPerMs, kMaxFetchDelayMs);
 }
 
 }  // namespace dohle::raft

@@ -47,6 +47,9 @@ class LeaderProgress {
   [[nodiscard]] std::vector<ReplicaProgress> voters() const;
   // Those that fetched in the last five minutes.
   [[nodiscard]] std::vector<ReplicaProgress> observers(TimeMs now);
+  // How long a Fetch of `replica` waits before it is served. Every observer fetches every change, so a stream of small
+  // batches would cost (observers x batches) requests; the delay bounds their rate. Zero for voters and in small clusters.
+  [[nodiscard]] TimeMs fetch_delay(const ReplicaKey& replica) const;
 
  private:
   [[nodiscard]] ReplicaProgress* voter(const ReplicaKey& key);
