@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include <base/log.h>
@@ -15,6 +16,8 @@ namespace {
 using protocol::ErrorCode;
 constexpr std::string_view kModule = "metadata";
 constexpr std::size_t kMaxElectionsAtOnce = 1000;
+// Between batches of preferred elections, so that the quorum and the brokers are served during a million of them.
+constexpr std::chrono::milliseconds kElectionBatchPause{10};
 
 }  // namespace
 
@@ -30,6 +33,7 @@ Controller::Controller(ControllerConfig config, Surroundings around)
                [this] { return is_active() || loader_.has_caught_up() ? &loader_.image()->security().acls : nullptr; },
            .now_ms = [this] { return shard_.clock().now().ms(); }}),
       managers_(std::make_unique<Managers>(config_, around.validator, around.shard.random())) {
+  managers_->index.add_all(*loader_.image());
   loader_.set_leadership_listener(this);
 }
 
@@ -139,6 +143,7 @@ ApiError Controller::append_batch(std::vector<EncodedRecord> batch) {
   const ImageRef before = term_->image;
   term_->next_write_offset = last->next();
   term_->image = delta.apply({*last, term_->epoch, shard_.clock().wall_ms(), raft_.kraft_version()});
+  managers_->index.on_change(*before, *term_->image, delta.changes(), *loader_.image());
   note_brokers(delta.changes(), *before, *last);
   term_->change_log.on_change(*before, *term_->image, delta.changes(), shard_.clock().now());
   term_->recovery.on_change(*before, *term_->image, delta.changes());
@@ -209,11 +214,17 @@ void Controller::broker_has_ended(std::int32_t broker, std::int64_t epoch) {
 }
 
 void Controller::elect_preferred_leaders() {
-  for (bool more = true; more && term_ != nullptr;) {
-    RecordList records;
-    more = managers_->partitions.elect_preferred(term_->view(), kMaxElectionsAtOnce, records);
-    if (!records.empty() && !append(records.take(), false)) return;
-  }
+  const auto elect_in_batches = [](runtime::Gate::Pass, Controller* self,
+                                   std::shared_ptr<Term> term) -> runtime::Task<void> {
+    std::optional<TopicIdPartition> next = TopicIdPartition{};
+    do {
+      RecordList records;
+      next = self->managers_->partitions.elect_preferred(term->view(), *next, kMaxElectionsAtOnce, records);
+      if (!records.empty() && !self->append(records.take(), false)) co_return;
+      if (next) co_await runtime::sleep_for(kElectionBatchPause, &term->stop);
+    } while (next && self->term_ == term);
+  };
+  runtime::spawn(elect_in_batches(gate_.enter(), this, term_));
 }
 
 void Controller::elect_unclean_leaders() {

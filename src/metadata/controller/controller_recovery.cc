@@ -23,10 +23,17 @@ runtime::Task<void> close_log_peer([[maybe_unused]] runtime::Gate::Pass pass, st
 }  // namespace
 
 void Controller::on_batch_committed(const MetadataUpdate& update) {
+  managers_->index.on_change(*update.previous, *update.image, *update.changes,
+                             term_ == nullptr ? *update.image : *term_->image);
   managers_->complete.on_change(*update.previous, *update.image, *update.changes);
 }
 
-void Controller::on_snapshot_loaded() { managers_->complete.clear(); }
+void Controller::on_snapshot_loaded() {
+  managers_->index = {};
+  managers_->index.add_all(*loader_.image());
+  if (term_ != nullptr) managers_->index.add_all(*term_->image);  // the leader change is reported afterwards
+  managers_->complete.clear();
+}
 
 bool Controller::needs_log() const { return !managers_->complete.empty(); }
 

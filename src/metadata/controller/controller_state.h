@@ -12,6 +12,7 @@
 #include <controller/configs/configuration_control.h>
 #include <controller/core/broker_heartbeats.h>
 #include <controller/core/mutation_allowance.h>
+#include <controller/core/partition_index.h>
 #include <controller/partitions/complete_replicas.h>
 #include <controller/partitions/partition_change_log.h>
 #include <controller/partitions/partition_control.h>
@@ -31,25 +32,31 @@ struct Controller::Managers {
         cluster(config.cluster_id, partitions),
         mutations(config.mutation_burst),
         tokens(config.tokens, random),
-        complete(configs) {}
+        complete(configs, index) {}
   ConfigurationControl configs;
   PartitionControl partitions;
   TopicControl topics;
   ClusterControl cluster;
   MutationQuotas mutations;
   TokenControl tokens;
+  PartitionIndex index;       // covers the committed image, and that of the term
   CompleteReplicas complete;  // as of the committed log, also on standby
 };
 
 struct Controller::Term {
   Term(LeaderEpoch leader_epoch, ImageRef committed, runtime::Duration session_timeout,
        const Managers& managers)
-      : epoch(leader_epoch), image(std::move(committed)), heartbeats(session_timeout), recovery(managers.configs, *image, managers.complete) {}
-  [[nodiscard]] ControlView view() const { return {*image, heartbeats, nullptr, &recovery}; }
+      : epoch(leader_epoch),
+        image(std::move(committed)),
+        index(managers.index),
+        heartbeats(session_timeout),
+        recovery(managers.configs, *image, index, managers.complete) {}
+  [[nodiscard]] ControlView view() const { return {*image, index, heartbeats, nullptr, &recovery}; }
 
   LeaderEpoch epoch;
   ImageRef image;            // newest, uncommitted changes included
   Offset next_write_offset;  // of the record that would be appended next
+  const PartitionIndex& index;
   BrokerHeartbeats heartbeats;
   // A broker is unfenced once its metadata has reached this: at or after its registration record.
   std::map<std::int32_t, Offset> registration_offsets;

@@ -187,6 +187,35 @@ TEST_F(ControllerTest, ALargeFencingIsSplitIntoBatches) {
   EXPECT_EQ(metadata.image()->topics().find("t2", 3999)->leader, kNoLeader);
 }
 
+TEST_F(ControllerTest, FencingFindsPartitionsThatAreNotCommittedYet) {
+  raft.hold_commits = true;
+  const auto created = create_later("t");
+  controller.broker_has_ended(1, broker_epoch);
+  raft.commit_all();
+  shards.run_until_idle();
+  ASSERT_TRUE(created->response.has_value());
+  EXPECT_EQ(metadata.image()->topics().find("t", 0)->leader, kNoLeader);
+}
+
+TEST_F(ControllerTest, FencingFindsPartitionsWhoseDeletionWasLost) {
+  ASSERT_EQ(call(creating("t"), 7).topics.at(0).error_code, 0);
+  raft.hold_commits = true;
+  protocol::DeleteTopicsRequest deletion;
+  deletion.timeout_ms = 1000;
+  deletion.topic_names = {Text("t")};
+  const Offset end = raft.log_end();
+  runtime::spawn([](Controller* to, const protocol::DeleteTopicsRequest* request) -> runtime::Task<void> {
+    static_cast<void>(co_await to->handle(*request, {.api_version = 5}));
+  }(&controller, &deletion));
+  ASSERT_GT(raft.log_end(), end);
+  raft.lose_leadership();
+  raft.hold_commits = false;
+  raft.lead();
+  controller.broker_has_ended(1, broker_epoch);
+  shards.run_until_idle();
+  EXPECT_EQ(metadata.image()->topics().find("t", 0)->leader, kNoLeader);
+}
+
 TEST_F(ControllerTest, AnUnfinishedTransactionIsAborted) {
   // Half of a bootstrap, as a predecessor that died would leave it.
   raft.lose_leadership();

@@ -148,6 +148,10 @@ TEST_P(ControllerWorld, ACleanStopLeavesASnapshotOfWhatWouldTakeLongToReplay) {
   EXPECT_GE(end, world.raft->log_end().prev());
   world.shards.run_until([&] { return world.image().last_offset() >= end.prev(); });
   EXPECT_EQ(world.image().topics().find("large")->partitions.size(), 2000U);
+  // The controller knows from the snapshot alone which partitions need a leader.
+  ASSERT_EQ(world.image().topics().find("large", 1999)->leader, kNoLeader);
+  world.start_broker();
+  EXPECT_EQ(world.image().topics().find("large", 1999)->leader, 1);
 }
 
 TEST_P(ControllerWorld, ASnapshotHoldsEverything) {

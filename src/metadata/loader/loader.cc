@@ -105,9 +105,10 @@ Result<> MetadataLoader::load_snapshot(raft::SnapshotReader& snapshot) {
     DOHLE_TRY(replayer_.add_to_snapshot(batch->records));
   }
   const raft::SnapshotId id = snapshot.id();
-  if (leadership_ != nullptr) leadership_->on_snapshot_loaded();
-  publisher_.publish(replayer_.finish_snapshot(
-      {id.offset.prev(), id.epoch, snapshot.last_contained_log_timestamp_ms(), raft_.kraft_version()}));
+  MetadataUpdate update = replayer_.finish_snapshot(
+      {id.offset.prev(), id.epoch, snapshot.last_contained_log_timestamp_ms(), raft_.kraft_version()});
+  if (leadership_ != nullptr) leadership_->on_snapshot_loaded();  // it reads the new image()
+  publisher_.publish(std::move(update));
   bytes_since_snapshot_ = 0;
   last_snapshot_ = shard_.clock().now();
   return {};

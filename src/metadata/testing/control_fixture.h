@@ -11,6 +11,7 @@
 #include <controller/cluster/cluster_control.h>
 #include <controller/configs/configuration_control.h>
 #include <controller/core/broker_heartbeats.h>
+#include <controller/core/partition_index.h>
 #include <controller/partitions/partition_control.h>
 #include <controller/partitions/topic_control.h>
 #include <metadata/delta.h>
@@ -33,11 +34,12 @@ class ControlFixture : public ::testing::Test {
   ClusterControl cluster{kTestCluster, partitions};
   BrokerHeartbeats heartbeats{std::chrono::seconds(9)};
   ImageRef image = MetadataImage::empty();
+  PartitionIndex partition_index;
   Offset next{0};
   runtime::MonotonicTime now{std::chrono::seconds(100)};
   std::function<void(const MetadataImage& before, const MetadataChanges&)> on_applied;
 
-  ControlView view() const { return {*image, heartbeats}; }
+  ControlView view() const { return {*image, partition_index, heartbeats}; }
 
   void apply(const RecordList& records) {
     MetadataDelta delta(image);
@@ -47,6 +49,7 @@ class ControlFixture : public ::testing::Test {
     }
     next = next + static_cast<std::int64_t>(records.size());
     image = delta.apply({next.prev(), LeaderEpoch(1), 0});
+    partition_index.on_change(*delta.base(), *image, delta.changes(), *image);
     if (on_applied) on_applied(*delta.base(), delta.changes());
   }
   void set_levels(std::int16_t metadata_version, std::int16_t elr) {

@@ -268,7 +268,7 @@ Decided<ClusterControl::HeartbeatReply> ClusterControl::heartbeat(const ControlV
   }
   const auto [current, next] =
       heartbeats.next_state(broker, {request.want_fence, request.want_shut_down, request.current_metadata_offset},
-                            registration_offset, [&] { return partitions_.has_leaderships(view.image, broker); });
+                            registration_offset, [&] { return partitions_.has_leaderships(view, broker); });
   Decision<HeartbeatReply> decision{.records = {}, .response = {}, .atomic = false};
   RecordList& records = decision.records;
   if (current != next) {

@@ -291,6 +291,7 @@ TEST_F(ClusterControlTest, DecidesAsKafkaDid) {
           replayer.replay_batch(batches[done].base_offset, batches[done].views(), batches[done].end).has_value());
     }
     image = replayer.image();
+    partition_index.add_all(*image);
   };
   const auto golden = [&](std::int64_t first, std::size_t count) {
     std::vector<EncodedRecord> out;

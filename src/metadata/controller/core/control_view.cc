@@ -24,8 +24,9 @@ std::vector<UsableBroker> ControlView::usable_brokers() const {
   }
   std::vector<UsableBroker> preferred = out;
   for (const protocol::HealthReport& report : health) {
+    if (!blocks_placement(report.problems)) continue;
     const auto broker = std::ranges::find(preferred, report.node_id, &UsableBroker::id);
-    if (broker != preferred.end() && blocks_placement(report.problems)) broker->fenced = true;
+    if (broker != preferred.end()) broker->fenced = true;
   }
   const auto settings = placement::Settings::from({}, image.configs().of(ConfigResourceType::kBroker, ""));
   for (UsableBroker& broker : preferred) broker.fenced |= settings.drained_brokers.contains(broker.id);

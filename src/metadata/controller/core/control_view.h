@@ -7,6 +7,7 @@
 
 #include <controller/core/broker_heartbeats.h>
 #include <controller/core/mutation_allowance.h>
+#include <controller/core/partition_index.h>
 #include <metadata/config_validator.h>
 #include <metadata/features.h>
 #include <metadata/image.h>
@@ -19,6 +20,7 @@ class RecoveryTracker;
 
 struct ControlView {
   const MetadataImage& image;
+  const PartitionIndex& index;  // covers `image`
   const BrokerHeartbeats& heartbeats;
   MutationAllowance* mutations = nullptr;     // null: no limit
   const RecoveryTracker* recovery = nullptr;  // null: no logs were compared

@@ -96,12 +96,10 @@ void CompleteReplicas::forget_lost_replicas(const MetadataImage& before, const M
 
 void CompleteReplicas::find_lost_eligible_replicas(const MetadataImage& after, const BrokerRegistration* previous,
                                                    const BrokerRegistration& broker) {
-  for (auto [id, topic] : after.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      if (partition->replicas.size() > 1 && is_eligible_outside_isr(*partition, broker.id) &&
-          has_lost_directory(*partition, broker.id, previous, broker.directories)) {
-        lost_[{id, index}].insert(broker.id);
-      }
+  for (const auto& [topic, index, partition] : index_->find(after, broker.id)) {
+    if (partition->replicas.size() > 1 && is_eligible_outside_isr(*partition, broker.id) &&
+        has_lost_directory(*partition, broker.id, previous, broker.directories)) {
+      lost_[{topic->id, index}].insert(broker.id);
     }
   }
 }

@@ -11,18 +11,21 @@
 
 #include <base/ids.h>
 #include <controller/configs/configuration_control.h>
+#include <controller/core/partition_index.h>
 #include <metadata/publisher.h>
 
 namespace dohle::metadata {
 
 class CompleteReplicas {
  public:
-  // `configs` outlives this object and its copies.
-  explicit CompleteReplicas(const ConfigurationControl& configs) : configs_(&configs) {}
+  // `configs` and `index` outlive this object and its copies. `index` covers each image that on_change() gets as
+  // `after`.
+  CompleteReplicas(const ConfigurationControl& configs, const PartitionIndex& index)
+      : configs_(&configs), index_(&index) {}
 
   // Must see every batch of the log, in order; call clear() when a snapshot replaces some of them.
   void on_change(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes);
-  void clear() { *this = CompleteReplicas(*configs_); }
+  void clear() { *this = CompleteReplicas(*configs_, *index_); }
 
   // Includes the last known leader, which `image` names.
   [[nodiscard]] bool contains(const MetadataImage& image, const TopicIdPartition& id, std::int32_t broker) const;
@@ -42,6 +45,7 @@ class CompleteReplicas {
                                               const PartitionRegistration& partition) const;
 
   const ConfigurationControl* configs_;
+  const PartitionIndex* index_;
   Replicas complete_;
   // Replicas that lost their log, but that an Apache Kafka controller left in the ELR or as the last known leader.
   Replicas lost_;

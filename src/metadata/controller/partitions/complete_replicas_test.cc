@@ -62,7 +62,7 @@ class CompleteReplicasTest : public ControlFixture {
 
   ReplicaIds replicas{1, 2, 3, 4};
   TopicIdPartition id;
-  CompleteReplicas complete{configs};
+  CompleteReplicas complete{configs, partition_index};
 };
 
 // The model: a leader commits a record under every ISR of the minimum size, and only that ISR has the record.

@@ -69,27 +69,27 @@ void PartitionControl::update_one(const ControlView& view, const Update& update,
   add_change(view, builder, out);
 }
 
-void PartitionControl::update_leaders_and_isrs(const ControlView& view, const Update& update, const Filter& concerned,
-                                               RecordList& out) const {
-  for (auto [id, topic] : view.image.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      if (concerned(*partition)) update_one(view, update, *topic, index, *partition, out);
-    }
+void PartitionControl::update_leaders_and_isrs(const ControlView& view, const ReplicaIds& brokers, const Update& update,
+                                               const Filter& concerned, RecordList& out) const {
+  for (const auto& [topic, index, partition] : view.index.find(view.image, brokers)) {
+    if (concerned(*partition)) update_one(view, update, *topic, index, *partition, out);
   }
 }
 
 void PartitionControl::broker_stops_leading(const ControlView& view, std::int32_t broker, RecordList& out) const {
   update_leaders_and_isrs(
-      view, {.remove = broker}, [broker](const PartitionRegistration& p) { return p.is_in_sync(broker); }, out);
+      view, {broker}, {.remove = broker}, [broker](const PartitionRegistration& p) { return p.is_in_sync(broker); },
+      out);
 }
 
 void PartitionControl::broker_may_lead(const ControlView& view, std::int32_t broker, RecordList& out) const {
-  update_leaders_and_isrs(view, {.add = broker}, [](const PartitionRegistration& p) { return !p.has_leader(); }, out);
+  update_leaders_and_isrs(
+      view, {kNoLeader}, {.add = broker}, [](const PartitionRegistration& p) { return !p.has_leader(); }, out);
 }
 
 void PartitionControl::brokers_stop_leading(const ControlView& view, const ReplicaIds& brokers, RecordList& out) const {
   update_leaders_and_isrs(
-      view, {.remove_all = brokers},
+      view, brokers, {.remove_all = brokers},
       [&brokers](const PartitionRegistration& p) { return std::ranges::find_first_of(p.isr, brokers) != p.isr.end(); },
       out);
 }
@@ -98,42 +98,36 @@ void PartitionControl::broker_restarted(const ControlView& view, std::int32_t br
                                         std::span<const Uuid> directories, RecordList& out) const {
   const BrokerRegistration* previous = view.image.cluster().broker(broker);
   const bool lost_data = !clean && view.elr_enabled();
-  for (auto [id, topic] : view.image.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      const bool eligible = partition->is_in_sync(broker) || contains(partition->elr, broker);
-      if (!eligible && !contains(partition->last_known_elr, broker)) continue;
-      // A single replica leads again with an empty log: no other copy exists.
-      if (partition->replicas.size() > 1 && has_lost_directory(*partition, broker, previous, directories)) {
-        update_one(view, {.lost_data = broker, .lost_directory = true}, *topic, index, *partition, out);
-      } else if (lost_data && eligible) {
-        update_one(view, {.lost_data = broker}, *topic, index, *partition, out);
-      } else if (partition->is_in_sync(broker)) {
-        update_one(view, {.remove = broker}, *topic, index, *partition, out);
-      }
+  for (const auto& [topic, index, partition] : view.index.find(view.image, broker)) {
+    const bool eligible = partition->is_in_sync(broker) || contains(partition->elr, broker);
+    if (!eligible && !contains(partition->last_known_elr, broker)) continue;
+    // A single replica leads again with an empty log: no other copy exists.
+    if (partition->replicas.size() > 1 && has_lost_directory(*partition, broker, previous, directories)) {
+      update_one(view, {.lost_data = broker, .lost_directory = true}, *topic, index, *partition, out);
+    } else if (lost_data && eligible) {
+      update_one(view, {.lost_data = broker}, *topic, index, *partition, out);
+    } else if (partition->is_in_sync(broker)) {
+      update_one(view, {.remove = broker}, *topic, index, *partition, out);
     }
   }
 }
 
 void PartitionControl::broker_is_gone(const ControlView& view, std::int32_t broker, RecordList& out) const {
   update_leaders_and_isrs(
-      view, {.remove = broker},
+      view, {broker}, {.remove = broker},
       [broker](const PartitionRegistration& p) { return p.is_in_sync(broker) || contains(p.elr, broker); }, out);
 }
 
 void PartitionControl::directory_goes_offline(const ControlView& view, std::int32_t broker, const Uuid& directory,
                                               RecordList& out) const {
   update_leaders_and_isrs(
-      view, {.remove = broker},
+      view, {broker}, {.remove = broker},
       [&](const PartitionRegistration& p) { return p.is_replica(broker) && p.directory(broker) == directory; }, out);
 }
 
-bool PartitionControl::has_leaderships(const MetadataImage& image, std::int32_t broker) const {
-  for (auto [id, topic] : image.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      if (partition->leader == broker) return true;
-    }
-  }
-  return false;
+bool PartitionControl::has_leaderships(const ControlView& view, std::int32_t broker) const {
+  return std::ranges::any_of(view.index.find(view.image, broker),
+                             [broker](const IndexedPartition& each) { return each.partition->leader == broker; });
 }
 
 ApiError PartitionControl::elect_one(const ControlView& view, std::string_view name, std::int32_t id, ElectionType type,
@@ -194,17 +188,20 @@ Decided<protocol::ElectLeadersResponse> PartitionControl::elect_leaders(
   return decision;
 }
 
-bool PartitionControl::elect_preferred(const ControlView& view, std::size_t limit, RecordList& out) const {
-  for (auto [id, topic] : view.image.topics().by_id()) {
+std::optional<TopicIdPartition> PartitionControl::elect_preferred(const ControlView& view, const TopicIdPartition& from,
+                                                                  std::size_t limit, RecordList& out) const {
+  const auto& topics = view.image.topics().by_id();
+  for (auto at = topics.lower_bound(from.topic); at != topics.end(); ++at) {
+    const auto [id, topic] = *at;
     for (auto [index, partition] : topic->partitions) {
-      if (partition->has_preferred_leader()) continue;
-      if (out.size() >= limit) return true;
+      if (partition->has_preferred_leader() || TopicIdPartition{id, index} < from) continue;
+      if (out.size() >= limit) return TopicIdPartition{id, index};
       PartitionChange builder = change(view, *topic, index, *partition);
       builder.election(Election::kPreferred);
       add_change(view, builder, out);
     }
   }
-  return false;
+  return std::nullopt;
 }
 
 void PartitionControl::elect_recovered(const ControlView& view, const TopicIdPartition& id, RecoveryChoice choice,
@@ -227,12 +224,10 @@ void PartitionControl::elect_recovered(const ControlView& view, const TopicIdPar
 }
 
 bool PartitionControl::elect_unclean(const ControlView& view, std::size_t limit, RecordList& out) const {
-  for (auto [id, topic] : view.image.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      if (partition->has_leader() || !configs_.unclean_leader_election(view.image, topic->name)) continue;
-      if (out.size() >= limit) return true;
-      static_cast<void>(elect_one(view, topic->name, index, ElectionType::kUnclean, out));
-    }
+  for (const auto& [topic, index, partition] : view.index.find(view.image, kNoLeader)) {
+    if (partition->has_leader() || !configs_.unclean_leader_election(view.image, topic->name)) continue;
+    if (out.size() >= limit) return true;
+    static_cast<void>(elect_one(view, topic->name, index, ElectionType::kUnclean, out));
   }
   return false;
 }

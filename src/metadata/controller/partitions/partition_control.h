@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -32,7 +33,7 @@ class PartitionControl {
  public:
   explicit PartitionControl(const ConfigurationControl& configs) : configs_(configs) {}
 
-  // How a broker leaves or comes back; each walks all partitions once and appends one change per partition concerned.
+  // How a broker leaves or comes back; each appends one change per partition concerned.
   void broker_stops_leading(const ControlView& view, std::int32_t broker, RecordList& out) const;  // fenced or stopping
   void broker_may_lead(const ControlView& view, std::int32_t broker, RecordList& out) const;  // about to be unfenced
   void broker_is_gone(const ControlView& view, std::int32_t broker, RecordList& out) const;   // unregistered
@@ -43,7 +44,7 @@ class PartitionControl {
                         RecordList& out) const;
   void directory_goes_offline(const ControlView& view, std::int32_t broker, const Uuid& directory,
                               RecordList& out) const;
-  [[nodiscard]] bool has_leaderships(const MetadataImage& image, std::int32_t broker) const;
+  [[nodiscard]] bool has_leaderships(const ControlView& view, std::int32_t broker) const;
 
   [[nodiscard]] Decided<protocol::AlterPartitionResponse> alter_partition(
       const ControlView& view, const protocol::AlterPartitionRequest& request, std::int16_t request_version) const;
@@ -51,8 +52,10 @@ class PartitionControl {
       const ControlView& view, const protocol::AssignReplicasToDirsRequest& request) const;
   [[nodiscard]] Decided<protocol::ElectLeadersResponse> elect_leaders(
       const ControlView& view, const protocol::ElectLeadersRequest& request) const;
+  // Periodic elections of at most `limit` partitions, starting at `from`. Returns where to continue, if anywhere.
+  [[nodiscard]] std::optional<TopicIdPartition> elect_preferred(const ControlView& view, const TopicIdPartition& from,
+                                                                std::size_t limit, RecordList& out) const;
   // Periodic elections of at most `limit` partitions; true when there may be more to do.
-  [[nodiscard]] bool elect_preferred(const ControlView& view, std::size_t limit, RecordList& out) const;
   [[nodiscard]] bool elect_unclean(const ControlView& view, std::size_t limit, RecordList& out) const;
   // Elects the leader that unclean recovery chose for a partition of `view`.
   void elect_recovered(const ControlView& view, const TopicIdPartition& id, RecoveryChoice choice,
@@ -80,8 +83,9 @@ class PartitionControl {
     std::span<const std::int32_t> remove_all{};  // each of them like `remove`
   };
   using Filter = std::function<bool(const PartitionRegistration&)>;
-  void update_leaders_and_isrs(const ControlView& view, const Update& update, const Filter& concerned,
-                               RecordList& out) const;
+  // Updates the `concerned` partitions among those that the index lists under `brokers`.
+  void update_leaders_and_isrs(const ControlView& view, const ReplicaIds& brokers, const Update& update,
+                               const Filter& concerned, RecordList& out) const;
   void update_one(const ControlView& view, const Update& update, const TopicImage& topic, std::int32_t id,
                   const PartitionRegistration& partition, RecordList& out) const;
   [[nodiscard]] ApiError elect_one(const ControlView& view, std::string_view topic, std::int32_t id, ElectionType type,

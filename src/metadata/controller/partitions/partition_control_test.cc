@@ -208,11 +208,12 @@ TEST_F(PartitionControlTest, PeriodicPreferredElectionsStopAtTheirLimit) {
     apply(records);
   }
   RecordList records;
-  EXPECT_TRUE(partitions.elect_preferred(view(), 2, records));
+  const auto next_batch = partitions.elect_preferred(view(), {}, 2, records);
+  ASSERT_TRUE(next_batch);
   EXPECT_EQ(records.size(), 2U);
-  apply(records);
+  // The records are not applied, so only the position keeps the first two from being elected again.
   RecordList rest;
-  EXPECT_FALSE(partitions.elect_preferred(view(), 2, rest));
+  EXPECT_FALSE(partitions.elect_preferred(view(), *next_batch, 2, rest));
   EXPECT_EQ(rest.size(), 1U);
 }
 

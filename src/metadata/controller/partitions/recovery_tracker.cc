@@ -33,12 +33,10 @@ void ignore_unconfirmed_epoch(RecoveryState& state, std::int32_t leader_epoch) {
 }  // namespace
 
 RecoveryTracker::RecoveryTracker(const ConfigurationControl& configs, const MetadataImage& image,
-                                 CompleteReplicas complete)
+                                 const PartitionIndex& index, CompleteReplicas complete)
     : configs_(configs), complete_(std::move(complete)) {
-  for (auto [id, topic] : image.topics().by_id()) {
-    for (auto [index, partition] : topic->partitions) {
-      if (needs_recovery(*partition)) leaderless_.try_emplace({id, index});
-    }
+  for (const auto& [topic, id, partition] : index.find(image, kNoLeader)) {
+    if (needs_recovery(*partition)) leaderless_.try_emplace({topic->id, id});
   }
 }
 

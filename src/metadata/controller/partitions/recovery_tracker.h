@@ -27,8 +27,9 @@ struct ReplicaLogQuery {
 
 class RecoveryTracker {
  public:
-  // `configs` outlives the tracker. `complete` has followed the log up to `image`.
-  RecoveryTracker(const ConfigurationControl& configs, const MetadataImage& image, CompleteReplicas complete);
+  // `configs` outlives the tracker. `index` and `complete` have followed the log up to `image`.
+  RecoveryTracker(const ConfigurationControl& configs, const MetadataImage& image, const PartitionIndex& index,
+                  CompleteReplicas complete);
 
   // Must see every batch of records that the controller appends.
   void on_change(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes);

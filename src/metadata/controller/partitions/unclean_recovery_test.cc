@@ -45,7 +45,7 @@ class UncleanRecoveryTest : public ControlFixture {
   // Another controller becomes active, on node `node`.
   void fail_over(std::int32_t node = -1) {
     heartbeats.reset(image->cluster(), now, node);
-    tracker.emplace(configs, *image, committed);
+    tracker.emplace(configs, *image, partition_index, committed);
   }
   void cut_power(std::int32_t next_controller = -1) {
     up.clear();
@@ -98,7 +98,7 @@ class UncleanRecoveryTest : public ControlFixture {
     return partition("t").leader_recovery_state == LeaderRecoveryState::kRecovered;
   }
 
-  CompleteReplicas committed{configs};  // of a standby controller
+  CompleteReplicas committed{configs, partition_index};  // of a standby controller
   std::optional<RecoveryTracker> tracker;
   std::map<std::int32_t, ReplicaLog> logs;
   std::map<std::int32_t, std::vector<Uuid>> directories;
@@ -388,7 +388,7 @@ TEST_F(UncleanRecoveryTest, AnOperatorsUncleanElectionPrefersTheLongestLog) {
   protocol::ElectLeadersRequest request;
   request.election_type = 1;
   request.topic_partitions.reset();
-  apply(partitions.elect_leaders({*image, heartbeats, nullptr, &*tracker}, request)->records);
+  apply(partitions.elect_leaders({*image, partition_index, heartbeats, nullptr, &*tracker}, request)->records);
   EXPECT_EQ(partition("t").leader, 3);
   EXPECT_EQ(partition("t").leader_epoch, 41);
 }
