@@ -28,6 +28,12 @@ endif()
 # What tests/bench/instructions counts.
 add_executable(dohle_instructions bench/instructions/driver.cc)
 target_link_libraries(dohle_instructions PRIVATE dohle_broker_testing)
+# The simulated cluster of tests/bench/controller_scale.
+file(GLOB controller_scale CONFIGURE_DEPENDS bench/controller_scale/*.cc)
+add_executable(dohle_controller_scale EXCLUDE_FROM_ALL ${controller_scale})
+target_include_directories(dohle_controller_scale PRIVATE ${PROJECT_SOURCE_DIR}/src/metadata)
+target_link_libraries(dohle_controller_scale PRIVATE dohle_metadata)
+dohle_batch(dohle_controller_scale)
 
 # The clients of tests/crash, on Debian's librdkafka where it is installed.
 find_library(RDKAFKA_LIBRARY rdkafka)

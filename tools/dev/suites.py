@@ -27,7 +27,7 @@ CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databa
                                                     'snapshots', 'tables', 'values', 'health', 'property_mysql')]
 # They start no node, or choose its shards themselves.
 WITHOUT_SHARDS = [*CTEST_LABELS, 'node/options', 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/kafka_broker', 'compat/console_kafka',
-                  'node/compatibility', 'node/package', 'node/tarball', 'bench/parquet', 'cluster/balancer_kafka', 'cluster/shard_affinity']
+                  'node/compatibility', 'node/package', 'node/tarball', 'bench/parquet', 'bench/controller_scale', 'cluster/balancer_kafka', 'cluster/shard_affinity']
 # A tier runs with one shard and with four. These lists say which of the two runs is left to `make test-long TIER=shards`.
 # The subject is a program beside the node.
 ONLY_ONE_SHARD = [*CONNECTORS, *REPLICAS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
@@ -55,7 +55,7 @@ AT_ONCE = 4
 # The CMake targets that a tier runs, in addition to `tier_programs`. A tier's own entry replaces that of its kind.
 TARGETS = {'unit': ['unit_tests'], 'microbenchmarks': ['microbenchmarks'], 'bench': ['all'], 'bench/instructions': ['dohle_instructions'],
            'scenarios': ['dohle_simulator'], 'scenarios/mutants': ['dohle_simulator', 'dohle_planted'],
-           'compat/connect_s3': ['objects_test'], 'bench/parquet': ['all', 'connect_bench'],
+           'compat/connect_s3': ['objects_test'], 'bench/parquet': ['all', 'connect_bench'], 'bench/controller_scale': ['dohle_load', 'dohle_floor', 'dohle_controller_scale'],
            'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
            'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library'], 'compat/streams_extensions': ['dohle_streams_library'],
            'node/tarball': ['dohle_streams_library'],
