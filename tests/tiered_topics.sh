@@ -12,7 +12,8 @@ lines() { seq -f "%08.0f$(printf '%0992d' 0)" "$1" "$2"; }
 # create_tiered TOPIC OPTION...
 create_tiered() { tool topics --create --if-not-exists --topic "$@" --config remote.storage.enable=true --config local.retention.bytes=1; }
 # write_lines TOPIC FIRST LAST
-write_lines() { lines "$2" "$3" | tool console-producer --topic "$1" --request-timeout-ms 60000; }
+# The default of three retries ends within a second, and a busy broker may take longer to become the leader that the metadata names.
+write_lines() { lines "$2" "$3" | tool console-producer --topic "$1" --request-timeout-ms 60000 --message-send-max-retries 1000; }
 # has_lines TOPIC LAST
 has_lines() { tool console-consumer --topic "$1" --partition 0 --offset earliest --max-messages "$2" --timeout-ms 60000 | cmp - <(lines 1 "$2"); }
 # offset_at TOPIC TIME

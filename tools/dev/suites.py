@@ -14,7 +14,7 @@ TEST = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'node/start', 'node/fetch'
         'node/compatibility', 'oracle/tools', 'compat/kcat', 'compat/library', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started',
         'console/api', 'compat/mirror', 'node/secure_cluster']
 # `make test-long TIER=extra`: they check that the benchmarks and a way to build still work, and CI has no time for them.
-EXTRA = ['microbenchmarks', 'bench', 'builds/fetch_content', 'compat/connect_property_mysql', 'cluster/balancer_kafka', 'cluster/tiered_takeover']
+EXTRA = ['microbenchmarks', 'bench', 'builds/fetch_content', 'compat/connect_property_mysql', 'cluster/balancer_kafka']
 NOT_EXTRA = ['bench/instructions']
 # Wide matrices of servers and topologies.
 REPLICAS = ['compat/connect_replica_mariadb', 'compat/connect_replica_mysql']
@@ -48,7 +48,7 @@ LONGEST = ['compat/librdkafka', 'node/package', 'crash/disk', 'compat/streams_li
            'compat/transactions', 'cluster/transactions', 'compat/connect_mysql', 'cluster/takeover', 'node/metrics', 'compat/takeover_releases',
            'crash/rot', 'console/web_lint', 'compat/mirror_migration', 'compat/console_kafka', 'oracle/share_groups', 'compat/connect_property',
            'cluster/transactions_mixed', 'crash/kill', 'crash/clock', 'compat/connect', 'compat/connect_exactly_once', 'compat/consumer_protocol',
-           'cluster/kill', 'cluster/takeover_secured', 'crash/power', 'compat/security', 'cluster/kubernetes', 'compat/streams']
+           'cluster/kill', 'cluster/takeover_secured', 'crash/power', 'compat/security', 'cluster/kubernetes', 'compat/streams', 'cluster/tiered_takeover']
 # Four keep two cores busy. More only make each of them slower, until their timeouts expire.
 AT_ONCE = 4
 
