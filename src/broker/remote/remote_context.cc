@@ -24,7 +24,9 @@ RemoteContext::RemoteContext(BrokerShard& shard, TieredStorage& tiered_storage)
       tiered(tiered_storage),
       resources(tiered.shards[shard.index()]),
       metadata(shard, *resources.encoder, *resources.store, tiered.config.prefix),
-      settings_(shard.broker().config()) {}
+      settings_(shard.broker().config()) {
+  resources.context = this;
+}
 
 runtime::Duration RemoteContext::duration_setting(std::string_view name) const {
   constexpr std::int64_t kYearMs = 365LL * 24 * 3600 * 1000;
@@ -91,11 +93,14 @@ runtime::Task<Result<>> RemoteContext::refresh(PartitionRef partition) {
   co_return synced;
 }
 
-// A deletion is recorded before the objects are removed.
 runtime::Task<Result<bool>> RemoteContext::is_object_lost(const SegmentRef& ref, std::string_view suffix) {
   const auto read = co_await resources.store->get(stem(ref) + std::string(suffix), {0, 1});
   if (!read && objects::is_transient(read.error())) co_return fail(Errc::kStorage, read.error().message);
   if (read || read.error().code != Errc::kNotFound) co_return false;
+  co_return co_await is_still_finished(ref);
+}
+
+runtime::Task<Result<bool>> RemoteContext::is_still_finished(const SegmentRef& ref) {
   DOHLE_CO_TRY(co_await metadata.sync(metadata.source_of(ref.partition)));
   const tiering::RemoteSegment* const segment = metadata.find(ref.partition).find(ref.segment.id);
   co_return segment != nullptr && segment->state == tiering::SegmentState::kCopyFinished;

@@ -91,6 +91,8 @@ class RemoteContext {
   // Whether the store says that this object of a finished segment does not exist, although nobody has deleted the
   // segment. Fails if the store or the metadata topic is unavailable.
   [[nodiscard]] runtime::Task<Result<bool>> is_object_lost(const SegmentRef& ref, std::string_view suffix);
+  // After a sync. A deletion is recorded before the objects are removed.
+  [[nodiscard]] runtime::Task<Result<bool>> is_still_finished(const SegmentRef& ref);
 
   [[nodiscard]] tiering::ObjectNames names(const TopicIdPartition& partition, std::string_view topic) const;
   [[nodiscard]] std::string stem(const SegmentRef& ref) const;

@@ -1,8 +1,11 @@
 // ShardTiering: compares the segment metadata with what the store has.
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -45,57 +48,119 @@ bool lacks_metadata(const tiering::RemotePartition& partition, const tiering::Ob
   });
 }
 
-// Adds the segments that hold the first and the last offset that is no longer on disk. False if there are none.
-bool add_remote_only_segments(const RemoteContext& context, replication::Partition& partition,
-                              std::vector<SegmentRef>& out) {
-  const storage::Log& log = partition.log();
-  if (log.log_start() >= log.local_log_start()) return false;
-  const std::size_t before = out.size();
-  for (const Offset offset : {log.local_log_start().prev(), log.log_start()}) {
-    for (const tiering::RemoteSegment& segment : context.metadata.find(partition.id()).segments_around(offset)) {
-      if (segment.state != tiering::SegmentState::kCopyFinished || segment.end <= offset) continue;
-      out.push_back({partition.id(), partition.topic(), segment});
-    }
-  }
-  return out.size() > before;
+// The result of looking for finished segments in the store. Neither member is set if there are none to look for.
+struct StoreEvidence {
+  bool is_found = false;
+  std::string missing = {};  // the store's error for the first of them
+};
+
+enum class LedBy : std::uint8_t { kOtherBrokers, kAnyBroker };
+
+// The newest and the oldest finished segment.
+std::vector<SegmentRef> outer_segments(const TopicIdPartition& id, const tiering::RemotePartition& remote) {
+  const auto is_finished = [](const tiering::RemoteSegment& each) {
+    return each.state == tiering::SegmentState::kCopyFinished;
+  };
+  const auto& segments = remote.segments();
+  const auto oldest = std::ranges::find_if(segments, is_finished);
+  if (oldest == segments.end()) return {};
+  const auto newest = std::find_if(segments.rbegin(), segments.rend(), is_finished);
+  std::vector<SegmentRef> out{{id, remote.topic(), *newest}};
+  if (oldest->id != newest->id) out.push_back({id, remote.topic(), *oldest});
+  return out;
 }
 
-// Segments of which the right store has at least one. Empty if all records are on disk, and can be uploaded again.
-std::vector<SegmentRef> expected_segments(const RemoteContext& context, replication::Partition& partition) {
-  constexpr int kMaxOtherPartitions = 3;
-  std::vector<SegmentRef> out;
-  const auto& own = context.metadata.find(partition.id()).segments();
-  const auto newest = std::find_if(own.rbegin(), own.rend(), [](const tiering::RemoteSegment& each) {
-    return each.state == tiering::SegmentState::kCopyFinished;
-  });
-  if (newest != own.rend()) out.push_back({partition.id(), partition.topic(), *newest});
-  if (add_remote_only_segments(context, partition, out)) return out;
-  int others = 0;
-  for (const auto& [id, other] : context.here.replicas()) {
-    if (!other->has_failed() && add_remote_only_segments(context, *other, out)) ++others;
-    if (others == kMaxOtherPartitions) break;
+// Any one object suffices, even an empty one: a store that has lost some objects is still the right one.
+Task<Result<StoreEvidence>> find_any_object(RemoteContext* context, std::vector<SegmentRef> segments) {
+  StoreEvidence out;
+  for (const SegmentRef& ref : segments) {
+    std::string missing;
+    for (const std::string_view suffix : tiering::kObjectSuffixes) {
+      const auto read = co_await context->resources.store->get(context->stem(ref) + std::string(suffix), {0, 1});
+      if (read || read.error().code == Errc::kOffsetOutOfRange) co_return StoreEvidence{.is_found = true};
+      // Without s3:ListBucket, S3 denies access to a missing object.
+      if (read.error().code != Errc::kNotFound && read.error().code != Errc::kPermissionDenied) {
+        co_return fail(Errc::kStorage, read.error().message);
+      }
+      if (missing.empty()) missing = read.error().message;
+    }
+    if (!out.missing.empty()) continue;
+    DOHLE_CO_ASSIGN(const bool is_expected, co_await context->is_still_finished(ref));
+    if (is_expected) out.missing = std::move(missing);
   }
-  if (others == 0) out.clear();
-  return out;
+  co_return out;
+}
+
+// Looks for the segments of a few partitions whose metadata this shard holds, with different leaders if possible.
+Task<Result<StoreEvidence>> find_on_shard(RemoteContext* context, LedBy led_by, bool syncs) {
+  constexpr int kMaxPartitions = 4;
+  constexpr int kMaxPerLeader = 2;
+  if (context->stop.stopped()) co_return fail(Errc::kNotLeader, "the broker is stopping");
+  const auto pass = context->gate.enter();
+  std::vector<SegmentRef> sample;
+  std::map<std::int32_t, int> by_leader;
+  int partitions = 0;
+  for (std::int32_t source = 0; source < context->metadata.partition_count() && partitions < kMaxPartitions; ++source) {
+    if (syncs) static_cast<void>(co_await context->metadata.sync(source));  // after a failure, what is known must do
+    for (const auto& [id, remote] : context->metadata.cache(source).partitions) {
+      const auto* const topic = context->here.image()->topics().find(id.topic);
+      const auto* const state = topic == nullptr ? nullptr : topic->find(id.partition);
+      if (state == nullptr || by_leader[state->leader] == kMaxPerLeader) continue;
+      if (led_by == LedBy::kOtherBrokers && state->leader == context->here.broker().id().value()) continue;
+      const std::vector<SegmentRef> segments = outer_segments(id, remote);
+      if (segments.empty()) continue;
+      sample.insert(sample.end(), segments.begin(), segments.end());
+      ++by_leader[state->leader];
+      if (++partitions == kMaxPartitions) break;
+    }
+  }
+  co_return co_await find_any_object(context, std::move(sample));
+}
+
+Task<Result<StoreEvidence>> find_in_cluster(RemoteContext* context, LedBy led_by, bool syncs) {
+  const std::size_t count = context->tiered.shards.size();
+  StoreEvidence out;
+  for (std::size_t step = 0; step < count; ++step) {
+    const std::size_t index = (context->here.index() + step) % count;
+    auto find = [other = context->tiered.shards[index].context, led_by, syncs] {
+      return find_on_shard(other, led_by, syncs);
+    };
+    DOHLE_CO_ASSIGN(StoreEvidence found, co_await runtime::submit_to(context->here.broker().at(index).shard(), find));
+    if (found.is_found) co_return found;
+    if (out.missing.empty()) out = std::move(found);
+  }
+  co_return out;
+}
+
+// Whether the store has one of the segments; false if there are none. Fails if it has none of them.
+Result<bool> require_segments(RemoteContext& context, const Result<StoreEvidence>& evidence, std::string_view owner) {
+  if (!evidence) return fail(evidence.error());
+  if (evidence->missing.empty()) return evidence->is_found;
+  return fail(Errc::kInvalidConfig,
+              fmt::format("broker {} may have the wrong store, because it finds no segment of {}: {}",
+                          context.here.broker().id().value(), owner, evidence->missing));
+}
+
+Task<Result<bool>> check_store_is_shared(RemoteContext* context, bool syncs) {
+  const auto evidence = co_await find_in_cluster(context, LedBy::kOtherBrokers, syncs);
+  co_return require_segments(*context, evidence, "the other brokers");
 }
 
 }  // namespace
 
 // Before an upload. With another bucket or an empty mount point the upload and its verification would succeed, and
-// the records would be deleted from the disk although no other broker can read them.
+// the records would be deleted from the disk although no other broker can read them. So the store must have segments
+// that the metadata lists as finished, whether or not their records are still on disk.
 Task<Result<>> ShardTiering::check_store(PartitionRef partition) {
-  const std::vector<SegmentRef> expected = expected_segments(context_, *partition);
-  if (expected.empty()) co_return Result<>{};
-  for (const SegmentRef& ref : expected) {
-    for (const std::string_view suffix : tiering::kObjectSuffixes) {
-      DOHLE_CO_ASSIGN(const bool is_lost, co_await context_.is_object_lost(ref, suffix));
-      if (!is_lost) co_return Result<>{};
-    }
-  }
-  co_return fail(Errc::kInvalidConfig,
-                 fmt::format("broker {} may have the wrong store: {} lacks the earlier segments, such as {}{}",
-                             context_.here.broker().id().value(), context_.resources.store->location(),
-                             context_.stem(expected.back()), tiering::kLogObject));
+  const TopicIdPartition id = partition->id();
+  const auto own = co_await find_any_object(&context_, outer_segments(id, context_.metadata.find(id)));
+  DOHLE_CO_ASSIGN(const bool has_own, require_segments(context_, own, "this partition"));
+  // The first upload decides where the partition's segments are, so it needs current metadata.
+  DOHLE_CO_ASSIGN(const bool is_shared, co_await check_store_is_shared(&context_, !has_own));
+  if (has_own || is_shared) co_return Result<>{};
+  const auto others = co_await find_in_cluster(&context_, LedBy::kAnyBroker, false);
+  DOHLE_CO_TRY(require_segments(context_, others, "the other partitions"));
+  co_return Result<>{};
 }
 
 // From the start until the store works, whether or not a topic is tiered.
@@ -155,6 +220,7 @@ Task<Result<>> ShardTiering::check_objects(PartitionRef partition, Offset end) {
   ObjectChecks& checks = context_.object_checks[partition->id()];
   std::set<Uuid> tried;
   Result<> outcome;
+  bool has_checked_store = false;
   DOHLE_CO_TRY(context_.check_open(*partition));
   for (Offset next = partition->log().local_log_start();;) {
     next = context_.present_segments(*partition).covered_end(next, tiering::Match::kWhole);
@@ -165,6 +231,10 @@ Task<Result<>> ShardTiering::check_objects(PartitionRef partition, Offset end) {
     const SegmentRef ref{partition->id(), partition->topic(), *range->segment};
     tried.insert(ref.segment.id);
     outcome = co_await reader_.downloads().check_objects(ref);
+    // The first uploads of a cluster may have gone to different stores at the same time.
+    if (outcome && !std::exchange(has_checked_store, true)) {
+      DOHLE_CO_TRY(co_await check_store_is_shared(&context_, false));
+    }
     DOHLE_CO_TRY(context_.check_open(*partition));
     if (ref.segment.end <= partition->log().log_start()) {
       outcome = {};  // retention may have removed the objects meanwhile

@@ -41,6 +41,18 @@ class TieredClusterTest : public testing::Test {
       ASSERT_EQ(world_.produce(broker, "t", written_.back()).error, ErrorCode::kNone);
     }
   }
+  // Closes one segment of a new tiered topic on `broker`, on the same shard as "t" of broker 1, or on the other.
+  void fill_other_topic(std::int32_t broker, bool is_on_same_shard) {
+    const auto shard_of = [&](std::int32_t on, const std::string& name) {
+      return replication::LocalBroker::shard_of(world_.replica(on, name).id(), 2);
+    };
+    std::string topic;
+    do {
+      topic = "u" + std::to_string(++serial_);
+      world_.create_topic(topic, {broker}, {{"remote.storage.enable", "true"}, {"internal.segment.bytes", "1024"}});
+    } while ((shard_of(broker, topic) == shard_of(1, "t")) != is_on_same_shard);
+    for (int i = 0; i < 6; ++i) ASSERT_EQ(world_.produce(broker, topic, written_.back()).error, ErrorCode::kNone);
+  }
   void settle() { world_.advance(kRound); }
   storage::Log& log(std::int32_t broker) { return world_.replica(broker, "t").log(); }
   std::int64_t local_start(std::int32_t broker) { return log(broker).local_log_start().value(); }
@@ -470,17 +482,89 @@ TEST_F(TieredClusterTest, ObjectsLostAfterTheUploadAreUploadedAgain) {
   EXPECT_EQ(objects(), 0U);
 }
 
-TEST_F(TieredClusterTest, LeaderWithTheWrongStoreLeavesTheSegmentsOfTheRightOneReadable) {
+TEST_F(TieredClusterTest, LeaderWithAllRecordsOnDiskUploadsNothingToTheWrongStore) {
   create({1}, {{"local.retention.bytes", "-2"}});
   write(1, 10);
   settle();
   auto right_store = std::exchange(world_.bucket().objects, {});
   world_.configure_topic("t", {{"local.retention.bytes", "1"}});
-  world_.run_until([&] { return local_start(1) == 8; });
+  write(1, 8);
   settle();
+  EXPECT_EQ(objects(), 0U);
+  EXPECT_EQ(local_start(1), 0);
+  EXPECT_TRUE(status(1).upload_problem.starts_with("broker 1 may have the wrong store"));
   world_.bucket().objects = std::move(right_store);
+  settle();
+  EXPECT_EQ(local_start(1), 16);
+  EXPECT_EQ(world_.read(1, "t"), written_);
+}
+
+// S3 without s3:ListBucket.
+TEST_F(TieredClusterTest, DeniedReadOfAMissingObjectDoesNotConfirmTheStore) {
+  create({1});
+  write(1, 6);
+  settle();
+  world_.bucket().objects.clear();
+  world_.bucket().faults = [this](objects::Operation operation, std::string_view key) {
+    const bool is_denied = operation == objects::Operation::kGet && !world_.bucket().objects.contains(key);
+    return objects::Fault{is_denied ? objects::Fault::Kind::kReject : objects::Fault::Kind::kNone,
+                          Errc::kPermissionDenied};
+  };
+  write(1, 4);
+  settle();
+  EXPECT_EQ(objects(), 0U);
+}
+
+TEST_F(TieredClusterTest, EmptyObjectWithTheReportedNameConfirmsAStoreThatHasLostEverything) {
+  create({1}, {{"local.retention.bytes", "-2"}});
+  write(1, 10);
+  settle();
+  auto lost = std::exchange(world_.bucket().objects, {});
+  world_.configure_topic("t", {{"local.retention.bytes", "1"}});
+  settle();
+  const std::string problem = status(1).upload_problem;
+  for (const auto& [key, object] : lost) {
+    if (problem.contains(key)) world_.bucket().objects[key] = {};
+  }
+  ASSERT_EQ(objects(), 1U);
+  world_.run_until([&] { return local_start(1) == 8; });
+  EXPECT_EQ(world_.read(1, "t"), written_);
+  // If the operator was mistaken, the segments of the right store are still known.
+  world_.bucket().objects = std::move(lost);
   world_.advance(std::chrono::seconds(45));  // two sweeps
   EXPECT_EQ(world_.read(1, "t"), written_);
+}
+
+TEST_F(TieredClusterTest, FirstUploadsOfABrokerNeedTheStoreOfTheOtherBrokers) {
+  create({1}, {{"local.retention.bytes", "-2"}});
+  write(1, 6);
+  settle();
+  auto right_store = std::exchange(world_.bucket().objects, {});
+  for (const bool is_on_same_shard : {true, false}) fill_other_topic(2, is_on_same_shard);
+  settle();
+  EXPECT_EQ(objects(), 0U);
+  world_.bucket().objects = std::move(right_store);
+  settle();
+  EXPECT_EQ(objects(), 9U);
+}
+
+TEST_F(TieredClusterTest, LeaderWhoseStoreHasOnlyItsOwnSegmentsKeepsThemOnDisk) {
+  create({1}, {{"local.retention.bytes", "-2"}});
+  write(1, 6);
+  fill_other_topic(2, false);
+  settle();
+  // As if both had uploaded their first segment at the same time, to different stores.
+  const auto both = world_.bucket().objects;
+  ASSERT_EQ(std::erase_if(world_.bucket().objects, [](const auto& each) { return each.first.starts_with('u'); }), 3U);
+  world_.configure_topic("t", {{"local.retention.bytes", "1"}});
+  write(1, 4);
+  settle();
+  EXPECT_EQ(objects(), 3U);
+  EXPECT_EQ(local_start(1), 0);
+  EXPECT_TRUE(status(1).delete_problem.contains("may have the wrong store"));
+  world_.bucket().objects = both;
+  settle();
+  EXPECT_EQ(local_start(1), 8);
 }
 
 TEST_F(TieredClusterTest, LeaderUploadsNothingToAStoreThatLacksTheEarlierSegments) {
@@ -504,15 +588,7 @@ TEST_F(TieredClusterTest, NewPartitionsUploadNothingToAStoreThatLacksTheSegments
   write(1, 6);
   settle();
   world_.bucket().objects.clear();
-  const auto shard_of = [&](const std::string& name) {
-    return replication::LocalBroker::shard_of(world_.replica(1, name).id(), 2);
-  };
-  std::string topic;
-  do {
-    topic += "u";
-    world_.create_topic(topic, {1}, {{"remote.storage.enable", "true"}, {"internal.segment.bytes", "1024"}});
-  } while (shard_of(topic) != shard_of("t"));
-  for (int i = 0; i < 6; ++i) ASSERT_EQ(world_.produce(1, topic, written_.back()).error, ErrorCode::kNone);
+  fill_other_topic(1, false);
   settle();
   EXPECT_EQ(objects(), 0U);
   delete_records_before(1, 4);  // gives up the lost records
@@ -570,7 +646,7 @@ TEST_F(TieredClusterTest, SegmentThatWasDueEarlierIsCheckedAgain) {
   settle();
   world_.bucket().faults = {};
   ASSERT_EQ(local_start(1), 0);
-  world_.bucket().objects.clear();
+  std::erase_if(world_.bucket().objects, [](const auto& each) { return each.first.ends_with(".log"); });
   world_.configure_topic("t", {{"local.retention.bytes", "1"}});
   world_.run_until([&] { return local_start(1) == 4; });
   EXPECT_EQ(world_.read(1, "t"), written_);

@@ -21,6 +21,8 @@ inline constexpr std::size_t kMaxUploads = 2;
 inline constexpr std::size_t kMaxDownloads = 6;
 inline constexpr std::size_t kMaxDeletions = 2;
 
+class RemoteContext;
+
 struct TieredStorage {
   using StoreFactory = std::function<std::unique_ptr<objects::ObjectStore>(runtime::Shard&)>;
 
@@ -36,6 +38,7 @@ struct TieredStorage {
     std::unique_ptr<runtime::IoThread> decoder;
     std::unique_ptr<runtime::IoThread> directory;  // for a store in a directory
     std::unique_ptr<objects::ObjectStore> store;
+    RemoteContext* context = nullptr;  // set before any shard starts; used only on its own shard
   };
 
   config::RemoteStorageConfig config;
