@@ -17,6 +17,8 @@ namespace dohle::http {
 namespace {
 
 constexpr std::size_t kMaxResponseHeadBytes = std::size_t{256} << 10U;
+constexpr std::size_t kMaxReservedBodyBytes = std::size_t{16} << 20U;
+constexpr long kReceiveBufferBytes = 128L << 10U;  // libcurl's default costs a system call for each 16 KiB
 
 // At least 1, because libcurl takes 0 as no limit.
 template <typename Unit>
@@ -61,6 +63,7 @@ void Transfer::set_blob(CURLoption option, const std::string& text) {
 void Transfer::set_connection_options() {
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_TCP_KEEPALIVE, 1L);
+  set(CURLOPT_BUFFERSIZE, kReceiveBufferBytes);
   set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   set(CURLOPT_CONNECTTIMEOUT_MS, curl_time<std::chrono::milliseconds>(options_.connect_timeout));
   set(CURLOPT_MAXAGE_CONN, curl_time<std::chrono::seconds>(options_.max_idle_time));
@@ -275,6 +278,13 @@ std::size_t Transfer::on_body(char* data, std::size_t size, std::size_t count, v
   auto& transfer = *static_cast<Transfer*>(self);
   std::string& body = transfer.response_.body;
   if (size * count > transfer.request_.max_response_bytes - body.size()) return 0;
+  if (body.empty()) {
+    // Growing by doubling would copy a large body repeatedly. The length is only the server's claim.
+    curl_off_t length = 0;
+    transfer.curl_.easy_getinfo(transfer.easy_, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    const auto claimed = static_cast<std::size_t>(std::max<curl_off_t>(length, 0));
+    body.reserve(std::min({claimed, transfer.request_.max_response_bytes, kMaxReservedBodyBytes}));
+  }
   body.append(data, size * count);
   return size * count;
 }

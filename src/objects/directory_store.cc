@@ -1,12 +1,16 @@
 #include <objects/directory_store.h>
 
+#include <algorithm>
 #include <atomic>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include <base/crc32c.h>
 #include <fmt/format.h>
+#include <runtime/live/direct_io.h>
 #include <runtime/sync.h>
 
 #include "object_directory.h"
@@ -24,21 +28,52 @@ struct SharedDirectory {
   std::size_t overdue_calls = 0;  // used on the shard only
 };
 
+// The thread's copy of the bytes of a write, aligned for direct I/O.
+class WriteBuffer {
+ public:
+  // In steps, so that the shard serves requests meanwhile.
+  Task<void> assign(std::string_view source, std::uint64_t file_offset) {
+    constexpr std::size_t kBlock = runtime::kDirectIoBlockBytes;
+    constexpr std::size_t kStepBytes = std::size_t{256} << 10U;
+    if (memory_.size() < source.size() + kBlock) {
+      // With room for a slightly larger part. Untouched pages cost nothing.
+      const std::size_t size = source.size() + (source.size() / 4) + kBlock;
+      memory_.clear();
+      memory_.resize_and_overwrite(size, [size](char* /*data*/, std::size_t /*capacity*/) { return size; });
+    }
+    char* const start = memory_.data() + ((file_offset - reinterpret_cast<std::uintptr_t>(memory_.data())) % kBlock);
+    for (std::size_t at = 0; at < source.size(); at += kStepBytes) {
+      if (at > 0) co_await runtime::yield();
+      source.copy(start + at, kStepBytes, at);
+    }
+    bytes_ = as_bytes(std::string_view(start, source.size()));
+  }
+  [[nodiscard]] Bytes bytes() const { return bytes_; }
+
+ private:
+  std::string memory_;
+  Bytes bytes_;
+};
+
 class DirectoryStore final : public ObjectStore {
  public:
   DirectoryStore(DirectoryOptions options, runtime::FileSystem& files, runtime::IoThread& thread, std::uint64_t id)
       : options_(std::move(options)), shared_(new SharedDirectory{{options_.root, files}}), thread_(thread), id_(id) {}
 
   Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition) override {
-    return call<WriteReceipt>(bytes.size(), [upload = next_upload(), key = std::move(key), copy = std::string(bytes),
-                                             condition = std::move(condition)](ObjectDirectory& directory) {
+    const auto copy = std::make_shared<WriteBuffer>();
+    co_await copy->assign(bytes, 0);
+    auto work = [upload = next_upload(), key = std::move(key), copy,
+                 condition = std::move(condition)](ObjectDirectory& directory) {
+      const Bytes content = copy->bytes();
       Result<> written = directory.begin(key, upload);
-      if (written) written = directory.write(upload, 0, copy);
-      auto receipt = written ? directory.publish(upload, key, {copy.size(), crc32c(as_bytes(copy))}, condition)
+      if (written) written = directory.write(upload, 0, content);
+      auto receipt = written ? directory.publish(upload, key, {content.size(), crc32c(content)}, condition)
                              : fail(written.error());
       if (!receipt) directory.discard(upload);
       return receipt;
-    });
+    };
+    co_return co_await call<WriteReceipt>(bytes.size(), std::move(work));
   }
 
   Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override;
@@ -112,11 +147,11 @@ class DirectoryUpload final : public Upload {
 
   Task<Result<>> append(std::string_view part) override {
     DOHLE_CO_TRY(parts_.check_next());
-    auto copy = spare_ ? std::exchange(spare_, nullptr) : std::make_shared<std::string>();
-    copy->assign(part);
+    auto copy = spare_ ? std::exchange(spare_, nullptr) : std::make_shared<WriteBuffer>();
+    co_await copy->assign(part, parts_.receipt().size);
     auto work = [name = name_, before = parts_.receipt(), copy](ObjectDirectory& directory) -> Result<std::uint32_t> {
-      DOHLE_TRY(directory.write(name, before.size, *copy));
-      return crc32c(as_bytes(*copy), before.crc32c);
+      DOHLE_TRY(directory.write(name, before.size, copy->bytes()));
+      return crc32c(copy->bytes(), before.crc32c);
     };
     DOHLE_CO_ASSIGN(const std::uint32_t crc, co_await store_.call<std::uint32_t>(part.size(), std::move(work)));
     spare_ = std::move(copy);  // not after a failure, when the thread may still read it
@@ -144,7 +179,7 @@ class DirectoryUpload final : public Upload {
   std::string key_;
   std::string name_;
   PartLedger parts_;
-  std::shared_ptr<std::string> spare_;  // the memory of the last part
+  std::shared_ptr<WriteBuffer> spare_;  // the memory of the last part
 };
 
 Task<Result<std::unique_ptr<Upload>>> DirectoryStore::begin_upload(std::string key) {

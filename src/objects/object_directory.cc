@@ -7,6 +7,7 @@
 
 #include <base/crc32c.h>
 #include <fmt/format.h>
+#include <runtime/live/direct_io.h>
 
 #include "store_rules.h"
 
@@ -23,25 +24,15 @@ Result<> check_file_key(std::string_view key) {
   return {};
 }
 
-// Of the first `length` bytes.
-Result<std::uint32_t> file_crc32c(const runtime::File& file, std::uint64_t length) {
-  std::vector<std::uint8_t> buffer(std::min<std::uint64_t>(length, std::uint64_t{256} << 10U));
-  std::uint32_t crc = 0;
-  for (std::uint64_t at = 0; at < length; at += buffer.size()) {
-    const MutableBytes piece = MutableBytes(buffer).first(std::min<std::uint64_t>(buffer.size(), length - at));
-    DOHLE_ASSIGN(const std::size_t got, file.read_at(at, piece));
-    crc = crc32c(piece.first(got), crc);
-  }
-  return crc;
-}
-
 Result<ObjectInfo> describe_file(runtime::FileSystem& files, const std::string& path) {
   constexpr std::uint64_t kTaggedBytes = std::uint64_t{64} << 10U;
   ObjectInfo out;
   DOHLE_ASSIGN(const runtime::FileRef file, files.open(path, runtime::OpenMode::kRead));
   DOHLE_ASSIGN(out.size, file->size());
   DOHLE_ASSIGN(out.modified_ms, files.modified_ms(path));
-  DOHLE_ASSIGN(const std::uint32_t crc, file_crc32c(*file, std::min(out.size, kTaggedBytes)));
+  std::vector<std::uint8_t> start(std::min(out.size, kTaggedBytes));
+  DOHLE_ASSIGN(const std::size_t got, file->read_at(0, start));
+  const std::uint32_t crc = crc32c(Bytes(start).first(got));
   out.etag = fmt::format("{:x}.{:x}.{:08x}", out.size, out.modified_ms, crc);
   return out;
 }
@@ -88,20 +79,18 @@ void ObjectDirectory::remove_stale_uploads(const std::string& newest) {
   }
 }
 
-Result<> ObjectDirectory::write(const std::string& upload, std::uint64_t offset, std::string_view bytes) {
+Result<> ObjectDirectory::write(const std::string& upload, std::uint64_t offset, Bytes bytes) {
   const auto file = files_.open(upload_path(upload), runtime::OpenMode::kReadWrite);
   if (!file) return fail(file.error().code == Errc::kNotFound ? Errc::kIo : file.error().code, file.error().message);
   DOHLE_TRY((*file)->truncate(offset));  // an earlier attempt may have written more
-  DOHLE_TRY((*file)->write_at(offset, as_bytes(bytes)));
+  DOHLE_TRY(runtime::write_directly(**file, offset, bytes));
   return (*file)->sync();
 }
 
-Result<> ObjectDirectory::verify(const std::string& upload, const WriteReceipt& expected) {
-  const auto file = files_.open(upload_path(upload), runtime::OpenMode::kRead);
-  if (!file) return fail(Errc::kIo, file.error().message);
-  DOHLE_ASSIGN(const std::uint64_t size, (*file)->size());
-  DOHLE_ASSIGN(const std::uint32_t crc, file_crc32c(**file, size));
-  if (size == expected.size && crc == expected.crc32c) return {};
+Result<> ObjectDirectory::check_size(const std::string& upload, std::uint64_t expected) {
+  const auto size = files_.file_size(upload_path(upload));
+  if (!size) return fail(Errc::kIo, size.error().message);
+  if (*size == expected) return {};
   return fail(Errc::kCorrupt, fmt::format("{} does not hold the bytes that were written", upload_path(upload)));
 }
 
@@ -118,7 +107,7 @@ Result<> ObjectDirectory::sync_parents(std::string_view key) {
 Result<WriteReceipt> ObjectDirectory::publish(const std::string& upload, const std::string& key, WriteReceipt expected,
                                               const WriteCondition& condition) {
   DOHLE_TRY(check_root());
-  DOHLE_TRY(verify(upload, expected));
+  DOHLE_TRY(check_size(upload, expected.size));
   if (condition.kind != WriteCondition::Kind::kNone) {
     const auto current = head(key);
     if (!current && current.error().code != Errc::kNotFound) return fail(current.error());
@@ -143,10 +132,16 @@ Result<std::string> ObjectDirectory::read(const std::string& key, ByteRange rang
   if (!file) return explain(key, file.error());
   DOHLE_ASSIGN(const std::uint64_t size, (*file)->size());
   if (range.offset >= size) return range_beyond_end("file://" + path_of(key), range);
-  std::string out(std::min(range.length, size - range.offset), '\0');
-  const auto got = (*file)->read_at(range.offset, {reinterpret_cast<std::uint8_t*>(out.data()), out.size()});
+  const std::size_t length = std::min(range.length, size - range.offset);
+  // The allocator aligns large strings to pages, so a range that starts at a block bypasses the page cache.
+  std::string out;
+  Result<std::size_t> got;
+  out.resize_and_overwrite(length, [&](char* data, std::size_t /*capacity*/) {
+    got = runtime::read_directly(**file, range.offset, {reinterpret_cast<std::uint8_t*>(data), length});
+    return got.value_or(0);
+  });
   if (!got) return explain(key, got.error());
-  if (*got != out.size()) return fail(Errc::kIo, fmt::format("{} was truncated while it was read", path_of(key)));
+  if (*got != length) return fail(Errc::kIo, fmt::format("{} was truncated while it was read", path_of(key)));
   return out;
 }
 

@@ -16,8 +16,8 @@ class ObjectDirectory {
 
   // `upload` is the name of a file in the folder `.uploads`.
   [[nodiscard]] Result<> begin(const std::string& key, const std::string& upload);
-  [[nodiscard]] Result<> write(const std::string& upload, std::uint64_t offset, std::string_view bytes);
-  // Verifies the upload against the size and checksum in `expected`, and makes it the object.
+  [[nodiscard]] Result<> write(const std::string& upload, std::uint64_t offset, Bytes bytes);
+  // Checks that the upload has the size in `expected`, and makes it the object.
   [[nodiscard]] Result<WriteReceipt> publish(const std::string& upload, const std::string& key, WriteReceipt expected,
                                              const WriteCondition& condition);
   void discard(const std::string& upload);
@@ -33,7 +33,7 @@ class ObjectDirectory {
   [[nodiscard]] Result<> check_root();
   // Tells a missing object from a missing root.
   [[nodiscard]] std::unexpected<Error> explain(const std::string& key, Error error);
-  [[nodiscard]] Result<> verify(const std::string& upload, const WriteReceipt& expected);
+  [[nodiscard]] Result<> check_size(const std::string& upload, std::uint64_t expected);
   [[nodiscard]] Result<> sync_parents(std::string_view key);
   void remove_stale_uploads(const std::string& newest);
   // `folder` is empty, or ends with '/'. Stops after `max` objects.

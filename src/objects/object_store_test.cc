@@ -1,7 +1,9 @@
 #include <chrono>
+#include <string>
 
 #include <objects/directory_store.h>
 #include <objects/memory_store.h>
+#include <runtime/live/system.h>
 #include <runtime/memory/memory_shards.h>
 
 #include "store_contract_test.h"
@@ -37,6 +39,26 @@ TEST_F(LocalStoreTest, DirectoryKeepsTheContract) {
   make_root();
   run(check_contract(*directory_store()));
   EXPECT_TRUE(shards_.files().list("/store/.uploads").value().empty());
+}
+
+// Direct I/O applies only to the whole blocks of a part or a range.
+TEST_F(LocalStoreTest, RealDirectoryKeepsPartsAndRangesOfAnyAlignment) {
+  const auto files = runtime::make_system_files();
+  const std::string root = testing::TempDir() + "/objects_" + runtime::make_system_random()->uuid().to_string();
+  ASSERT_TRUE(files->create_directories(root));
+  const auto store = make_directory_store({.root = root}, *files, *thread_, shards_.random());
+  std::string content((2 * kMinPartBytes) + 20'000, '\0');
+  for (std::size_t i = 0; i < content.size(); ++i) content[i] = static_cast<char>(i % 251);
+  const std::string_view all = content;
+  const auto upload = run(store->begin_upload("a")).value();
+  EXPECT_TRUE(run(upload->append(all.substr(0, kMinPartBytes + 1))));
+  EXPECT_TRUE(run(upload->append(all.substr(kMinPartBytes + 1, kMinPartBytes + 4095))));
+  EXPECT_TRUE(run(upload->append(all.substr((2 * kMinPartBytes) + 4096))));
+  EXPECT_EQ(run(upload->complete({})).value().crc32c, crc32c(as_bytes(all)));
+  for (const ByteRange range : {ByteRange{0, all.size() + 1}, {4096, 1U << 20U}, {1, 1U << 20U}, {4095, 2}}) {
+    EXPECT_TRUE(run(store->get("a", range)).value() == all.substr(range.offset, range.length)) << range.offset;
+  }
+  EXPECT_TRUE(files->remove_all(root));
 }
 
 TEST_F(LocalStoreTest, MissingDirectoryIsNotAMissingObject) {

@@ -54,14 +54,8 @@ Result<RemoteReader::Located> RemoteReader::locate(Attempt& attempt, Offset offs
 Task<Result<Slice>> RemoteReader::next_batches(const Located& at, SegmentDownloads::Indexes indexes,
                                                tiering::BatchWalker& walker, std::uint64_t bytes, bool reads_ahead) {
   while (!walker.is_done()) {
-    DOHLE_CO_ASSIGN(const Slice window, co_await downloads_.read(at.ref, indexes, walker.wanted(bytes),
-                                                                 walker.wanted(0).size, reads_ahead));
-    const auto batches = walker.advance(window.bytes());
-    if (!batches) {
-      co_return fail(Errc::kCorrupt,
-                     fmt::format("{}{}: {}", context_.stem(at.ref), tiering::kLogObject, batches.error().message));
-    }
-    if (!batches->empty()) co_return window.sub(*batches);
+    DOHLE_CO_ASSIGN(Slice batches, co_await downloads_.read(at.ref, indexes, walker, bytes, reads_ahead));
+    if (!batches.empty()) co_return batches;
   }
   co_return Slice();
 }

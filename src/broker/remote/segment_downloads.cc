@@ -114,8 +114,9 @@ std::size_t SegmentDownloads::window_chunks(std::uint32_t chunk_size) const {
   return std::max<std::size_t>((capacity + 1) / std::max<std::size_t>(recent_reads_.size(), 1), 1) - 1;
 }
 
-Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexes, tiering::Extent extent,
-                                           std::uint64_t min_bytes, bool reads_ahead) {
+Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexes, tiering::BatchWalker& walker,
+                                           std::uint64_t bytes, bool reads_ahead) {
+  const tiering::Extent extent = walker.wanted(bytes);
   const tiering::ChunkIndex& layout = indexes->chunks;
   const std::string key = context_.stem(ref) + std::string(tiering::kLogObject);
   const std::size_t first = extent.position / layout.chunk_size;
@@ -141,16 +142,24 @@ Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexe
   const auto failed = std::ranges::find_if(chunks, [](const Result<Chunk>& each) { return !each; });
   if (failed == chunks.begin()) co_return fail(failed->error());
   const std::size_t loaded_end = first + static_cast<std::size_t>(failed - chunks.begin());
-  auto [slice, rest] = Slice::allocate(std::min(extent.end(), layout.original(loaded_end - 1).end()) - extent.position);
-  for (std::size_t number = first; number < loaded_end; ++number) {
-    const Bytes whole = as_bytes(**chunks[number - first]);
-    const Bytes piece = whole.subspan(number == first ? extent.position % layout.chunk_size : 0);
-    const std::size_t size = std::min(piece.size(), rest.size());
-    std::copy_n(piece.begin(), size, rest.begin());
-    rest = rest.subspan(size);
-  }
-  if (failed != chunks.end() && slice.size() < min_bytes) co_return fail(failed->error());
-  co_return std::move(slice);
+  const std::size_t size = std::min(extent.end(), layout.original(loaded_end - 1).end()) - extent.position;
+  if (failed != chunks.end() && size < walker.wanted(0).size) co_return fail(failed->error());
+  const std::pair<Slice, MutableBytes> window = Slice::allocate(size);
+  // Off the shard: for a MiB, the copy and the checksums take longer than several produce requests.
+  const auto copy_and_verify = [&] {
+    MutableBytes rest = window.second;
+    for (std::size_t number = first; number < loaded_end; ++number) {
+      const Bytes whole = as_bytes(**chunks[number - first]);
+      const Bytes piece = whole.subspan(number == first ? extent.position % layout.chunk_size : 0);
+      const std::size_t copied = std::min(piece.size(), rest.size());
+      std::copy_n(piece.begin(), copied, rest.begin());
+      rest = rest.subspan(copied);
+    }
+    return walker.advance(window.second);
+  };
+  const Result<Bytes> batches = co_await runtime::run_on(*context_.resources.decoder, copy_and_verify);
+  if (!batches) co_return fail(Errc::kCorrupt, fmt::format("{}: {}", key, batches.error().message));
+  co_return window.first.sub(*batches);
 }
 
 }  // namespace dohle::broker

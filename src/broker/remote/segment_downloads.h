@@ -25,10 +25,10 @@ class SegmentDownloads {
 
   // `ref` outlives the calls.
   [[nodiscard]] runtime::Task<Result<Indexes>> indexes(const SegmentRef& ref);
-  // Part of the segment's log file: all of `extent`, or at least `min_bytes` before a chunk that cannot be read. With
-  // `reads_ahead`, the chunks after it are loaded in the background.
-  [[nodiscard]] runtime::Task<Result<Slice>> read(const SegmentRef& ref, Indexes indexes, tiering::Extent extent,
-                                                  std::uint64_t min_bytes, bool reads_ahead);
+  // Advances `walker` through about `bytes` of the segment, and returns the verified batches, possibly none. It stops
+  // before a chunk that cannot be read. With `reads_ahead`, the following chunks are loaded in the background.
+  [[nodiscard]] runtime::Task<Result<Slice>> read(const SegmentRef& ref, Indexes indexes, tiering::BatchWalker& walker,
+                                                  std::uint64_t bytes, bool reads_ahead);
 
   // Before a read with `reads_ahead`, so that readers that start together share the cache from their first chunk.
   void add_reader(const Uuid& segment);

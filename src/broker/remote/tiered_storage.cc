@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/log.h>
 #include <fmt/format.h>
+#include <runtime/live/allocator.h>
+#include <runtime/live/background_thread.h>
 
 namespace dohle::broker {
 namespace {
@@ -20,17 +23,23 @@ Result<> load_key_pairs(runtime::FileSystem& files, TieredStorage& tiered) {
   return {};
 }
 
+std::unique_ptr<runtime::IoThread> make_tiering_thread(runtime::Shards& shards, std::string name) {
+  auto thread = shards.make_io_thread(std::move(name));
+  runtime::run_in_background(*thread);
+  return thread;
+}
+
 Result<> open_configured_store(runtime::Shards& shards, std::size_t index, const config::RemoteStorageConfig& config,
                                TieredStorage::ShardResources& resources) {
   runtime::Shard& shard = shards.at(index);
   if (const auto* const directory = std::get_if<objects::DirectoryOptions>(&config.store)) {
-    resources.directory = shards.make_io_thread("tier-store");
+    resources.directory = make_tiering_thread(shards, "tier-store");
     resources.store =
         objects::make_directory_store(*directory, shard.files(), *resources.directory, shards.at(0).random());
     return {};
   }
   std::vector<std::unique_ptr<runtime::IoThread>> threads(kMaxUploads + kMaxDownloads + kMaxDeletions);
-  for (auto& thread : threads) thread = shards.make_io_thread("tier-store");
+  for (auto& thread : threads) thread = make_tiering_thread(shards, "tier-store");
   DOHLE_ASSIGN(resources.store, objects::make_s3_store(std::get<objects::S3Options>(config.store), std::move(threads),
                                                        shard.files(), shard.clock()));
   return {};
@@ -45,6 +54,8 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
   auto tiered = std::make_unique<TieredStorage>();
   tiered->config = std::move(*config);
   DOHLE_TRY(load_key_pairs(shards.at(0).files(), *tiered));
+  // Parts and chunks have several MiB. By default their memory would return to the system before the next one needs it.
+  runtime::retain_free_memory(std::chrono::seconds(1));
   const config::Values& values = server.values();
   auto cache_bytes = static_cast<std::uint64_t>(values.get_long("remote.log.reader.cache.bytes"));
   if (memory_bytes > 0 && !server.is_set("remote.log.reader.cache.bytes")) {
@@ -57,8 +68,8 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
       std::chrono::seconds(values.get_int("remote.log.manager.fetch.quota.window.size.seconds")));
   for (std::size_t index = 0; index < shards.size(); ++index) {
     ShardResources& resources = tiered->shards.emplace_back();
-    resources.encoder = shards.make_io_thread("tier-encode");
-    resources.decoder = shards.make_io_thread("tier-decode");
+    resources.encoder = make_tiering_thread(shards, "tier-encode");
+    resources.decoder = make_tiering_thread(shards, "tier-decode");
     if (make_store) {
       resources.store = make_store(shards.at(index));
     } else {

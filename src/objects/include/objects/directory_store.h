@@ -1,8 +1,8 @@
 // An object store in a directory: a key is a file's relative path.
 //
-// An object is written to the folder `.uploads`, synced, read back and renamed. A key may not have an empty, "." or
+// An object is written to the folder `.uploads`, synced and renamed. A key may not have an empty, "." or
 // ".." segment, or start with ".uploads/". Conditions are atomic only among the writes of one store. Empty folders are
-// not removed.
+// not removed. Large writes and aligned reads bypass the page cache where the file system allows it.
 #pragma once
 
 #include <memory>

@@ -56,7 +56,7 @@ struct WriteCondition {
 };
 
 // What the store has confirmed. S3 verifies each request's body against its digest, and a directory's file is synced
-// and read back.
+// and has the right size.
 struct WriteReceipt {
   std::uint64_t size = 0;
   std::uint32_t crc32c = 0;  // of the whole object
