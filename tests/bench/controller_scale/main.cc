@@ -94,11 +94,12 @@ class Scenarios {
   }
 
   void create_cluster(std::int32_t brokers, std::int32_t partitions) {
+    const std::int32_t topics = partitions / kPartitionsPerTopic;
     run(start_brokers(fleet_, brokers));
     begin();
-    run(create_topics(fleet_, partitions / kPartitionsPerTopic));
+    run(create_topics(fleet_, topics));
     propagate();
-    report("creation", partitions / kPartitionsPerTopic);
+    report("creation", topics);
   }
 
   void idle() {
