@@ -1,5 +1,6 @@
 #include "fetcher_session.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace dohle::replication {
@@ -8,10 +9,11 @@ using protocol::ErrorCode;
 using protocol::FetchRequest;
 using protocol::FetchResponse;
 
-void FetcherSession::want(const TopicIdPartition& id, const FetchPosition& position) {
+void FetcherSession::want(const TopicIdPartition& id, const FetchPosition& position, std::uint32_t max_bytes) {
   Entry& entry = entries_[id];
   if (!entry.wanted) ++wanted_;
   entry.wanted = position;
+  entry.max_bytes = static_cast<std::int32_t>(std::min<std::int64_t>(partition_bytes_, max_bytes));
   if (entry.told != entry.wanted) changed_.insert(id);
 }
 
@@ -63,7 +65,7 @@ void FetcherSession::tell_changes(FetchRequest& request) {
   }
 }
 
-void FetcherSession::add(const TopicIdPartition& id, Entry& entry, FetchRequest& request) const {
+void FetcherSession::add(const TopicIdPartition& id, Entry& entry, FetchRequest& request) {
   if (request.topics.empty() || request.topics.back().topic_id != id.topic.uuid) {
     request.topics.emplace_back().topic_id = id.topic.uuid;
   }
@@ -73,7 +75,7 @@ void FetcherSession::add(const TopicIdPartition& id, Entry& entry, FetchRequest&
   row.fetch_offset = entry.wanted->from.value();
   row.last_fetched_epoch = entry.wanted->last_epoch.value();
   row.log_start_offset = entry.wanted->log_start.value();
-  row.partition_max_bytes = partition_bytes_;
+  row.partition_max_bytes = entry.max_bytes;
   entry.told = entry.wanted;
 }
 

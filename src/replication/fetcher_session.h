@@ -22,8 +22,8 @@ class FetcherSession {
   // `partition_bytes`: the most for one partition (replica.fetch.max.bytes).
   explicit FetcherSession(std::int32_t partition_bytes) : partition_bytes_(partition_bytes) {}
 
-  // From now on the partition is asked for, at `position`.
-  void want(const TopicIdPartition& id, const FetchPosition& position);
+  // From now on the partition is asked for, at `position`. `max_bytes` may lower the limit for a new position.
+  void want(const TopicIdPartition& id, const FetchPosition& position, std::uint32_t max_bytes = UINT32_MAX);
   // Not from now on. What still comes for it is not for us.
   void leave(const TopicIdPartition& id);
   // Partitions that are asked for.
@@ -47,12 +47,13 @@ class FetcherSession {
   struct Entry {
     std::optional<FetchPosition> wanted;
     std::optional<FetchPosition> told;  // the leader's session has it
+    std::int32_t max_bytes = 0;
   };
   using Entries = std::map<TopicIdPartition, Entry>;
 
   void tell_all(protocol::FetchRequest& request);
   void tell_changes(protocol::FetchRequest& request);
-  void add(const TopicIdPartition& id, Entry& entry, protocol::FetchRequest& request) const;
+  static void add(const TopicIdPartition& id, Entry& entry, protocol::FetchRequest& request);
 
   std::int32_t partition_bytes_;
   Entries entries_;                     // in an order that puts a topic's partitions side by side

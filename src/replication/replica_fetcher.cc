@@ -148,7 +148,7 @@ Task<void> ReplicaFetcher::ask_again(Followed followed, Result<> before) {
       continue;
     }
     if (before) {
-      session_->want(partition.id(), partition.position());
+      session_->want(partition.id(), partition.position(), host_.fetch_limit(partition));
       news_.set();
       co_return;
     }

@@ -54,7 +54,9 @@ runtime::Task<void> ReplicaManager::carry_out(metadata::MetadataUpdate update) {
   // First, as what is done next copies at once.
   here_.throttled_.on_metadata_update(update);
   callbacks_.before_update(update);
-  if (concerns_brokers(update)) set_replication_rates(*update.image, broker_.id(), broker_.quotas());
+  if (!update.changes->configs.empty()) {
+    set_replication_rates(*update.image, broker_.id(), broker_.quotas(), here_.shard().clock().now());
+  }
   if (!carried_out_) co_await remove_orphaned_logs(update.image);
   // What goes makes way for what comes: a new topic waits for the old one of its name, on whichever shard it lives.
   for (const bool goes : {true, false}) {

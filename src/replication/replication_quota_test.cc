@@ -25,7 +25,7 @@ TEST(ReplicationQuota, KeepsTheRateWhateverTheSizeOfThePieces) {
   for (const std::uint64_t piece : {1'000U, 100'000U, 1'000'000U}) {
     for (const Duration every : {Duration(milliseconds(1)), Duration(milliseconds(500))}) {
       ReplicationQuota quota;
-      quota.set_rate(1'000'000);
+      quota.set_rate(1'000'000, {});
       const auto copied = copied_in_a_minute(quota, piece, every);
       EXPECT_LE(copied, 62'000'000U);
       const auto possible = std::min<std::uint64_t>(60'000'000, seconds(60) / every * piece);
@@ -34,21 +34,54 @@ TEST(ReplicationQuota, KeepsTheRateWhateverTheSizeOfThePieces) {
   }
 }
 
-TEST(ReplicationQuota, ANewRateCountsAtOnce) {
+TEST(ReplicationQuota, PaysItsDebtAtANewRate) {
   ReplicationQuota quota;
   const MonotonicTime now{seconds(100)};
   quota.record(1'000'000'000, now);
+  quota.set_rate(1'000, now);
   EXPECT_EQ(quota.pause(now), Duration(0)) << "without a limit nothing is counted";
-  quota.set_rate(0);
-  quota.record(1'000'000, now);
-  EXPECT_GT(quota.pause(now + seconds(86'400)), Duration(0)) << "nothing at all";
-  quota.record(1'000'000'000'000'000, now);
-  quota.set_rate(1'000);
-  EXPECT_EQ(quota.pause(now), Duration(0));
   quota.record(3'000, now);
   EXPECT_EQ(quota.pause(now), Duration(seconds(2)));
-  quota.set_rate(1'000);
-  EXPECT_EQ(quota.pause(now), Duration(seconds(2))) << "which is the same one";
+  quota.set_rate(500, now);
+  EXPECT_EQ(quota.pause(now), Duration(seconds(4)));
+  quota.set_rate(2'000, now + seconds(2));
+  EXPECT_EQ(quota.pause(now + seconds(2)), Duration(milliseconds(500)));
+  quota.set_rate(ReplicationQuota::kUnlimited, now + seconds(2));
+  quota.set_rate(1'000, now + seconds(2));
+  EXPECT_EQ(quota.pause(now + seconds(2)), Duration(0));
+}
+
+TEST(ReplicationQuota, RecoversFromARateOfZero) {
+  ReplicationQuota quota;
+  const MonotonicTime now{seconds(100)};
+  quota.set_rate(0, now);
+  quota.record(1'000'000, now);
+  EXPECT_GT(quota.pause(now + seconds(86'400)), Duration(0));
+  quota.record(1'000'000'000'000'000, now);
+  quota.set_rate(1'000'000, now);
+  EXPECT_LT(quota.pause(now), Duration(seconds(1)));
+}
+
+TEST(ReplicationQuota, ChunksAreOnlyAsLargeAsTheRateNeeds) {
+  constexpr std::int64_t kRate = 32 << 20;
+  for (const int round_trip_ms : {1, 10, 100}) {
+    ReplicationQuota quota;
+    MonotonicTime now{seconds(100)};
+    quota.set_rate(kRate, now);
+    quota.discard_credit(now);
+    std::int64_t copied = 0;
+    std::int64_t largest = 0;
+    while (now < MonotonicTime{seconds(160)}) {
+      const std::uint32_t chunk = quota.chunk_bytes(now);
+      now = now + milliseconds(round_trip_ms);
+      quota.record(chunk, now);
+      now = now + quota.pause(now);
+      copied += chunk;
+      largest = std::max<std::int64_t>(largest, chunk);
+    }
+    EXPECT_NEAR(static_cast<double>(copied) / 60, kRate, kRate * 0.02) << round_trip_ms;
+    EXPECT_LE(largest, (64 << 10) + (kRate * round_trip_ms / 1000)) << round_trip_ms;
+  }
 }
 
 }  // namespace

@@ -134,9 +134,17 @@ runtime::Duration Replicator::fetch_pause(const Partition& partition) const {
   if (const auto pause = health_.fetch_pause(partition.id()); pause > runtime::Duration(0)) {
     return std::min<runtime::Duration>(pause, kLongestThrottle);
   }
-  // One that has all there was is not held up, or it would leave the in-sync set for it.
-  if (partition.lag() == 0 || !here_.throttled().follows(partition.id())) return {};
+  if (!is_throttled(partition)) return {};
   return std::min<runtime::Duration>(here_.broker().quotas().follower.pause(now()), kLongestThrottle);
+}
+
+// A replica that has caught up is not throttled, or it would leave the ISR.
+bool Replicator::is_throttled(const Partition& partition) const {
+  return partition.lag() > 0 && here_.throttled().follows(partition.id());
+}
+
+std::uint32_t Replicator::fetch_limit(const Partition& partition) const {
+  return is_throttled(partition) ? here_.broker().quotas().follower.chunk_bytes(now()) : UINT32_MAX;
 }
 
 void Replicator::count_fetched(const Partition& partition, std::uint64_t bytes) {

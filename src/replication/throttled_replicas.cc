@@ -63,16 +63,18 @@ void ThrottledReplicas::on_metadata_update(const metadata::MetadataUpdate& updat
   }
 }
 
-void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, ReplicationQuotas& quotas) {
+void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, ReplicationQuotas& quotas,
+                           runtime::MonotonicTime now) {
   const ConfigMap& own = image.configs().of(ConfigResourceType::kBroker, std::to_string(self.value()));
   const ConfigMap& everybody = image.configs().of(ConfigResourceType::kBroker, "");
-  const auto rate = [&](std::string_view name) {
+  const auto apply = [&](ReplicationQuota& quota, std::string_view name) {
     const auto value = parse_number<std::int64_t>(value_of(own.contains(name) ? own : everybody, name));
-    return value.value_or(ReplicationQuota::kUnlimited);
+    quota.set_rate(value.value_or(ReplicationQuota::kUnlimited), now);
+    quota.discard_credit(now);
   };
-  quotas.leader.set_rate(rate("leader.replication.throttled.rate"));
-  quotas.follower.set_rate(rate("follower.replication.throttled.rate"));
-  quotas.directories.set_rate(rate("replica.alter.log.dirs.io.max.bytes.per.second"));
+  apply(quotas.leader, "leader.replication.throttled.rate");
+  apply(quotas.follower, "follower.replication.throttled.rate");
+  apply(quotas.directories, "replica.alter.log.dirs.io.max.bytes.per.second");
 }
 
 }  // namespace dohle::replication

@@ -53,12 +53,22 @@ ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, co
   return out;
 }
 
-// KIP-73: a follower that is not in sync gets nothing while others have used up what such may have. What it holds
-// counts all the same.
+// KIP-73: the leader's quota limits what a follower that is not in sync gets. Its fetch offset counts all the same.
 bool is_throttled(BrokerShard& shard, const replication::Partition& partition, const replication::ReadRequest& read) {
   return read.follower && shard.throttled().leads(partition.id()) &&
-         !partition.in_sync().is_in_sync(read.follower->follower) &&
-         shard.broker().quotas().leader.pause(shard.shard().clock().now()) > runtime::Duration(0);
+         !partition.in_sync().is_in_sync(read.follower->follower);
+}
+
+// The throttled partitions of a fetch share one chunk, of which `used_bytes` are read. Returns whether that limits `read`.
+bool limit_to_quota(BrokerShard& shard, std::uint64_t used_bytes, replication::ReadRequest& read) {
+  const replication::ReplicationQuota& quota = shard.broker().quotas().leader;
+  const auto now = shard.shard().clock().now();
+  const std::uint64_t chunk = quota.pause(now) > runtime::Duration(0) ? 0 : quota.chunk_bytes(now);
+  const std::uint64_t left = chunk - std::min(chunk, used_bytes);
+  if (left > read.max_bytes) return false;
+  read.max_bytes = static_cast<std::uint32_t>(left);
+  if (left == 0) read.min_one_batch = false;
+  return true;
 }
 
 // KIP-392: nothing is read for a client that has a replica with what it wants in its rack.
@@ -135,6 +145,7 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
   const ReadBudget again{.bytes = budget.bytes, .hard = budget.hard};
   std::vector<PendingFlush> flushes;
   std::optional<RemoteReads> remote;
+  std::uint64_t throttled_bytes = 0;
   for (const auto& item : items) {
     const auto found = item.read.leader_only ? shard.leader_of(item.id) : shard.replica_of(item.id);
     if (!found) {
@@ -150,10 +161,8 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
     auto request = item.read;
     request.max_bytes = std::min(request.max_bytes, budget.bytes);
     request.min_one_batch = first;
-    if (is_throttled(shard, **found, request)) {
-      request.max_bytes = 0;
-      request.min_one_batch = false;
-    }
+    const bool throttled = is_throttled(shard, **found, request);
+    const bool is_limited = throttled && limit_to_quota(shard, throttled_bytes, request);
     auto read = (*found)->read_now(request);
     PartitionRef keep;  // while it is waited for
     if (!read && read.error().code == Errc::kWouldBlock) {
@@ -175,6 +184,8 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       outcomes.push_back(outcome_of(shard, **found, item, request.max_bytes, std::move(read)));
     }
     const auto bytes = outcomes.back().bytes;
+    outcomes.back().is_throttled = is_limited;
+    if (throttled) throttled_bytes += bytes;
     if (bytes > 0) first = false;
     budget.bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(bytes, budget.bytes));
   }

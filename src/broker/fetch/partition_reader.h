@@ -38,6 +38,7 @@ struct ReadOutcome {
   std::uint64_t bytes = 0;
   std::uint64_t available = 0;  // as fetch.min.bytes counts: who could read on at once has all he asked for
   bool at_end = false;          // there is nothing yet for who reads there
+  bool is_throttled = false;    // the leader's replication quota has limited the read
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;

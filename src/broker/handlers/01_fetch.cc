@@ -245,6 +245,9 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     if (asker.follower) note_heard(out.resolved);
     const auto now = clock.now();
     if (!deadline) deadline = now + std::chrono::milliseconds(std::max(request.max_wait_ms, 0));
+    if (asker.follower && std::ranges::any_of(out.round.outcomes, &ReadOutcome::is_throttled)) {
+      deadline = std::min(*deadline, now + ctx.broker.quotas().leader.pause(now));
+    }
     if (now >= *deadline) break;
     if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now,
                                 ctx.request.connection().closed())) {

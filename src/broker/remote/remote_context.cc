@@ -40,9 +40,10 @@ void RemoteContext::refresh_settings() {
   if (cluster != settings_.cluster() || broker != settings_.broker())
     settings_ = settings_.with_dynamic(cluster, broker);
   if (here.index() != 0) return;
-  tiered.copy_quota.set_rate(std::min(settings().get_long("remote.log.manager.copy.max.bytes.per.second"),
-                                      tiered.config.upload_bytes_per_second));
-  tiered.fetch_quota.set_rate(settings().get_long("remote.log.manager.fetch.max.bytes.per.second"));
+  const auto now = here.shard().clock().now();
+  const std::int64_t copy_rate = settings().get_long("remote.log.manager.copy.max.bytes.per.second");
+  tiered.copy_quota.set_rate(std::min(copy_rate, tiered.config.upload_bytes_per_second), now);
+  tiered.fetch_quota.set_rate(settings().get_long("remote.log.manager.fetch.max.bytes.per.second"), now);
 }
 
 Result<> RemoteContext::check_open(const replication::Partition& partition) const {

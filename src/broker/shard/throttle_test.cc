@@ -84,5 +84,27 @@ TEST_P(Throttle, EndsWhenItIsTakenBack) {
   EXPECT_EQ(world.partition("t").isr.size(), 2U);
 }
 
+// With the default replica.fetch.max.bytes, and after an idle time in which quota went unused.
+TEST(ThrottledCopy, IsSmoothAndKeepsItsRate) {
+  for (const std::string side : {"leader", "follower"}) {
+    ReplicaWorld world(2, 1);
+    world.configure_brokers(side + ".replication.throttled.rate", "1000000");
+    world.create_topic("t", {1});
+    for (int i = 0; i < 300; ++i) ASSERT_EQ(world.produce(1, "t", std::string(10'000, 'a')).error, ErrorCode::kNone);
+    world.advance(seconds(5));
+    world.configure_topic("t", {{side + ".replication.throttled.replicas", "*"}});
+    world.assign("t", {1, 2});
+    // A follower's first fetch is not limited, because it does not know yet that it lags.
+    world.advance(milliseconds(1100));
+    for (int tenth = 0; tenth < 15; ++tenth) {
+      const Offset before = world.replica(2, "t").log().log_end();
+      world.advance(milliseconds(100));
+      const std::int64_t records = world.replica(2, "t").log().log_end() - before;
+      EXPECT_GE(records, 5) << side << " " << tenth;
+      EXPECT_LE(records, 15) << side << " " << tenth;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace dohle::broker

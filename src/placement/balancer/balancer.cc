@@ -23,6 +23,8 @@ constexpr std::int64_t kMaxMetadataLagMs = 5000;
 constexpr std::int64_t kHoldMs = 60'000;
 // A move whose destination is unhealthy or full for this long is cancelled, and planned again.
 constexpr std::int64_t kMaxBlockedMs = 60'000;
+// After a move has not gained on its producers for this long, the throttle rises regardless of latency.
+constexpr std::int64_t kMaxStarvedMs = 15'000;
 
 std::string count_text(std::int64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
@@ -99,6 +101,7 @@ class Balancer::Round {
   Decision run() {
     recall();
     running_ = memory_.watch.observe(cluster_, now_ms_);
+    adapt_pace();
     follow_running_moves();
     follow_finished_moves();
     memory_.recent_moves.observe(cluster_, now_ms_);
@@ -136,13 +139,20 @@ class Balancer::Round {
       if (!cause.empty()) memory_.holds[partition] = {now_ms_ + kHoldMs, "the cluster rejected it: " + cause};
       memory_.own.erase(partition);
     }
+  }
+
+  void adapt_pace() {
     std::set<std::int32_t> busy;
     for (const auto& [partition, own] : memory_.own) {
       if (own.move.bytes == 0) continue;
       busy.insert(own.move.from.begin(), own.move.from.end());
       busy.insert(own.move.to.begin(), own.move.to.end());
     }
-    memory_.pace.observe(cluster_, busy);
+    const bool is_starving = std::ranges::any_of(running_, [&](const RunningMove& running) {
+      return running.without_gain_ms >= kMaxStarvedMs && running.stuck_cause.empty() &&
+             memory_.own.contains(running.partition->id);
+    });
+    memory_.pace.observe(cluster_, busy, is_starving);
   }
 
   [[nodiscard]] std::string_view stored_recent_moves() const {

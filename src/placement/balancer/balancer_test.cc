@@ -434,27 +434,54 @@ TEST(BalancerTest, DoesNotCountOnSpaceThatWasFreedAndIsUsedAgain) {
   EXPECT_EQ(world.round().moves.at(0).move.reason, Reason::kDiskLimit);
 }
 
-TEST(BalancerTest, SlowsDownWhileTheP99OfProduceIsHigh) {
-  World world;
-  world.is_frozen = true;
-  ProduceLatency totals{{1000, 0}, {2500, 0}, {5000, 0}, {10'000, 0}};
-  // Of 1,000 requests. Twenty slow ones hardly change the mean.
-  const auto rate_after = [&](std::int64_t slow_requests) {
-    totals[2500] += 1000 - slow_requests;
+// Moves that never progress, and a broker that reports its Produce latency.
+class PaceTest : public ::testing::Test {
+ protected:
+  PaceTest() { world.is_frozen = true; }
+
+  // The throttle in MiB/s after one more observation.
+  std::int64_t rate_after(std::int64_t slow_requests, std::int64_t requests = 1000, std::int64_t elapsed_ms = 100) {
+    totals[2500] += requests - slow_requests;
     totals[10'000] += slow_requests;
     protocol::UnknownTags tags;
     add_latency_report(tags, totals);
     world.cluster.broker(0)->latency = read_latency_report(tags);
-    return world.round().totals.throttle;
-  };
-  EXPECT_EQ(rate_after(0), 32 * kMiB);
-  EXPECT_EQ(rate_after(5), 32 * kMiB);
-  EXPECT_EQ(rate_after(20), 16 * kMiB);
-  EXPECT_EQ(rate_after(20), 8 * kMiB);
-  for (int i = 0; i < 4; ++i) EXPECT_EQ(rate_after(0), 8 * kMiB);
-  for (int i = 0; i < 5; ++i) EXPECT_EQ(rate_after(0), 16 * kMiB);
-  EXPECT_EQ(rate_after(0), 24 * kMiB);
+    return world.round(elapsed_ms).totals.throttle / kMiB;
+  }
+
+  World world;
+  ProduceLatency totals{{1000, 0}, {2500, 0}, {5000, 0}, {10'000, 0}};
+};
+
+TEST_F(PaceTest, SlowsDownWhileTheP99OfProduceIsHigh) {
+  EXPECT_EQ(rate_after(0), 32);
+  EXPECT_EQ(rate_after(5), 32);
+  EXPECT_EQ(rate_after(20), 16) << "twenty slow requests hardly change the mean";
+  EXPECT_EQ(rate_after(20), 8);
+  for (const std::int64_t rate : {12, 16, 20, 24}) EXPECT_EQ(rate_after(0), rate);
   EXPECT_EQ(world.configs.cluster["follower.replication.throttled.rate"], "025165824");
+}
+
+TEST_F(PaceTest, IgnoresAPeakThatEndedBeforeTheMoves) {
+  world.configs.cluster["balancer.paused"] = "true";
+  rate_after(20'000, 20'000);
+  rate_after(0, 30'000);
+  world.configs.cluster.erase("balancer.paused");
+  EXPECT_EQ(rate_after(0), 32);
+  EXPECT_EQ(rate_after(20), 16);
+}
+
+TEST_F(PaceTest, SpeedsUpAgainIfSlowingDownDoesNotHelp) {
+  EXPECT_EQ(rate_after(0), 32);
+  for (const std::int64_t rate : {16, 8, 4, 2, 4, 8, 12, 16, 20, 24, 28, 32, 32}) EXPECT_EQ(rate_after(200), rate);
+}
+
+TEST_F(PaceTest, SpeedsUpWhileAMoveDoesNotGainOnItsProducers) {
+  EXPECT_EQ(rate_after(0), 32);
+  EXPECT_EQ(rate_after(20), 16);
+  EXPECT_EQ(rate_after(20, 1000, 14'000), 8);
+  EXPECT_EQ(rate_after(20, 1000, 1000), 12);
+  EXPECT_EQ(rate_after(20), 16);
 }
 
 TEST(BalancerTest, GivesNoVerdictAndStartsNothingWithoutSizes) {

@@ -253,13 +253,13 @@ std::string RecentMoves::text() const {
   return text;
 }
 
-void Pace::observe(const Cluster& cluster, const std::set<std::int32_t>& busy) {
+void Pace::observe(const Cluster& cluster, const std::set<std::int32_t>& busy, bool is_starving) {
   constexpr double kMinRequests = 10;
   constexpr double kMaxRise = 1.5;
   constexpr double kNoiseMicroseconds = 100;
-  constexpr double kDecay = 0.7;
-  constexpr std::int64_t kCalmRounds = 5;
-  constexpr std::int64_t kMaxRaise = 4;
+  constexpr double kBaselineRequests = 5000;
+  constexpr double kMaxOlderWeight = 0.7;
+  constexpr std::int64_t kMaxRaise = 2;
   std::erase_if(records_, [&](const auto& entry) { return cluster.broker(entry.first) == nullptr; });
   double excess = 0;  // slow requests beyond one in a hundred
   for (const Broker& broker : cluster.brokers) {
@@ -269,17 +269,18 @@ void Pace::observe(const Cluster& cluster, const std::set<std::int32_t>& busy) {
     const double requests = requests_slower_than(sample, 0);
     if (requests < kMinRequests) continue;
     record.totals = *broker.latency;
-    if (!record.usual.empty() && busy.contains(broker.id)) {
+    if (!record.usual.empty() && busy.contains(broker.id) && steps_ > 1) {
       excess += requests_slower_than(sample, (p99_of(record.usual) * kMaxRise) + kNoiseMicroseconds) - (requests / 100);
       continue;
     }
+    // Older requests only fill up a small sample: a few from a past peak would be enough to set the p99.
+    const double older = std::max(requests_slower_than(record.usual, 0), 1.0);
+    const double weight = std::clamp((kBaselineRequests - requests) / older, 0.0, kMaxOlderWeight);
     Durations usual = sample;
-    for (auto& [bound, count] : usual) count += record.usual[bound] * kDecay;
+    for (auto& [bound, count] : usual) count += record.usual[bound] * weight;
     record.usual = std::move(usual);
   }
-  if (excess <= 0 && ++calm_rounds_ < kCalmRounds && !busy.empty()) return;
-  calm_rounds_ = 0;
-  steps_ = excess > 0 ? std::max<std::int64_t>(steps_ / 2, 1) : std::min({steps_ * 2, steps_ + kMaxRaise, kSteps});
+  steps_ = excess > 0 && !is_starving ? steps_ / 2 : std::min({steps_ * 2, steps_ + kMaxRaise, kSteps});
 }
 
 std::int64_t Pace::rate(std::int64_t max_rate) const { return is_slowed() ? max_rate / kSteps * steps_ : max_rate; }

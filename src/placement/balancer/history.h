@@ -102,11 +102,13 @@ class RecentMoves {
 };
 
 // The throttle: halved while the p99 latency of Produce is much higher than without moves, and raised again in
-// steps. They are several observations apart, because a broker allows a new burst whenever its rate changes.
+// steps. The latency at the lowest rate counts as that without moves, so a rise with another cause does not keep the
+// rate low.
 class Pace {
  public:
-  // `busy` are the brokers that have had a part in the balancer's moves since the last call.
-  void observe(const Cluster& cluster, const std::set<std::int32_t>& busy);
+  // `busy` are the brokers that have had a part in the balancer's moves since the last call. While
+  // `is_starving`, the rate rises whatever the latency.
+  void observe(const Cluster& cluster, const std::set<std::int32_t>& busy, bool is_starving);
   [[nodiscard]] std::int64_t rate(std::int64_t max_rate) const;
   [[nodiscard]] bool is_slowed() const { return steps_ < kSteps; }
 
@@ -114,11 +116,10 @@ class Pace {
   static constexpr std::int64_t kSteps = 16;
   struct Record {
     ProduceLatency totals;
-    std::map<std::int64_t, double> usual;  // the requests without moves; older ones count less
+    std::map<std::int64_t, double> usual;  // the latest requests without moves
   };
   std::map<std::int32_t, Record> records_;
   std::int64_t steps_ = kSteps;
-  std::int64_t calm_rounds_ = 0;  // since the last change
 };
 
 // The time left, from the progress of the last minute.

@@ -83,6 +83,7 @@ std::vector<RunningMove> MoveWatch::observe(const Cluster& cluster, std::int64_t
       progress.least_left = move.bytes - move.copied;
       progress.gained_at_ms = now_ms;
     }
+    move.without_gain_ms = now_ms - progress.gained_at_ms;
     if (partition.bytes() == kUnknown) move.bytes = kUnknown;
     if (move.stuck_cause.empty() && now_ms - progress.copied_at_ms >= kMaxCreationMs) {
       move.stuck_cause = why_missing(cluster, partition);
@@ -97,7 +98,7 @@ std::vector<RunningMove> MoveWatch::observe(const Cluster& cluster, std::int64_t
       move.stuck_cause = "the partition has no leader to copy from";
     } else if (now_ms - progress.copied_at_ms >= kMaxIdleMs) {
       move.stuck_cause = why_idle(cluster, partition);
-    } else if (now_ms - progress.gained_at_ms >= kMaxWithoutGainMs) {
+    } else if (move.without_gain_ms >= kMaxWithoutGainMs) {
       move.stuck_cause = progress.least_left > 0 ? "the partition grows as fast as it is copied; raise the throttle"
                                                  : "its replicas are copied, and not all of them are in the ISR";
     }

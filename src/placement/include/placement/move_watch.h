@@ -17,6 +17,7 @@ struct RunningMove {
   std::string stuck_cause;  // a clause; empty if it is not stuck
   // For how long a broker that it copies to has been unable to take it; kUnknown if that is not the case.
   std::int64_t blocked_ms = kUnknown;
+  std::int64_t without_gain_ms = 0;  // since the bytes left to copy were last at a new minimum
 };
 
 class MoveWatch {

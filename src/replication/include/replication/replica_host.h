@@ -22,6 +22,8 @@ class ReplicaHost : public ClusterView {
   // Of a follower. How long it is not to ask its leader for more, as it is throttled (KIP-73); and what it has got.
   [[nodiscard]] virtual runtime::Duration fetch_pause(const Partition& partition) const = 0;
   virtual void count_fetched(const Partition& partition, std::uint64_t bytes) = 0;
+  // Of a follower: the most bytes that its throttle allows in the next fetch.
+  [[nodiscard]] virtual std::uint32_t fetch_limit(const Partition& /*partition*/) const { return UINT32_MAX; }
   // To the controller, as soon as it has settled what was proposed before; Partition::settle_isr() hears of its answer.
   virtual void propose_isr(const Partition& partition, IsrProposal proposal) = 0;
   // An append found the disk full or stalled; the log has met a damaged batch. Called from inside the append or read.

@@ -19,13 +19,18 @@ class ReplicationQuota {
 
   // replication.quota.window.size.seconds. Before the first use.
   void set_window(runtime::Duration window) { window_ = window; }
-  // What was copied under another rate is forgotten.
-  void set_rate(std::int64_t bytes_a_second);
+  // Bytes that are not paid for yet are paid for at the new rate.
+  void set_rate(std::int64_t bytes_a_second, runtime::MonotonicTime now);
+  // Discards unused quota, so that a copy that starts now does not start with a burst.
+  void discard_credit(runtime::MonotonicTime now);
   [[nodiscard]] std::int64_t rate() const { return rate_.load(std::memory_order_relaxed); }
 
   void record(std::uint64_t bytes, runtime::MonotonicTime now);
   // How long nothing more may be copied; zero when something may.
   [[nodiscard]] runtime::Duration pause(runtime::MonotonicTime now) const;
+  // How much to copy at once when there is no pause. It is little, so that clients' requests never wait long behind a
+  // copy, and grows with the unused quota, so that a copy with slow round trips or flushes still reaches the rate.
+  [[nodiscard]] std::uint32_t chunk_bytes(runtime::MonotonicTime now) const;
 
  private:
   runtime::Duration window_ = std::chrono::seconds(1);

@@ -46,6 +46,7 @@ class Replicator final : public ReplicaHost {
   [[nodiscard]] std::optional<LiveBroker> live(BrokerId broker) const override { return here_.live(broker); }
   [[nodiscard]] runtime::Duration fetch_pause(const Partition& partition) const override;
   void count_fetched(const Partition& partition, std::uint64_t bytes) override;
+  [[nodiscard]] std::uint32_t fetch_limit(const Partition& partition) const override;
   void propose_isr(const Partition& partition, IsrProposal proposal) override;
   [[nodiscard]] ReplicaDirectory directory_of(const TopicIdPartition& partition, BrokerId broker) const override {
     return here_.directory_of(partition, broker);
@@ -56,6 +57,7 @@ class Replicator final : public ReplicaHost {
 
  private:
   using FetcherRef = std::shared_ptr<ReplicaFetcher>;
+  [[nodiscard]] bool is_throttled(const Partition& partition) const;
   void settle(const TopicIdPartition& id, const IsrProposal& proposal, const IsrAnswer& answer);
   runtime::Task<void> review_in_turn();
   runtime::Task<void> call_followers();

@@ -35,7 +35,9 @@ class ThrottledReplicas {
   ByTopic as_follower_;
 };
 
-// The rates that are in force on this broker: its own, else those of all brokers.
-void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, ReplicationQuotas& quotas);
+// Applies the rates that are in force on this broker: its own, else those of all brokers. It also discards unused
+// quota, because a change of the throttle settings precedes a reassignment.
+void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, ReplicationQuotas& quotas,
+                           runtime::MonotonicTime now);
 
 }  // namespace dohle::replication
