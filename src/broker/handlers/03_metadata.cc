@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <base/topic_name.h>
+#include <metadata/broker_watch.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/metadata_request.h>
@@ -165,6 +166,10 @@ void add_authorized_operations(const MetadataRequest& request, const Access& acc
 
 Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequest& request, const Access& access,
                                          AutoTopicCreator& topic_creator) {
+  if (auto* watch = ctx.broker.broker_watch(); watch != nullptr && watch->may_be_failing_over(ctx.here.shard().clock().now())) {
+    co_await watch->wait_for_failover();
+    co_await settled_everywhere(ctx.here, kSettleLimit);
+  }
   const auto image = ctx.here.image();
   const bool all = !request.topics || (ctx.version() == 0 && request.topics->empty());
   if (!all) {

@@ -36,6 +36,7 @@ BrokerPart::BrokerPart(Parts parts)
       services_(parts_.shards.size(), announced_apis()),
       locals_(parts_.shards.size()) {
   broker_.set_controller(parts_.quorum.channel());
+  broker_.set_broker_watch(parts_.quorum.broker_watch());
   broker_.set_logs(parts_.logs);
   const auto& values = parts_.config.values();
   const std::chrono::seconds window(values.get_int("replication.quota.window.size.seconds"));

@@ -85,6 +85,14 @@ runtime::Task<Result<std::unique_ptr<QuorumPart>>> QuorumPart::open(runtime::Sha
   if (server.is_controller()) part->planner_ = shards.make_io_thread("planner");
   if (server.is_controller())
     DOHLE_CO_TRY(part->add_controller(shard, logs, server, cluster_id, security.to_brokers()));
+  part->broker_watch_ =
+      std::make_unique<metadata::BrokerWatch>(metadata::BrokerWatch::Parts{.shard = shard,
+                                                                           .metadata = *part->metadata_[0],
+                                                                           .controller = part->controller_.get(),
+                                                                           .node_id = server.node_id(),
+                                                                           .listener = server.inter_broker_listener(),
+                                                                           .client_id = client_id,
+                                                                           .security = security.to_brokers()});
   part->channel_ = metadata::make_quorum_channel(
       {.shard = shard, .raft = *part->raft_, .publisher = *part->publisher_, .controller = part->controller_.get()},
       {.client_id = client_id,
@@ -105,14 +113,6 @@ Result<> QuorumPart::add_controller(runtime::Shard& shard, storage::LogManager& 
       std::move(settings), metadata::Controller::Surroundings{shard, *raft_, *loader_, *validator_, planner_.get()});
   apis_ = std::make_unique<metadata::ControllerApis>(
       cluster_id, metadata::ControllerApis::Surroundings{*controller_, *raft_, *loader_});
-  broker_watch_ = std::make_unique<metadata::BrokerWatch>(
-      metadata::BrokerWatch::Parts{.shard = shard,
-                                   .metadata = *metadata_[0],
-                                   .controller = *controller_,
-                                   .node_id = server.node_id(),
-                                   .listener = server.inter_broker_listener(),
-                                   .client_id = fmt::format("node-{}", server.node_id()),
-                                   .security = to_brokers});
   return {};
 }
 
@@ -120,7 +120,7 @@ runtime::Task<void> QuorumPart::start() {
   const Offset before = raft_->log_end();
   raft_->register_listener(*loader_);
   raft_->start();
-  if (broker_watch_) broker_watch_->start();
+  broker_watch_->start();
   if (decides_alone()) runtime::spawn(look_for_other_quorum());
   if (decides_alone() && before > Offset(0)) co_await publisher_->wait_published(before.prev());
 }
@@ -139,7 +139,7 @@ void QuorumPart::begin_stop() {
 }
 
 runtime::Task<void> QuorumPart::stop() {
-  if (broker_watch_) co_await broker_watch_->stop();
+  co_await broker_watch_->stop();
   co_await loader_->leave_snapshot();
   co_await raft_->shutdown();
   if (controller_) co_await controller_->close();

@@ -48,6 +48,7 @@ class QuorumPart {
   // Null where process.roles has no controller.
   [[nodiscard]] metadata::Controller* controller() { return controller_.get(); }
   [[nodiscard]] metadata::ControllerApis* apis() { return apis_.get(); }
+  [[nodiscard]] metadata::BrokerWatch& broker_watch() { return *broker_watch_; }
   [[nodiscard]] metadata::ControllerChannel& channel() { return *channel_; }
   [[nodiscard]] metadata::ShardMetadata& metadata(std::size_t shard) { return *metadata_[shard]; }
   [[nodiscard]] metadata::Publisher& publisher() { return *publisher_; }

@@ -18,6 +18,10 @@
 #include "quotas/client_meters.h"
 #include "quotas/quota_window.h"
 
+namespace dohle::metadata {
+class BrokerWatch;
+}
+
 namespace dohle::broker {
 
 class BrokerShard;
@@ -74,12 +78,15 @@ class Broker : public replication::LocalBroker {
   [[nodiscard]] ClientTelemetry* telemetry() { return telemetry_; }
   // Null in tests that have no node.
   [[nodiscard]] const NodeSecurity* node_security() const { return node_security_; }
+  // Null in tests that have no node.
+  [[nodiscard]] metadata::BrokerWatch* broker_watch() const { return broker_watch_; }
 
   // Null if there is none. Any shard may record in it.
   [[nodiscard]] security::AuditLog* audit_log() const { return audit_log_; }
 
   // Before the first request.
   void set_audit_log(security::AuditLog* log) { audit_log_ = log; }
+  void set_broker_watch(metadata::BrokerWatch& watch) { broker_watch_ = &watch; }
   void set_node_security(const NodeSecurity& security) { node_security_ = &security; }
   void set_shard(std::size_t index, BrokerShard& shard) { shards_.set(index, shard); }
   void set_telemetry(ClientTelemetry* telemetry) { telemetry_ = telemetry; }
@@ -91,6 +98,7 @@ class Broker : public replication::LocalBroker {
   runtime::PerShard<BrokerShard> shards_;
   ClientMeters meters_;
   security::AuditLog* audit_log_ = nullptr;
+  metadata::BrokerWatch* broker_watch_ = nullptr;
   ClientTelemetry* telemetry_ = nullptr;
   const NodeSecurity* node_security_ = nullptr;
 };

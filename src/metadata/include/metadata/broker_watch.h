@@ -4,8 +4,12 @@
 // evidence, and the active controller fences the broker. A broker that is silent, or was never reached from here, keeps
 // its session's time, as in Kafka. One that was taken for dead by mistake loses leaderships, never a record: its next
 // heartbeat unfences it.
+//
+// Clients lose their connections at the same moment, and ask for metadata at once. librdkafka asks again only a second
+// after a response that still names the dead broker, so Metadata requests wait for the failover.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -24,7 +28,7 @@ class BrokerWatch final : public MetadataListener {
   struct Parts {
     runtime::Shard& shard;  // of the controller
     ShardMetadata& metadata;
-    Controller& controller;
+    Controller* controller = nullptr;  // null on a node that is only a broker
     std::int32_t node_id = -1;  // not watched
     std::string listener;       // inter.broker.listener.name
     std::string client_id;
@@ -33,9 +37,16 @@ class BrokerWatch final : public MetadataListener {
   // All parts outlive it.
   explicit BrokerWatch(Parts parts) : parts_(std::move(parts)) {}
 
-  // Every node that may become the active controller watches, so that a new one knows at once who died with the old.
+  // Every node watches, so that a new active controller knows at once who died with the old one.
   void start() { parts_.metadata.add_listener(this); }
   void on_metadata_update(const MetadataUpdate& update) override;
+  // Whether a connection to a broker was lost so recently that wait_for_failover() may wait. Any shard.
+  [[nodiscard]] bool may_be_failing_over(runtime::MonotonicTime now) const {
+    return now < failover_deadline_.load(std::memory_order_relaxed);
+  }
+  // Completes when each broker whose connection was lost is fenced or connected again, and at the latest a second after
+  // the loss. Any shard.
+  [[nodiscard]] runtime::Task<void> wait_for_failover();
   // The last call.
   [[nodiscard]] runtime::Task<void> stop();
 
@@ -46,11 +57,17 @@ class BrokerWatch final : public MetadataListener {
     std::int64_t epoch = -1;
     std::shared_ptr<transport::Peer> peer;
     runtime::StopSource over;  // fenced, gone from the cluster, or registered anew
+    // From the loss of its connection until it is `over` or connected again; stopped then.
+    std::shared_ptr<runtime::StopSource> lost;
+    runtime::MonotonicTime failover_deadline;
+    void end_loss();
   };
   void consider(std::int32_t id, const BrokerRegistration* broker);
   [[nodiscard]] runtime::Task<void> watch(runtime::Gate::Pass pass, std::shared_ptr<Watched> broker);
+  [[nodiscard]] runtime::Task<runtime::Unit> wait_for_lost_brokers();
 
   Parts parts_;
+  std::atomic<runtime::MonotonicTime> failover_deadline_{};  // of the latest loss
   std::map<std::int32_t, std::shared_ptr<Watched>> watched_;
   runtime::Gate gate_;
   bool stopped_ = false;
