@@ -22,6 +22,7 @@
 
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
+#include "handlers/leader_hint.h"
 #include "handlers/throttling.h"
 #include "produce/append_call.h"
 #include "produce/transactional_appends.h"
@@ -35,6 +36,7 @@ using protocol::ProduceRequest;
 using protocol::ProduceResponse;
 
 constexpr std::int16_t kFirstVersionWithZstd = 7;
+constexpr std::int16_t kFirstVersionWithCurrentLeader = 10;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 constexpr std::string_view kAdminClientId = "__admin_client";  // may write to internal topics
 
@@ -162,6 +164,19 @@ void fill(ProduceResponse::PartitionProduceResponse& row, AppendOutcome outcome)
   }
 }
 
+void add_current_leader(RequestContext& ctx, const Row& row, ProduceResponse& out) {
+  if (ctx.version() < kFirstVersionWithCurrentLeader) return;
+  const auto& topics = ctx.here.image()->topics();
+  const bool by_id = ctx.version() >= kFirstVersionWithTopicIds;
+  const auto* topic = by_id ? topics.find(TopicId{row.asked->topic_id}) : topics.find(row.asked->name.get());
+  const auto* partition = topic == nullptr ? nullptr : topic->find(row.data->index);
+  if (partition == nullptr) return;
+  auto& current = out.responses[row.topic].partition_responses[row.partition].current_leader;
+  current.leader_id = partition->leader;
+  current.leader_epoch = partition->leader_epoch;
+  add_leader_endpoint(ctx, partition->leader, out.node_endpoints);
+}
+
 // acks=0: no answer; an error can only be told by closing the connection.
 void finish_unacknowledged(RequestContext& ctx, const ProduceResponse& out) {
   for (const auto& topic : out.responses) {
@@ -286,6 +301,7 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
   auto outcomes = co_await pending;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Row& row = appends.rows[i];
+    if (outcomes[i].error == ErrorCode::kNotLeaderOrFollower) add_current_leader(ctx, row, out);
     fill(out.responses[row.topic].partition_responses[row.partition], std::move(outcomes[i]));
   }
   count_errors(ctx, out);

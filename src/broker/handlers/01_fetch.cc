@@ -17,6 +17,7 @@
 #include "fetch/session_home.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
+#include "handlers/leader_hint.h"
 #include "handlers/throttling.h"
 
 namespace dohle::broker {
@@ -308,18 +309,7 @@ void add_leader_hint(RequestContext& ctx, const FetchTarget& target, bool from_c
   if (partition == nullptr) return;
   row.current_leader.leader_id = partition->leader;
   row.current_leader.leader_epoch = partition->leader_epoch;
-  if (!from_client) return;
-  const auto* leader = image->cluster().broker(partition->leader);
-  const auto* endpoint = leader == nullptr || leader->fenced ? nullptr : leader->endpoint(ctx.listener());
-  if (endpoint == nullptr) return;
-  if (std::ranges::any_of(out.node_endpoints, [&](const auto& node) { return node.node_id == partition->leader; }))
-    return;
-  auto& node = out.node_endpoints.emplace_back();
-  const auto [host, port] = ctx.broker.advertised(partition->leader, *endpoint, ctx.local());
-  node.node_id = partition->leader;
-  node.host = host;
-  node.port = port;
-  if (leader->rack) node.rack = Text(*leader->rack);
+  if (from_client) add_leader_endpoint(ctx, partition->leader, out.node_endpoints);
 }
 
 // Kafka answers first what was read, then unknown ids, then what else is unknown.

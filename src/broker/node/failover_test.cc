@@ -1,4 +1,4 @@
-// Metadata requests that arrive between the loss of the connection to another broker and its fencing.
+// How clients learn of new leaders: Metadata requests during a failover, and leader hints.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -11,8 +11,10 @@
 #include <protocol/messages/broker_registration_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/metadata_response.h>
+#include <protocol/messages/produce_response.h>
 
 #include "node_world.h"
+#include "replica_world.h"
 
 namespace dohle::broker {
 namespace {
@@ -127,6 +129,23 @@ TEST_P(Failover, MetadataWaitsAtMostASecondForASilentBrokerWhichIsNotFenced) {
   const auto asked_at = world.now();
   EXPECT_EQ(world.call(protocol::MetadataRequest(), 12).brokers.size(), 2U);
   EXPECT_LT(world.now() - asked_at, milliseconds(10));
+}
+
+TEST(LeaderHint, AFormerLeaderNamesTheNewOneInAProduceResponse) {
+  NodeWorld other(1);  // owns the records of the request
+  ReplicaWorld world(2, 1);
+  world.create_topic("t", {1, 2});
+  world.elect("t", 2);
+  world.advance(milliseconds(100));
+  const auto request = other.produce_request("t", 0, {});
+  const auto response = world.call(1, request, 10);
+  const auto& row = response.responses.at(0).partition_responses.at(0);
+  EXPECT_EQ(protocol::error_code_from(row.error_code), protocol::ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(row.current_leader.leader_id, 2);
+  EXPECT_EQ(row.current_leader.leader_epoch, world.partition("t").leader_epoch);
+  ASSERT_EQ(response.node_endpoints.size(), 1U);
+  EXPECT_EQ(response.node_endpoints[0].node_id, 2);
+  EXPECT_EQ(world.call(1, request, 9).responses.at(0).partition_responses.at(0).error_code, row.error_code);
 }
 
 }  // namespace
