@@ -44,7 +44,7 @@ runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
                              .expiration_ms = setup.producer_id_expiration_ms};
   if (const auto* mark = follower_cache ? follower_cache->mark_before(end) : nullptr) {
     DOHLE_MARK("storage.replay_from_follower_mark");
-    work.start.emplace(setup.producer_id_expiration_ms).load(mark->producers, mark->offset, made_ms);
+    work.start.emplace(setup.producer_id_expiration_ms).load(mark->producers, mark->offset, std::nullopt);
     // The replay finds the mark through the index file. Without its newest entries the search only takes longer.
     static_cast<void>(segments.active().offset_index().file().write_out());
   }

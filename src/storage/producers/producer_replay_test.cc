@@ -10,8 +10,11 @@
 namespace dohle::storage {
 namespace {
 
+constexpr std::int64_t kLongAgoMs = 1000;
+
 // Three producers take turns with batches of two records; the first has an open transaction.
 // With `commits`, the log is flushed and its high watermark follows, so that it keeps marks of its producers.
+// Its records are then older than producer.id.expiration.ms, as in a backfill.
 Log& log_of_three_producers(StorageWorld& world, int batches, std::size_t value_bytes, std::int32_t segment_bytes,
                             bool commits = false) {
   world.start();
@@ -19,6 +22,7 @@ Log& log_of_three_producers(StorageWorld& world, int batches, std::size_t value_
   for (int i = 0; i < batches; ++i) {
     const BatchSpec spec{.records = 2,
                          .value_bytes = value_bytes,
+                         .timestamp_ms = commits ? kLongAgoMs : BatchSpec().timestamp_ms,
                          .producer = ProducerId(i % 3),
                          .producer_epoch = 0,
                          .base_sequence = i / 3 * 2,
@@ -63,11 +67,11 @@ TEST(ProducerReplay, GivesTheStateOfALogThatEndsThere) {
 TEST(ProducerReplay, FollowersMarkGivesTheSameState) {
   for (std::int64_t offset = 40; offset < 80; ++offset) {
     StorageWorld truncated;
-    Log& log = log_of_three_producers(truncated, 40, 10, 2500, true);
+    Log& log = log_of_three_producers(truncated, 40, 10, 4000, true);
     ASSERT_TRUE(truncate_waiting(truncated, log, offset));
     StorageWorld shorter;
     EXPECT_EQ(producer_facts(log),
-              producer_facts(log_of_three_producers(shorter, static_cast<int>(offset / 2), 10, 2500)))
+              producer_facts(log_of_three_producers(shorter, static_cast<int>(offset / 2), 10, 4000)))
         << offset;
   }
 }

@@ -292,9 +292,10 @@ void ProducerState::clear() {
   end_ = Offset(0);
 }
 
-void ProducerState::load(const std::map<ProducerId, ProducerEntry>& producers, Offset end, std::int64_t now_ms) {
+void ProducerState::load(const std::map<ProducerId, ProducerEntry>& producers, Offset end,
+                         std::optional<std::int64_t> now_ms) {
   for (const auto& [id, entry] : producers) {
-    if (expired(entry, now_ms)) continue;
+    if (now_ms && expired(entry, *now_ms)) continue;
     producers_.insert_or_assign(id, entry);
     if (entry.txn_first_offset) ongoing_.emplace(*entry.txn_first_offset, id);
   }

@@ -122,8 +122,8 @@ class ProducerState {
   void clear();
   // Completes the windows of loaded producers with what the log tells of the time before end(). Nothing else changes.
   void recall(const std::map<ProducerId, ProducerEntry>& read);
-  // Leaves out what has expired by `now_ms`.
-  void load(const std::map<ProducerId, ProducerEntry>& producers, Offset end, std::int64_t now_ms);
+  // Leaves out what has expired by `now_ms`, if that is given.
+  void load(const std::map<ProducerId, ProducerEntry>& producers, Offset end, std::optional<std::int64_t> now_ms);
   // `now_ms`: wall clock. Producers with an open transaction stay.
   void remove_expired(std::int64_t now_ms);
   [[nodiscard]] bool empty() const { return producers_.empty() && unreplicated_.empty(); }
