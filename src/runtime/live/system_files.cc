@@ -50,6 +50,7 @@ class LiveFile final : public File {
   TailWindow window_;
   PagesAhead pages_;
   std::atomic<bool> was_synced_ = false;
+  std::atomic<int> writeback_error_ = 0;  // an errno
 };
 
 Result<std::size_t> LiveFile::read_at(std::uint64_t offset, MutableBytes into) const {
@@ -173,11 +174,19 @@ Result<std::uint64_t> LiveFile::size() const {
 Result<> LiveFile::sync() {
   was_synced_.store(true, std::memory_order_relaxed);
   if (::fdatasync(descriptor_) != 0) return system_failure(path_, errno);
+  if (const int error = writeback_error_.load(); error != 0) return system_failure(path_, error);
   return {};
 }
 
-// Not with a flag that waits: that would consume a write error, and the next fdatasync would report success.
-void LiveFile::start_writeback() { static_cast<void>(::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE)); }
+// Not with a flag that waits: that would consume a write error, and the next fdatasync would report success. A file
+// system may also report a failed submission only here, and discard its pages.
+void LiveFile::start_writeback() {
+  if (::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE) == 0) return;
+  const int error = errno;
+  if (error == EIO || error == ENOSPC || error == EDQUOT || error == EROFS || error == EUCLEAN || error == EBADMSG) {
+    writeback_error_.store(error);
+  }
+}
 
 void LiveFile::drop_cached(std::uint64_t offset, std::uint64_t length) {
   if (length == 0) return;  // which would mean the rest of the file
