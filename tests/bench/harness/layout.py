@@ -18,7 +18,7 @@ def same_durability(name: str, table: str) -> list[Row]:
 
 
 def latency(name: str, table: str) -> list[Row]:
-    return [Row(f'{name}: highest load sustained, requests per second', 'latency', 'highest load sustained*', '', table, is_higher_better=True),
+    return [Row(f'{name}: highest rate achieved, requests per second', 'latency', 'highest rate achieved*', '', table, is_higher_better=True),
             Row(f'{name}, 1,000 per second: Produce p50', 'latency', '1,000/s: Produce p50, µs', 'µs', table),
             Row(f'{name}, 1,000 per second: Produce p99', 'latency', '1,000/s: Produce p99, µs', 'µs', table),
             Row(f'{name}, 1,000 per second: end-to-end p99', 'latency', '1,000/s: End to end p99, µs', 'µs', table)]
@@ -56,6 +56,7 @@ PERFORMANCE = [
         production('Large batches: throughput until all is on disk', 'large batches: MiB/s until all is on disk', 'MiB/s'),
         BULK_CPU,
         production('Large batches: CPU of the whole machine per GiB', 'large batches: machine CPU, s/GiB', 's'),
+        production('Large batches: p99 latency', 'large batches: p99, µs', 'µs'),
         production('Large batches with consumers: throughput', 'large batches with consumers: MiB/s', 'MiB/s'),
         production('Large batches with consumers: CPU per GiB', 'large batches with consumers: broker CPU, s/GiB', 's'),
         SMALL_THROUGHPUT,
@@ -77,6 +78,7 @@ PERFORMANCE = [
         Row('`kafka-consumer-perf-test`: throughput', 'java-tools', 'consumer: MiB/s', 'MiB/s', is_higher_better=True),
         Row('`kafka-consumer-perf-test`: broker CPU per GiB', 'java-tools', 'consumer: broker CPU, s/GiB', 's'),
         Row('`kafka-e2e-latency`: mean', 'java-tools', 'end-to-end latency: mean, ms', 'ms'),
+        Row('`kafka-e2e-latency`: p99, in whole milliseconds', 'java-tools', 'end-to-end latency: p99, whole ms', 'ms'),
     ]),
     Block('one-node', [
         Row('Produce of one record, 1 connection: CPU per request', 'small', f'1 connection: {CPU_REQUEST}', 'µs'),

@@ -1,4 +1,5 @@
 """Turns results into the Markdown between `<!-- bench NAME -->` and `<!-- end -->`. layout.py selects the rows; report.py reads and writes the files."""
+import collections
 import dataclasses
 import fnmatch
 import math
@@ -128,6 +129,10 @@ def render(block: Block, results: Mapping[str, Results]) -> str:
             notes.append(row.label.format(quantity(statistics.median(figures), row.unit)))
     if any(not warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups):
         notes.append("**Kafka's warm-up did not converge**, so these ratios may favour Dohle.")
+    disturbed = sum((collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]())
+    if disturbed:
+        counts = ', '.join(f'{name} {count}' for name, count in sorted(disturbed.items()))
+        notes.append(f'Runs of {", ".join(block.suites)} that count although the host or a JIT compiler disturbed them: {counts}.')
     images = [f'![{text}]({file})' for file, text in block.images.items()]
     return '\n\n'.join(filter(None, [block.caption, *images, table, '\n'.join(notes)]))
 

@@ -26,12 +26,21 @@ class Results:
     warm_ups: list[dict[str, Any]]
     # As in Table.rows.
     rows: list[dict[str, Any]]
+    has_kafka: bool = True
+    # Runs that count although the host or a JIT compiler disturbed them, by product.
+    disturbed_runs: dict[str, int] = dataclasses.field(default_factory=dict)
 
     def why_not_publishable(self) -> str | None:
         if not self.is_full:
             return 'it is a small form'
         if self.other_load > MAX_OTHER_LOAD:
             return f'other programs used {self.other_load:.0%} of the machine'
+        if not self.has_kafka:
+            return 'Apache Kafka was not installed'
+        for row in self.rows:
+            for target in row['targets']:
+                if target['against'] and target['against'] not in row['figures']:
+                    return f'{target["against"]} was not measured for "{row["title"]}"'
         return None
 
     def save(self, directory: pathlib.Path) -> None:

@@ -117,9 +117,10 @@ class OpenLoop(unittest.TestCase):
             asked.append((rate, names))
             return {name: [{'requests': rate, 'seconds': max(1, rate / capacity[name])}] for name in names}
 
-        curves = open_loop.sweep([1000, 2000, 4000, 8000, 16000], list(capacity), measure)
+        curves, highest = open_loop.sweep([1000, 2000, 4000, 8000, 16000], list(capacity), measure)
         self.assertEqual({rate: list(runs) for rate, runs in curves.items()}, {1000: ['Dohle', 'Kafka'], 2000: ['Dohle'], 4000: ['Dohle']})
         self.assertEqual(asked[2:], [(4000, ['Dohle']), (8000, ['Dohle'])])
+        self.assertEqual({name: round(rate) for name, rate in highest.items()}, capacity)
 
 
 class Disk(unittest.TestCase):
@@ -158,6 +159,15 @@ class Pages(unittest.TestCase):
         for has_converged in (False, True):
             text = page.render(self.BLOCKS[0], {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
             self.assertEqual('did not converge' in text, not has_converged)
+
+    def test_counts_disturbed_runs(self):
+        self.assertIn('disturbed them: Kafka 2.', page.render(self.BLOCKS[0], {'one': measured(disturbed_runs={'Kafka': 2})}))
+
+    def test_run_without_the_other_product_is_not_published(self):
+        self.assertIn('not installed', measured(has_kafka=False).why_not_publishable())
+        table = Table('Loads', ['Dohle'], True, lambda line: None)
+        table.row('MiB/s', {'Dohle': [1]}, marks=[Mark(1.5, at_least=True)])
+        self.assertIn('Kafka was not measured', measured(rows=table.rows).why_not_publishable())
 
     def test_table_keeps_its_content_until_all_of_its_suites_have_run(self):
         partial = page.update(self.PAGE, self.BLOCKS, {'one': measured()})

@@ -4,6 +4,7 @@ DOHLE is the binary, beside which tests/dohle_load and tests/dohle_floor lie; DO
 Small: Dohle alone and the floor, one short run each, no mark is judged. Full: Apache Kafka 4.4 too, from the jars that tests/java/libs.sh finds, and
 Dohle with two shards beside one; five runs each in turn, one before them that does not count. The tables also go to build/bench/SUITE.md, and their figures to SUITE.json.
 """
+import collections
 import contextlib
 import datetime
 import os
@@ -70,6 +71,7 @@ class Suite:
         self.nodes = []
         self.patience_s = PATIENCE_S if FULL else 0
         self.made_again = 0
+        self.disturbed_runs = collections.Counter()
         self.libs, why = kafka_libs()
         if FULL and self.libs is None:
             self.say(f'Apache Kafka is not measured: {why}')
@@ -172,7 +174,10 @@ class Suite:
             disturbance = max(share / LEFT_ALONE, compiler_excess(result))
             tries.append((disturbance, len(tries), result))
             if disturbance <= 1 or len(tries) == TRIES or self.patience_s <= 0:
-                return min(tries)[2]
+                least, _, result = min(tries)
+                if least > 1:
+                    self.disturbed_runs[node.name] += 1
+                return result
             self.patience_s -= time.monotonic() - began
             self.made_again += 1
 
@@ -220,8 +225,9 @@ class Suite:
             return
         warm_ups = [{'seconds': each.seconds, 'has_converged': each.has_converged} for each in self.warm_ups]
         results = saved.Results(name, self.machine, str(datetime.date.today()), self.commit, FULL, PAIRS, self.other_load, self.longest_pause_ms,
-                                time.monotonic() - self.began, warm_ups, rows)
+                                time.monotonic() - self.began, warm_ups, rows, self.libs is not None, dict(self.disturbed_runs))
         results.save(RESULTS)
+        self.disturbed_runs.clear()
         self.write_text()
         self.saved_tables, self.began = len(self.tables), time.monotonic()
         for blocks in layout.PAGES.values():

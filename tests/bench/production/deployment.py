@@ -8,12 +8,13 @@ from collections.abc import Callable, Sequence
 from harness import cluster as clusters
 from harness import machine, tls
 from harness.cluster import SpreadCluster
-from harness.suite import FULL, SHARDS, Suite
+from harness.suite import FULL, Suite
 from harness.warm_up import Jvms, WarmUp
 
 Result = dict[str, float]
 
 PARTITIONS = 12
+DEFAULT_SHARDS = 0  # half the cores
 # Each cluster has a topic with the product's defaults, and one with the other product's flush.messages.
 DEFAULT_TOPIC, OTHER_TOPIC = 'default', 'other'
 SINGLE_RECORDS = {'connections': 32, 'partitions': PARTITIONS}
@@ -77,7 +78,7 @@ class Deployment:
         if suite.libs:
             kafka = self.kafka = self._start(clusters.kafka(suite.libs, kind=SpreadCluster), other_flush_messages=1)
             self.warm_up = suite.warm_up_by(lambda: warm_up_round(kafka), WARM_UP_LIMIT_S)
-        self.dohle = self.start_dohle('Dohle', SHARDS)
+        self.dohle = self.start_dohle('Dohle', DEFAULT_SHARDS)
         self.clusters = [self.dohle, *filter(None, [self.kafka])]
 
     def start_dohle(self, name: str, shards: int) -> SpreadCluster:

@@ -32,7 +32,7 @@ def load_of(cluster: SpreadCluster, transport: str) -> dict[str, float | str]:
     return {**SINGLE_RECORDS, 'in_flight': 5, 'consume': 1, **listener}
 
 
-def measure_curves(deployment: Deployment, transport: str) -> Curves:
+def measure_curves(deployment: Deployment, transport: str) -> tuple[Curves, dict[str, float]]:
     def measure_rate(rate: int, names: list[str]) -> dict[str, list[Result]]:
         run = functools.partial(measure, rate=rate, seconds=max(RUN_S, MIN_REQUESTS / rate), settle=SETTLE_S)
         return deployment.compare([Variant(cluster.name, cluster, functools.partial(run, cluster, **load_of(cluster, transport)))
@@ -47,7 +47,7 @@ def measure_curves(deployment: Deployment, transport: str) -> Curves:
     return open_loop.sweep(RATES, [cluster.name for cluster in deployment.clusters], measure_rate)
 
 
-def add_table(suite: Suite, transport: str, names: list[str], curves: Curves) -> None:
+def add_table(suite: Suite, transport: str, names: list[str], curves: Curves, highest: Mapping[str, float]) -> None:
     table = suite.table(f'{transport}: requests of one record of 100 bytes at a fixed rate, with a consumer for each partition', names)
     for rate in sorted({*curves, *ALWAYS_REPORTED}):
         runs = curves.get(rate, {})
@@ -56,7 +56,7 @@ def add_table(suite: Suite, transport: str, names: list[str], curves: Curves) ->
                 table.row(f'{rate:,}/s: {kind} {percentile}, µs', {name: [run[prefix + key] for run in of] for name, of in runs.items()})
         table.row(f'{rate:,}/s: broker CPU, µs/request', {name: [run['cpu_s'] / run['requests'] * 1e6 for run in of] for name, of in runs.items()})
         table.row(f"{rate:,}/s: the JIT compiler's share, %", {name: [run['compiler_share'] * 100 for run in of] for name, of in runs.items()}, 1)
-    table.row('highest load sustained, requests/s', {name: [max((rate for rate, runs in curves.items() if name in runs), default=0)] for name in names})
+    table.row('highest rate achieved, requests/s', {name: [rate] for name, rate in highest.items()})
 
 
 def panel(title: str, prefix: str, names: list[str], curves: Curves) -> dict[str, object]:
@@ -86,6 +86,6 @@ def run_part(deployment: Deployment) -> None:
     names = [cluster.name for cluster in deployment.clusters]
     by_transport = {}
     for transport in ('Plaintext', 'TLS'):
-        by_transport[transport] = measure_curves(deployment, transport)
-        add_table(deployment.suite, transport, names, by_transport[transport])
+        by_transport[transport], highest = measure_curves(deployment, transport)
+        add_table(deployment.suite, transport, names, by_transport[transport], highest)
     plot(deployment.suite, names, by_transport)

@@ -6,14 +6,15 @@ from collections.abc import Callable, Mapping, Sequence
 from deployment import DEFAULT_TOPIC, LARGE_BATCHES, OTHER_TOPIC, PARTITIONS, SINGLE_RECORDS, Deployment, Result, Variant, measure
 from harness import disk
 from harness.cluster import IDS, SpreadCluster
-from harness.suite import FULL, PAIRS, SECONDS, SHARDS, Mark
+from harness.suite import FULL, PAIRS, SECONDS, Mark
 from harness.table import Table
 
 Runs = Mapping[str, Sequence[Result]]
 
 BATCHES = 1600 if FULL else 120
 BYTES = BATCHES * LARGE_BATCHES['records'] * LARGE_BATCHES['bytes']
-DOHLE_UNFLUSHED, KAFKA_FLUSHING, FOUR_SHARDS = 'Dohle, not flushing', 'Kafka, flushing', 'Dohle, 4 shards'
+DOHLE_UNFLUSHED, KAFKA_FLUSHING = 'Dohle, not flushing', 'Kafka, flushing'
+ONE_SHARD, FOUR_SHARDS = 'Dohle, 1 shard', 'Dohle, 4 shards'
 DISK_IS_DIRECT = {'direct I/O': True, 'page cache': False}
 SMALL, BULK, TAILED = 'single records', 'large batches', 'large batches with consumers'
 THROUGHPUT, BROKER_CPU, P99 = 'throughput', 'broker CPU', 'p99'
@@ -48,10 +49,12 @@ def compare(deployment: Deployment, variants: Sequence[Variant]) -> Runs:
 
 def measure_small(deployment: Deployment) -> Runs:
     load = {**SINGLE_RECORDS, 'seconds': SECONDS}
-    four_shards = deployment.start_dohle(FOUR_SHARDS, 4)
-    results = compare(deployment, [variant(FOUR_SHARDS, four_shards, DEFAULT_TOPIC, load), *with_and_without_flushing(deployment, load)])
-    four_shards.remove()
-    deployment.suite.nodes.remove(four_shards)
+    sharded = [deployment.start_dohle(ONE_SHARD, 1), deployment.start_dohle(FOUR_SHARDS, 4)]
+    variants = [variant(cluster.name, cluster, DEFAULT_TOPIC, load) for cluster in sharded]
+    results = compare(deployment, [*variants, *with_and_without_flushing(deployment, load)])
+    for cluster in sharded:
+        cluster.remove()
+        deployment.suite.nodes.remove(cluster)
     return results
 
 
@@ -104,8 +107,8 @@ def run_part(deployment: Deployment) -> None:
             add_rows(table, load, {column: runs[name] for column, name in (('Dohle', ours), ('Kafka', theirs)) if name in runs}, marks.get(load, {}))
         if not has_defaults:
             continue
-        ratios = [many['cpu_s'] / many['requests'] / (few['cpu_s'] / few['requests']) for many, few in zip(small[FOUR_SHARDS], small['Dohle'], strict=True)]
-        table.row(f'{SMALL}: broker CPU with four shards, over that with {SHARDS}', {'Dohle': ratios}, 2, [Mark(1.3, '')])
+        ratios = [many['cpu_s'] / many['requests'] / (few['cpu_s'] / few['requests']) for many, few in zip(small[FOUR_SHARDS], small[ONE_SHARD], strict=True)]
+        table.row(f'{SMALL}: broker CPU with four shards, over that with one', {'Dohle': ratios}, 2, [Mark(1.3, '')])
         if warm_up := deployment.warm_up:
             table.row("Kafka's warm-up, s", {'Kafka': [warm_up.seconds]}, notes={'Kafka': '(converged)' if warm_up.has_converged else '(DID NOT CONVERGE)'})
     table = suite.table('The disk without a broker, in turn with the large batches', ['disk'])
