@@ -253,9 +253,9 @@ Appends collect_appends(RequestContext& ctx, const ProduceRequest& request, cons
   return out;
 }
 
-// A large request does not vote: it costs far more than a crossing, and its decryption is better spread over the shards.
+// A large request does not vote: it costs more than a crossing, and its decryption is better spread over the shards.
 void vote_for_shards(RequestContext& ctx, std::span<const AppendItem> items) {
-  constexpr std::size_t kLargeRequestBytes = std::size_t{32} << 10U;
+  constexpr std::size_t kLargeRequestBytes = std::size_t{8} << 10U;
   if (ctx.broker.shard_count() == 1 || ctx.request.frame().size() >= kLargeRequestBytes) return;
   for (const AppendItem& item : items) ctx.request.connection().affinity.vote(ctx.broker.shard_of(item.id));
 }
