@@ -1,5 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
-project(dohle VERSION 0.1.0 LANGUAGES CXX C)
+file(STRINGS ${CMAKE_CURRENT_SOURCE_DIR}/include/dohle/version.h dohle_version REGEX "^#define DOHLE_VERSION_(MAJOR|MINOR|PATCH) ")
+list(TRANSFORM dohle_version REPLACE ".* " "")
+list(JOIN dohle_version . dohle_version)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/dohle/version.h)
+project(dohle VERSION ${dohle_version} LANGUAGES CXX C)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/Embedded.cmake)

@@ -27,7 +27,7 @@ help:
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
 	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, librdkafka, releases, connectors, upgrade, arm64 or soak; hours'
-	@echo 'make format     clang-format over the sources that the lint checks; writes docs/CONFIGURATION.md'
+	@echo 'make format     clang-format over the sources that the lint checks; writes docs/CONFIGURATION.md and the version of the chart'
 	@echo 'make install    install below PREFIX ($(PREFIX))'
 	@echo 'make package    Debian packages of the node and of the client library, in build/packages'
 	@echo 'make release    the tarball, packages, symbols, chart, licences and checksums, in build/dist'

@@ -109,6 +109,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
     const runtime::LiveCounters counters = shards.counters();
     return runtime::ShardTraffic{.messages = counters.crossings, .wakeups = counters.wakes};
   };
+  options.version = DOHLE_VERSION;
   options.open_segments_per_shard = open_segments(shards.size());
   runtime::reserve_descriptors();
   options.is_short_of_descriptors = runtime::is_short_of_descriptors;

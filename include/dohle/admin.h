@@ -91,7 +91,7 @@ struct GroupDescription {
 // The progress of a share group in a partition.
 struct SharePartitionOffset {
   std::int64_t start_offset = -1;  // the group has finished all records below it; -1: it has not read the partition yet
-  std::int32_t leader_epoch = -1;
+  std::int32_t leader_epoch = -1;  // of the partition, as the share coordinator last stored it
   std::int64_t lag = -1;  // records that it has not finished; -1: unknown
 };
 
@@ -139,6 +139,7 @@ enum class AclResource : std::int8_t {
   kDelegationToken = 6,
   kUser = 7,
 };
+// kLiteral is a whole name, and kPrefixed covers all names that start with it.
 enum class AclPattern : std::int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4 };
 enum class AclOperation : std::int8_t {
   kAny = 1,
@@ -158,6 +159,7 @@ enum class AclOperation : std::int8_t {
   kTwoPhaseCommit = 15,
 };
 enum class AclPermission : std::int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
+// Allows or denies one operation on a resource, for a principal that connects from a host. kDeny overrides kAllow.
 struct Acl {
   AclResource resource = AclResource::kTopic;
   std::string name = {};  // "*": all of the type; the cluster's name is "kafka-cluster"
@@ -213,14 +215,22 @@ class Admin {
   Future<Each<TopicPartition>> delete_group_offsets(std::string group, std::vector<TopicPartition> partitions);
 
   // Share groups (KIP-932). The calls that change a group fail with kNonEmptyGroup while it has members.
+
+  // The state, assignor and members of the group, sorted by member id. Fails with kGroupIdNotFound if it does not exist
+  // or has another type.
   [[nodiscard]] Future<GroupDescription> describe_share_group(std::string group);
   // Deletes the group and its state. Fails with kGroupIdNotFound for a group of another type.
   Future<> delete_share_group(std::string group);
+  // The progress in each partition for which the group has state, without the topics that the caller may not describe.
+  // An entry is an error if the end offset of its partition could not be read.
   [[nodiscard]] Future<Each<TopicPartition, SharePartitionOffset>> list_share_group_offsets(std::string group);
-  // Sets start offsets, and discards the delivery state of these partitions. Creates the group if necessary.
+  // Sets start offsets, and discards the delivery state of these partitions. Creates the group if necessary. The
+  // offsets are not checked against the log. The entry of an unknown partition is kUnknownTopicOrPartition.
   Future<Each<TopicPartition>> alter_share_group_offsets(std::string group,
                                                          std::map<TopicPartition, std::int64_t> start_offsets);
-  // The group then reads these topics from its share.auto.offset.reset.
+  // Deletes the group's state for these topics, which it then reads from its share.auto.offset.reset. The entry of a
+  // topic without state is kUnknownTopicOrPartition; a group that has never had state returns no entries. Fails with
+  // kGroupIdNotFound unless the share group exists.
   Future<Each<std::string>> delete_share_group_offsets(std::string group, std::vector<std::string> topics);
 
   [[nodiscard]] Future<Each<TopicPartition, std::int64_t>> list_offsets(std::map<TopicPartition, std::int64_t> which);
@@ -239,11 +249,16 @@ class Admin {
   [[nodiscard]] Future<std::vector<LogDirectory>> describe_log_dirs(std::int32_t broker);
   [[nodiscard]] Future<QuorumDescription> describe_quorum();
 
-  // Each succeeds or fails alone; creating one that exists succeeds.
+  // The ACL calls need Alter on the cluster, or Describe for describe_acls(). A cluster without an authorizer responds
+  // with kSecurityDisabled. Brokers apply a change asynchronously, so the next call may not see it yet.
+
+  // Each ACL succeeds or fails alone, so check every entry. Creating one that exists succeeds. The entry of an invalid
+  // one, such as one with kAny, is kInvalidRequest.
   Future<Each<Acl>> create_acls(std::vector<Acl> acls);
-  // Sorted.
+  // The ACLs that match `filter`, sorted.
   [[nodiscard]] Future<std::vector<Acl>> describe_acls(AclFilter filter = {});
-  // Returns those that were deleted, sorted.
+  // Deletes the ACLs that match `filter`, and returns them, sorted. No match is not an error. A default AclFilter
+  // matches every ACL of the cluster.
   Future<std::vector<Acl>> delete_acls(AclFilter filter);
 
   Future<> close();

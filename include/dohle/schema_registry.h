@@ -81,10 +81,14 @@ class SchemaRegistry {
   [[nodiscard]] Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
                                               bool is_key = false);
   [[nodiscard]] Result<std::string> deserialize(Bytes record);
-  // The same with schema evolution. A missing Avro field is written as its default. An Avro value is resolved to
-  // `reader`, unless that is another type altogether; a field that has neither a value nor a default is left out.
+  // Like the other serialize(), for a `value` in `form`. A missing Avro field is written as its default. Fails with
+  // kInvalidRecord if the value is not valid JSON or does not fit an Avro schema. A value is not validated against a
+  // JSON Schema, and a Protobuf message is written unchanged.
   [[nodiscard]] Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
                                               bool is_key, JsonForm form);
+  // Returns an Avro value in `form`, resolved to `reader` unless that is another type altogether; a field that has
+  // neither a value nor a default is left out. `reader` is not registered. JSON and Protobuf values are returned
+  // unchanged. Fails with kInvalidRecord for null, and for bytes that do not match their schema id.
   [[nodiscard]] Result<std::string> deserialize(Bytes record, const Schema& reader, JsonForm form);
 
   // For values that another library encodes, such as Avro's own: what stands before them, and both apart again.

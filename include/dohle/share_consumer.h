@@ -52,7 +52,7 @@ using AcknowledgementCallback = std::function<void(const TopicPartition& partiti
 
 struct ShareConsumerOptions {
   Loop* loop = nullptr;  // must outlive the consumer; if null, the consumer starts its own thread
-  AcknowledgementCallback on_acknowledgement = {};
+  AcknowledgementCallback on_acknowledgement = {};  // optional; commit_sync() also returns its outcomes
 };
 
 // A member must call poll() at least every `max.poll.interval.ms` to stay in its group. After close(), poll(),
@@ -62,7 +62,8 @@ class ShareConsumer {
   // Checks the settings; the consumer connects when it first needs to. Fails without a `group.id`, and with settings
   // that apply only to consumer groups, such as `auto.offset.reset`.
   [[nodiscard]] static Result<ShareConsumer> open(const Settings& settings, ShareConsumerOptions options = {});
-  // Closes the consumer, with the default timeout of close().
+  // Closes the consumer, with the default timeout of close(). With its own thread, it blocks until then, and aborts the
+  // program if it runs on that thread. With a loop, it returns at once and the loop finishes the work.
   ~ShareConsumer();
   ShareConsumer(ShareConsumer&&) noexcept;
   ShareConsumer& operator=(ShareConsumer&&) noexcept;

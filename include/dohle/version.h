@@ -1,8 +1,10 @@
 // The library's version, and the namespace of its names.
 #pragma once
 
-#define DOHLE_VERSION_MAJOR 0
-#define DOHLE_VERSION_MINOR 1
+// The build takes the version of the program, the packages and the libraries from these lines.
+#define DOHLE_VERSION_MAJOR 1
+#define DOHLE_VERSION_MINOR 0
+#define DOHLE_VERSION_PATCH 0
 
 // Everything lies in dohle, and there in an inline namespace: programs write dohle::Producer, and a future version with
 // other types can be told from this one by the linker. The library's own sources know another dohle beside it.

@@ -2,7 +2,7 @@
 
 Prints findings as path:line: rule: message, then a count of checks. --self-test also proves that each check still finds what it is
 there to find. --build runs clang-tidy, with the compile commands of a build. --objects checks only the object files of a build.
---format formats the C++ files that the lint checks, writes the configuration reference, and does nothing else.
+--format formats the C++ files that the lint checks, writes the configuration reference and the chart's version, and does nothing else.
 """
 import argparse
 import os
@@ -10,7 +10,7 @@ import pathlib
 import sys
 import unittest
 
-from . import banned, dead, docs, folders, includes, layers, linters, planted, python_sources, settings, size, words
+from . import banned, dead, docs, folders, includes, layers, linters, planted, python_sources, settings, size, version, words
 from .new_files import new_files
 from .repository import Finding, Repository
 
@@ -27,6 +27,7 @@ CHECKS = {
     'folders in docs': dead.check_folders,
     'links in docs': docs.check_links,
     'configuration reference': docs.check_reference,
+    'version': version.check,
     'settings that work': settings.check,
     'Python': python_sources.check_names,
     'types of Python': python_sources.check_types,
@@ -86,6 +87,7 @@ def main():
     repository = Repository(pathlib.Path(__file__).resolve().parents[2])
     if options.format:
         (repository.root / docs.REFERENCE).write_text(docs.configuration_reference(repository), encoding='utf-8')
+        (repository.root / version.CHART).write_text(version.chart(repository), encoding='utf-8')
         return linters.reformat(repository, new_files(repository) or [])
     if options.objects:
         return check_objects(repository, options.objects)

@@ -4,7 +4,7 @@ import subprocess
 import tempfile
 import unittest
 
-from . import banned, dead, docs, folders, includes, layers, planted, python_sources, settings, size, words
+from . import banned, dead, docs, folders, includes, layers, planted, python_sources, settings, size, version, words
 from .repository import Repository, blank
 
 
@@ -275,6 +275,18 @@ class Docs(Sample):
     def test_links(self):
         page = '# A `b`: c\n[1](b.md) [2](#a-b-c) [3](https://example.org/x) `[4](x)`\n[5](c.md)\n[6](b.md#other)\n```\n[7](x)\n```\n'
         self.assertEqual([finding.line for finding in docs.check_links(self.of({'docs/a.md': page, 'docs/b.md': '# Title'}))], [3, 4])
+
+
+class Version(Sample):
+    FILES = {version.HEADER: '#define DOHLE_VERSION_MAJOR 1\n#define DOHLE_VERSION_MINOR 2\n#define DOHLE_VERSION_PATCH 3\n',
+             version.CHART: 'apiVersion: v2\nversion: 1.2.3\nappVersion: 1.2.3\n', version.CHANGELOG: '## 1.2.3\n'}
+
+    def test_equal_copies_pass(self):
+        self.assertEqual(version.check(self.of(self.FILES)), [])
+
+    def test_stale_copies_are_found(self):
+        repository = self.of(self.FILES | {version.CHART: 'version: 1.2.3\nappVersion: 1.2.2\n', version.CHANGELOG: '## 1.2.30\n'})
+        self.assertEqual([finding.path for finding in version.check(repository)], [version.CHART, version.CHANGELOG])
 
 
 class Settings(Sample):

@@ -25,7 +25,9 @@ class CustomStore {
   using Visitor = std::function<bool(std::string_view key, std::string_view value)>;
 
   virtual ~CustomStore() = default;
+  // Returns a copy of the value, or nothing if the key is absent. An empty value is not an absent one.
   [[nodiscard]] virtual std::optional<std::string> get(std::string_view key) = 0;
+  // Inserts or replaces the value. The next get() or scan() must see it; it need not be durable.
   virtual void put(std::string_view key, std::string_view value) = 0;
   // Does nothing if the key is absent.
   virtual void remove(std::string_view key) = 0;

@@ -24,7 +24,7 @@ enum class HandlerResponse : std::uint8_t {
 
 // What went wrong, and with which input. The views are valid only during the call.
 struct FailedRecord {
-  std::string_view cause = {};
+  std::string_view cause = {};  // the message of the error
   TaskId task_id = {};
   std::optional<RecordOrigin> origin = {};  // of the input record; absent in a punctuation
   Bytes key = {};                           // of the input record; null if it has waited in a cache or buffer since
@@ -41,7 +41,10 @@ using ExceptionHandler = std::function<HandlerResponse(const FailedRecord&)>;
 // A handler that is set overrides the setting of the same name, such as `production.exception.handler`. A dead letter
 // is written whatever it returns.
 struct ExceptionHandlers {
+  // For an input record whose key or value cannot be read, or whose timestamp cannot be extracted.
   ExceptionHandler deserialization = {};
+  // For an exception from a function, processor or punctuator, or from a serde at a sink or store. Skipping the record
+  // keeps the effects that it had before the failing node.
   ExceptionHandler processing = {};
   // For a result that exceeds `max.request.size` or, without compression, its topic's `max.message.bytes`. Skipping it
   // leaves the other results of its input record in place. A changelog record is never skipped.

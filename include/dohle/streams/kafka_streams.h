@@ -25,13 +25,13 @@ namespace dohle::DOHLE_V1::streams {
 
 // The life cycle of an instance. kNotRunning and kError are final.
 enum class State : std::uint8_t {
-  kCreated,
-  kRebalancing,  // joining the group, or restoring tasks; the other tasks keep processing
-  kRunning,
-  kPendingShutdown,
-  kNotRunning,
-  kPendingError,
-  kError,
+  kCreated,          // until start()
+  kRebalancing,      // joining the group, or restoring tasks; the other tasks keep processing
+  kRunning,          // no thread is rebalancing
+  kPendingShutdown,  // a thread has noticed the request to close
+  kNotRunning,       // closed without an error
+  kPendingError,     // an error is stopping the threads
+  kError,            // stopped; wait() returns the error
 };
 
 // Java's name: "RUNNING".
@@ -59,6 +59,7 @@ struct RestoreProgress {
 // in the call that closes an instance that was never started. They may call state(), pause(), resume(), request_close()
 // and metrics(), but nothing that blocks. Their exceptions are logged and dropped.
 struct Listeners {
+  // Called after state() has changed. All other listeners wait until it returns.
   std::function<void(State current, State previous)> on_state_change = {};
   // At the start of a restore, after each batch, and at the end.
   std::function<void(const RestoreProgress&)> on_restore = {};
@@ -83,7 +84,7 @@ struct KeyQueryMetadata {
 
 // Which of the local partitions of a store a query reads.
 struct QueryOptions {
-  std::optional<std::int32_t> partition = {};  // by default all
+  std::optional<std::int32_t> partition = {};  // by default all; ignored for a global store
   bool stale_stores = false;                   // also standbys, and stores that are being restored
 };
 
@@ -127,12 +128,16 @@ class KafkaStreams {
   // its tasks, commits, restores, updates global stores and serves queries, and state() does not change. It may be
   // called before start().
   void pause();
+  // Ends a pause. Does nothing if the instance is not paused.
   void resume();
+  // True from pause() until resume(), even while a thread still finishes its records.
   [[nodiscard]] bool is_paused() const;
+  // Does not block. Listeners::on_state_change reports each change.
   [[nodiscard]] State state() const;
 
-  // The metrics by name, summed over all threads and tasks. The threads publish their values periodically, so they can
-  // be about a second old. A task's counters start at 0 when it is opened, so a sum can decrease.
+  // The metrics by name, such as "process-total" and "records-lag", summed over all threads and tasks. The threads
+  // publish their values periodically, so they can be about a second old. A task's counters start at 0 when it is
+  // opened, so a sum can decrease.
   [[nodiscard]] Metrics metrics() const;
   // The metrics by thread and task, in Prometheus' text format. Their names start with `kafka_streams_`.
   [[nodiscard]] std::string prometheus_metrics() const;
@@ -146,7 +151,7 @@ class KafkaStreams {
   // - kNotLeaderOrFollower: no selected partition is on this instance; or the key of get() or fetch() was not found,
   //   and may belong to another instance.
   // - kInvalidRequest: the topology has no such store, or its kind or types differ from those of the call.
-  // - kInvalidRecord: a serde failed, or `visit` threw a std::exception.
+  // - kInvalidRecord: a serde failed, or `visit` threw a std::exception. Another exception is kUnknownServerError.
 
   // Calls `visit(const Store&)` for each partition, on its stream thread, which processes nothing meanwhile. `Store` is
   // a handle such as KeyValueStore<K, V>. The handle and its ranges are valid only during that call, and must not be

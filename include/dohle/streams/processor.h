@@ -49,7 +49,8 @@ struct RecordOrigin {
   std::int64_t offset = -1;
 };
 
-// The clock of a punctuator. Stream time advances only when a record is processed.
+// The clock of a punctuator. Stream time advances only when a record is processed. It is committed, so a task that
+// restarts does not repeat the stream-time calls that were due before its last commit.
 enum class PunctuationType : std::uint8_t {
   kStreamTime,     // by the highest timestamp processed; first with the first record
   kWallClockTime,  // by the system clock; first after one interval

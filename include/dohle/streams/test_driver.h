@@ -123,6 +123,7 @@ class TestOutputTopic {
   Serde<V> value_;
 };
 
+// Owns the task, its stores and all records. A moved-from driver can only be assigned or destroyed.
 class TopologyTestDriver {
  public:
   // Copies the topology and initializes its processors. `settings` are those of an application; `application.id`
@@ -148,7 +149,8 @@ class TopologyTestDriver {
                                                           const Serde<V>& value = {}) {
     return {*core_, std::move(topic), key, value};
   }
-  // The topics that have been written to, sorted.
+  // The topics that have been written to, sorted, including changelogs and repartition topics. Reading a topic does not
+  // remove its name.
   [[nodiscard]] std::vector<std::string> produced_topic_names() const;
 
   // Moves the wall clock in one step, and runs each wall-clock punctuator that is due once. Fails with kInvalidRequest

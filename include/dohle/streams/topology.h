@@ -235,9 +235,9 @@ class Topology {
   // Replaces the callbacks that decide about failed records.
   void set_exception_handlers(ExceptionHandlers handlers);
 
-  // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, and for repartition topics
-  // that must be co-partitioned but were given different partition counts. It does not contact a broker, so it cannot
-  // detect missing topics.
+  // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, for a source topic that also
+  // matches a pattern, and for repartition topics that must be co-partitioned but were given different partition
+  // counts. It does not contact a broker, so it cannot detect missing topics.
   [[nodiscard]] Result<> validate() const;
   // The sub-topologies and their nodes, in the text of Java's TopologyDescription. It may be incomplete if validate()
   // fails.

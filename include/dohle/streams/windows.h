@@ -88,6 +88,8 @@ enum class EmitStrategy : std::uint8_t {
 // The limits of the suppression buffer of one task, which is held in memory and has one record for each key.
 struct BufferConfig {
   std::int64_t max_records = std::numeric_limits<std::int64_t>::max();
+  // Counts the serialized keys, values and headers, and a fixed amount for each record. The buffer needs more memory
+  // than that.
   std::int64_t max_bytes = std::numeric_limits<std::int64_t>::max();
   // If true, exceeding a limit fails the task with kPolicyViolation; if false, the oldest updates are emitted early.
   // until_window_closes() always fails the task.

@@ -341,6 +341,7 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kShardMessages, "dohle_shard_messages_total", kCounter, "", "Messages from one shard to another."},
     {kShardWakeups, "dohle_shard_wakeups_total", kCounter, "",
      "Times that another shard or an I/O thread woke a shard."},
+    {kBuildInfo, "dohle_build_info", kGauge, "version", "Always 1; the label is the release that this node runs."},
     {kProcessCpu, "process_cpu_seconds_total", kCounter, "", "CPU time of the process, in user and kernel mode."},
     {kProcessResident, "process_resident_memory_bytes", kGauge, "", "Resident memory of the process."},
     {kProcessVirtual, "process_virtual_memory_bytes", kGauge, "", "Address space of the process."},

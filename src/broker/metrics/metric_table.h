@@ -184,6 +184,7 @@ enum class Metric : std::uint8_t {
   kShards,
   kShardMessages,
   kShardWakeups,
+  kBuildInfo,
   kProcessCpu,
   kProcessResident,
   kProcessVirtual,

@@ -326,7 +326,8 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
                                                              .process_usage = options_.process_usage,
                                                              .shard_traffic = options_.shard_traffic,
-                                                             .balancer = balancer},
+                                                             .balancer = balancer,
+                                                             .version = options_.version},
                                                *health_, secured);
   const runtime::Endpoint bind{listener->host, static_cast<std::uint16_t>(listener->port)};
   const auto port = metrics_->listen(bind);

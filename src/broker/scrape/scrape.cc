@@ -186,6 +186,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   out.add(Metric::kMemoryLimit, number(sources.memory_bytes));
   out.add(Metric::kBufferLimit, number(sources.buffer_bytes));
   out.add(Metric::kShards, number(std::uint64_t{sources.shards.size()}));
+  out.add(Metric::kBuildInfo, label_text({{"version", sources.version}}), 1);
   out.add(Metric::kOfflineDirectories, 0);
   for (const auto& directory : sources.logs.directories()) add_directory(*directory, out);
   for (const auto& path : sources.logs.failed_directories()) add_offline_directory(path, true, out);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include <placement/status.h>
@@ -40,6 +41,7 @@ struct ScrapeSources {
   std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
   std::function<runtime::ShardTraffic()> shard_traffic;  // may be empty
   std::function<const placement::Totals*()> balancer;    // may be empty, or return null
+  std::string version;                                   // of the program
   // From one scrape to the next; only one runs at a time.
   std::shared_ptr<std::vector<LagMemory>> lags = std::make_shared<std::vector<LagMemory>>();
 };

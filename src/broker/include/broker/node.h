@@ -42,6 +42,7 @@ struct NodeOptions {
   // Replaces ${provider:key} in dynamic settings, on any thread; may be empty.
   std::function<Result<PropertyMap>(PropertyMap)> resolve_variables;
   std::string jvm_options;  // KAFKA_OPTS: may name a JAAS file
+  std::string version;      // of the program, for the metrics
   // For tests: the object store of a shard, in place of the one in the settings. May be empty.
   std::function<std::unique_ptr<objects::ObjectStore>(runtime::Shard&)> make_object_store = {};
 };
