@@ -1,5 +1,5 @@
-// A connector of one's own for Kafka Connect: a program that a worker runs (docs/CONNECT.md), which reads from or
-// writes to a system that no connector knows yet.
+// A connector of one's own for Kafka Connect: a program that a worker runs (docs/CUSTOM-CONNECTORS.md), which reads
+// from or writes to a system that no connector knows yet.
 //
 //   int main() {
 //     int number = 0;

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Dohle: docs/METRICS.md. They assume one scrape job for the nodes of each cluster, and "dohle" in the name of every job.
+# Prometheus alert rules for Dohle: docs/MONITORING.md. They assume one scrape job for the nodes of each cluster, and "dohle" in the name of every job.
 groups:
   - name: dohle-cluster
     rules:

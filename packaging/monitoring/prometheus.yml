@@ -1,4 +1,4 @@
-# An example configuration of Prometheus for one cluster: docs/METRICS.md.
+# An example configuration of Prometheus for one cluster: docs/MONITORING.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,4 +1,4 @@
-// Every metric a node tells. docs/METRICS.md is this table for people; a test holds the two together.
+// Every metric a node tells. docs/MONITORING.md is this table for people; a test holds the two together.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// docs/METRICS.md lists what a node tells: this table, no more and no less.
+// docs/MONITORING.md lists what a node tells: this table, no more and no less.
 #include "metrics/metric_table.h"
 
 #include <fstream>
@@ -18,7 +18,7 @@ TEST(MetricTable, IsTheOneInTheDocumentation) {
   for (const auto& row : metric_table()) {
     expected += fmt::format("| `{}` | {} | {} | {} |\n", row.name, to_string(row.kind), row.labels, row.help);
   }
-  std::ifstream file("docs/METRICS.md");
+  std::ifstream file("docs/MONITORING.md");
   std::string described;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with("| `")) described += line + "\n";

@@ -1,5 +1,5 @@
 // This node's health by the model of <metadata/node_health.h>, and the checks behind /health/* on the metrics listener;
-// docs/METRICS.md describes them. On shard 0.
+// docs/MONITORING.md describes them. On shard 0.
 #pragma once
 
 #include <cstddef>

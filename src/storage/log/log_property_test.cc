@@ -27,7 +27,7 @@ class RandomLife {
       SCOPED_TRACE("seed " + std::to_string(seed_) + " step " + std::to_string(step));
       act();
       if (std::exchange(settle_, false))
-        world_.shards.run_until_idle();  // see docs/FORMATS.md: renames keep their order
+        world_.shards.run_until_idle();  // see docs/FILE-FORMATS.md: renames keep their order
       check();
     }
   }

@@ -1,5 +1,5 @@
-// JavaRegex: the patterns and replacement strings of java.util.regex, on PCRE2. docs/REGEX.md lists the differences
-// from Java and the limits.
+// JavaRegex: the patterns and replacement strings of java.util.regex, on PCRE2. docs/REGULAR-EXPRESSIONS.md lists the
+// differences from Java and the limits.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ class JavaRegex {
   // Matcher.matches(): whether the whole text matches.
   [[nodiscard]] Result<bool> matches(std::string_view text) const;
   // The same without limits, for filters on names, where neither result is a safe substitute for the right one. It can
-  // take exponential time for the patterns that docs/REGEX.md lists, some of which are fast in Java.
+  // take exponential time for the patterns that docs/REGULAR-EXPRESSIONS.md lists, some of which are fast in Java.
   [[nodiscard]] bool matches_name(std::string_view name) const;
   // The groups after Matcher.matches() and after Matcher.find(). Empty if there is no match.
   [[nodiscard]] Result<Groups> match(std::string_view text) const;

@@ -1,5 +1,5 @@
 // Connectors of one's own: a program in any language, which is asked line by line in JSON for records, or given some.
-// docs/CONNECT.md has what is said.
+// docs/CUSTOM-CONNECTORS.md describes the protocol.
 #pragma once
 
 #include <connect/connector.h>

@@ -1,5 +1,5 @@
 // MirrorVerifier: compares two clusters by reading both. What a mirror has stored can add a finding, and never
-// removes one. docs/MIRRORING.md lists what it checks.
+// removes one. docs/MIRRORING-REFERENCE.md lists what it checks.
 #pragma once
 
 #include <cstdint>

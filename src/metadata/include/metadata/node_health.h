@@ -1,5 +1,5 @@
 // The one model of a node's health: from evidence to problems, and what each problem means for readiness, for stopping
-// another node, and for placement. Decision logic; no I/O. docs/METRICS.md lists the conditions.
+// another node, and for placement. Decision logic; no I/O. docs/MONITORING.md lists the conditions.
 #pragma once
 
 #include <chrono>

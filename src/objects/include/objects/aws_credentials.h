@@ -1,4 +1,4 @@
-// AWS credentials, from the sources that AWS's SDKs use and in their order. docs/S3.md lists them.
+// AWS credentials, from the sources that AWS's SDKs use and in their order. docs/S3-SINK.md lists them.
 #pragma once
 
 #include <cstdint>

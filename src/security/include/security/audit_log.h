@@ -1,4 +1,4 @@
-// The audit log: logins, denials and administrative changes, as one JSON object each. docs/AUDIT.md has the format.
+// The audit log: logins, denials and administrative changes, as one JSON object each. docs/AUDIT-LOG.md has the format.
 #pragma once
 
 #include <cstdint>

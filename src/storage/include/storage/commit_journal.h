@@ -5,7 +5,7 @@
 // changes no metadata of the file system. Each turn is a generation. When a file is full the other one is next, and the
 // logs that the full one tells of are synced; then it is cleared and may be written again. After a power loss a log is
 // recovered as always, and where its own file has no whole batch the journal may have it (JournalContents).
-// docs/FORMATS.md has the bytes, docs/decisions/006-commit-journal.md the reasons.
+// docs/FILE-FORMATS.md has the bytes, docs/decisions/006-commit-journal.md the reasons.
 #pragma once
 
 #include <array>
