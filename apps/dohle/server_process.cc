@@ -15,6 +15,7 @@
 #include <runtime/live/system.h>
 #include <storage/log_manager.h>
 
+#include "cli/config_providers.h"
 #include "dohle/environment.h"
 
 namespace dohle::app {
