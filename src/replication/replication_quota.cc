@@ -14,6 +14,10 @@ namespace {
 // Longer than anybody waits; the rate may be 0.
 constexpr Duration kMaxDebt = std::chrono::hours(24 * 365);
 
+// Replicas that are in sync use the quota too, but never wait for it. As in Kafka, their traffic holds back a throttled
+// copy only for this long after it has ended (replication.quota.window.num).
+constexpr int kRememberedWindows = 11;
+
 double bytes_per_nanosecond(std::int64_t rate) { return std::max(static_cast<double>(rate), 1e-3) / 1e9; }
 
 double bytes_in(Duration time, std::int64_t rate) {
@@ -36,7 +40,9 @@ void ReplicationQuota::set_rate(std::int64_t bytes_a_second, MonotonicTime now) 
   const std::int64_t old_rate = rate_.exchange(bytes_a_second, std::memory_order_relaxed);
   if (old_rate == bytes_a_second || old_rate == kUnlimited) return;
   update_atomically(paid_until_, [&](MonotonicTime until) {
-    return until <= now ? until : now + time_for(bytes_in(until - now, old_rate), bytes_a_second);
+    if (until <= now) return until;
+    const Duration longest = std::max(until - now, kRememberedWindows * window_);
+    return now + std::min(time_for(bytes_in(until - now, old_rate), bytes_a_second), longest);
   });
 }
 
@@ -49,6 +55,7 @@ void ReplicationQuota::record(std::uint64_t bytes, MonotonicTime now) {
   if (rate == kUnlimited) return;
   const Duration cost = time_for(static_cast<double>(bytes), rate);
   update_atomically(paid_until_, [&](MonotonicTime until) {
+    if (until - now > kRememberedWindows * window_) return until;
     return std::min(std::max(until, now + -window_) + cost, now + kMaxDebt);
   });
 }

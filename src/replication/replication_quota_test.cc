@@ -51,6 +51,20 @@ TEST(ReplicationQuota, PaysItsDebtAtANewRate) {
   EXPECT_EQ(quota.pause(now + seconds(2)), Duration(0));
 }
 
+TEST(ReplicationQuota, ForgetsTrafficThatDidNotWaitForIt) {
+  ReplicationQuota quota;
+  MonotonicTime now{seconds(100)};
+  quota.set_rate(100'000, now);
+  for (int i = 0; i < 1000; ++i) {
+    now = now + milliseconds(100);
+    quota.record(100'000, now);
+  }
+  EXPECT_GT(quota.pause(now), Duration(seconds(10)));
+  EXPECT_LE(quota.pause(now), Duration(seconds(12)));
+  quota.set_rate(1'000, now);
+  EXPECT_LE(quota.pause(now), Duration(seconds(12)));
+}
+
 TEST(ReplicationQuota, RecoversFromARateOfZero) {
   ReplicationQuota quota;
   const MonotonicTime now{seconds(100)};

@@ -184,7 +184,7 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       outcomes.push_back(outcome_of(shard, **found, item, request.max_bytes, std::move(read)));
     }
     const auto bytes = outcomes.back().bytes;
-    outcomes.back().is_throttled = is_limited;
+    outcomes.back().is_throttled = is_limited && !outcomes.back().at_end;
     if (throttled) throttled_bytes += bytes;
     if (bytes > 0) first = false;
     budget.bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(bytes, budget.bytes));
