@@ -162,16 +162,33 @@ void add_authorized_operations(const MetadataRequest& request, const Access& acc
   }
 }
 
+std::set<std::int32_t> leaders_of(const metadata::MetadataImage& image, const MetadataRequest& request, bool all) {
+  std::set<std::int32_t> leaders;
+  const auto add = [&](const metadata::TopicImage& topic) {
+    for (const auto& [index, partition] : topic.partitions) leaders.insert(partition->leader);
+  };
+  if (all) {
+    for (const auto& [name, topic] : image.topics().by_name()) add(*topic);
+    return leaders;
+  }
+  const Wanted wanted = collect(image, request);
+  for (const std::string& name : wanted.names) {
+    if (const auto* topic = image.topics().find(name)) add(*topic);
+  }
+  return leaders;
+}
+
 }  // namespace
 
 Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequest& request, const Access& access,
                                          AutoTopicCreator& topic_creator) {
-  if (auto* watch = ctx.broker.broker_watch(); watch != nullptr && watch->may_be_failing_over(ctx.here.shard().clock().now())) {
-    co_await watch->wait_for_failover();
-    co_await settled_everywhere(ctx.here, kSettleLimit);
+  const bool all = !request.topics || (ctx.version() == 0 && request.topics->empty());
+  metadata::BrokerWatch* const watch = ctx.broker.broker_watch();
+  if (watch != nullptr && watch->may_be_failing_over(ctx.here.shard().clock().now())) {
+    std::set<std::int32_t> leaders = leaders_of(*ctx.here.image(), request, all);
+    if (co_await watch->wait_for_failover(std::move(leaders))) co_await settled_everywhere(ctx.here, kSettleLimit);
   }
   const auto image = ctx.here.image();
-  const bool all = !request.topics || (ctx.version() == 0 && request.topics->empty());
   if (!all) {
     const ErrorCode error = check_topics(request, ctx.version());
     if (error != ErrorCode::kNone) co_return refuse_all(request, error);

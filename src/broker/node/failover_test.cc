@@ -9,6 +9,8 @@
 #include <protocol/messages/broker_heartbeat_response.h>
 #include <protocol/messages/broker_registration_request.h>
 #include <protocol/messages/broker_registration_response.h>
+#include <protocol/messages/create_topics_request.h>
+#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/metadata_response.h>
 #include <protocol/messages/produce_response.h>
@@ -34,6 +36,8 @@ class Failover : public ::testing::TestWithParam<std::size_t> {
     }
     register_other_broker();
     accept();
+    create_topic("here", 1);
+    create_topic("there", 2);
   }
   ~Failover() override {
     const auto scope = world.shards.enter(0);
@@ -63,6 +67,21 @@ class Failover : public ::testing::TestWithParam<std::size_t> {
     heartbeat.broker_epoch = heartbeat.current_metadata_offset =
         world.call(registration, 4, kToController).broker_epoch;
     EXPECT_FALSE(world.call(heartbeat, 1, kToController).is_fenced);
+  }
+
+  void create_topic(const char* name, std::int32_t leader) {
+    protocol::CreateTopicsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = name;
+    topic.num_partitions = topic.replication_factor = -1;
+    topic.assignments.push_back({0, {leader}, {}});
+    EXPECT_EQ(world.call(request, 7).topics.at(0).error_code, 0);
+  }
+
+  static protocol::MetadataRequest metadata_of(const char* topic) {
+    protocol::MetadataRequest request;
+    request.topics.emplace().emplace_back().name = Text(topic);
+    return request;
   }
 
   runtime::Task<void> respond_to_api_versions() {
@@ -95,7 +114,7 @@ class Failover : public ::testing::TestWithParam<std::size_t> {
     close(connection);
     world.shards.advance(milliseconds(10));
     for (const std::size_t client : {0U, 1U}) {
-      world.start_call(protocol::MetadataRequest(), 12, client,
+      world.start_call(metadata_of("there"), 12, client,
                        [this](const auto& response) { broker_counts.push_back(response.brokers.size()); });
     }
     world.shards.advance(milliseconds(100));
@@ -122,12 +141,21 @@ TEST_P(Failover, MetadataWaitsUntilALiveBrokerIsConnectedAgain) {
   EXPECT_EQ(broker_counts, (std::vector<std::size_t>{2, 2}));
 }
 
+TEST_P(Failover, MetadataOfOtherLeadersDoesNotWait) {
+  close(connection);
+  world.shards.advance(milliseconds(10));
+  const auto asked_at = world.now();
+  EXPECT_EQ(world.call(metadata_of("here"), 12).topics.size(), 1U);
+  EXPECT_EQ(world.call(protocol::MetadataRequest(), 12).brokers.size(), 2U);
+  EXPECT_LT(world.now() - asked_at, milliseconds(10));
+}
+
 TEST_P(Failover, MetadataWaitsAtMostASecondForASilentBrokerWhichIsNotFenced) {
   lose_connection_and_ask();
   world.shards.advance(milliseconds(900));
   EXPECT_EQ(broker_counts, (std::vector<std::size_t>{2, 2}));
   const auto asked_at = world.now();
-  EXPECT_EQ(world.call(protocol::MetadataRequest(), 12).brokers.size(), 2U);
+  EXPECT_EQ(world.call(metadata_of("there"), 12).brokers.size(), 2U);
   EXPECT_LT(world.now() - asked_at, milliseconds(10));
 }
 

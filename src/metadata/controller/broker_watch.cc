@@ -1,5 +1,6 @@
 #include <metadata/broker_watch.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -48,7 +49,7 @@ void BrokerWatch::consider(std::int32_t id, const BrokerRegistration* broker) {
 runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<Watched> broker) {
   const auto peer = broker->peer;
   const auto handle = broker->over.on_stop([this, peer, &broker] {
-    broker->end_loss();
+    end_loss(*broker);
     runtime::spawn([](runtime::Gate::Pass, std::shared_ptr<transport::Peer> closing) -> runtime::Task<void> {
       co_await closing->close();
     }(gate_.enter(), peer));
@@ -56,7 +57,7 @@ runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass
   while (!broker->over.stopped()) {
     const auto reached = co_await peer->ready(kConnectTimeout);
     if (reached) {
-      broker->end_loss();
+      end_loss(*broker);
       co_await peer->lost();
       if (broker->over.stopped()) break;
       broker->lost = std::make_shared<runtime::StopSource>();
@@ -72,24 +73,32 @@ runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass
   broker->over.remove(handle);
 }
 
-void BrokerWatch::Watched::end_loss() {
-  if (const auto ended = std::exchange(lost, nullptr)) ended->stop();
+// Most losses end at once: a broker closes this idle connection after connections.max.idle.ms.
+void BrokerWatch::end_loss(Watched& broker) {
+  const auto ended = std::exchange(broker.lost, nullptr);
+  if (ended == nullptr) return;
+  runtime::MonotonicTime latest;
+  for (const auto& [id, other] : watched_) {
+    if (other->lost != nullptr) latest = std::max(latest, other->failover_deadline);
+  }
+  failover_deadline_.store(latest, std::memory_order_relaxed);
+  ended->stop();
 }
 
-runtime::Task<void> BrokerWatch::wait_for_failover() {
-  co_await runtime::submit_to(parts_.shard, [this] { return wait_for_lost_brokers(); });
+runtime::Task<bool> BrokerWatch::wait_for_failover(std::set<std::int32_t> brokers) {
+  return runtime::submit_to(parts_.shard, [this, brokers = std::move(brokers)] { return wait_for_lost_brokers(brokers); });
 }
 
-runtime::Task<runtime::Unit> BrokerWatch::wait_for_lost_brokers() {
+runtime::Task<bool> BrokerWatch::wait_for_lost_brokers(std::set<std::int32_t> brokers) {
   std::vector<std::pair<std::shared_ptr<runtime::StopSource>, runtime::MonotonicTime>> losses;
   for (const auto& [id, broker] : watched_) {
-    if (broker->lost != nullptr) losses.emplace_back(broker->lost, broker->failover_deadline);
+    if (broker->lost != nullptr && brokers.contains(id)) losses.emplace_back(broker->lost, broker->failover_deadline);
   }
   const runtime::Clock& clock = parts_.shard.clock();
   for (const auto& [lost, deadline] : losses) {
     if (clock.now() < deadline) co_await runtime::sleep_for(deadline - clock.now(), lost.get());
   }
-  co_return runtime::Unit{};
+  co_return !losses.empty();
 }
 
 runtime::Task<void> BrokerWatch::stop() {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include <metadata/controller.h>
@@ -44,9 +45,9 @@ class BrokerWatch final : public MetadataListener {
   [[nodiscard]] bool may_be_failing_over(runtime::MonotonicTime now) const {
     return now < failover_deadline_.load(std::memory_order_relaxed);
   }
-  // Completes when each broker whose connection was lost is fenced or connected again, and at the latest a second after
-  // the loss. Any shard.
-  [[nodiscard]] runtime::Task<void> wait_for_failover();
+  // Completes when each of `brokers` whose connection was lost is fenced or connected again, and at the latest a second
+  // after the loss. Returns whether there was one. Any shard.
+  [[nodiscard]] runtime::Task<bool> wait_for_failover(std::set<std::int32_t> brokers);
   // The last call.
   [[nodiscard]] runtime::Task<void> stop();
 
@@ -60,14 +61,14 @@ class BrokerWatch final : public MetadataListener {
     // From the loss of its connection until it is `over` or connected again; stopped then.
     std::shared_ptr<runtime::StopSource> lost;
     runtime::MonotonicTime failover_deadline;
-    void end_loss();
   };
   void consider(std::int32_t id, const BrokerRegistration* broker);
   [[nodiscard]] runtime::Task<void> watch(runtime::Gate::Pass pass, std::shared_ptr<Watched> broker);
-  [[nodiscard]] runtime::Task<runtime::Unit> wait_for_lost_brokers();
+  void end_loss(Watched& broker);
+  [[nodiscard]] runtime::Task<bool> wait_for_lost_brokers(std::set<std::int32_t> brokers);
 
   Parts parts_;
-  std::atomic<runtime::MonotonicTime> failover_deadline_{};  // of the latest loss
+  std::atomic<runtime::MonotonicTime> failover_deadline_{};  // of the latest loss that has not ended
   std::map<std::int32_t, std::shared_ptr<Watched>> watched_;
   runtime::Gate gate_;
   bool stopped_ = false;
