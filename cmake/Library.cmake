@@ -7,7 +7,7 @@ target_compile_definitions(dohle_stand_ins PRIVATE DOHLE_LIBRARY_SOURCE)
 target_link_libraries(dohle_stand_ins PRIVATE dohle_base)
 
 # So that the library may be linked into shared ones too: Python's extensions, plugins. In a program the linker turns it into what it was.
-foreach(file base/buffer.cc runtime/executor.cc runtime/frame_pool.cc runtime/live/event_loop.cc runtime/live/tail_window.cc)
+foreach(file base/buffer.cc runtime/executor.cc runtime/frame_pool.cc runtime/live/event_loop.cc runtime/live/live_io_thread.cc runtime/live/tail_window.cc)
   get_filename_component(module ${file} DIRECTORY)
   string(REGEX REPLACE "/.*" "" module ${module})
   set_source_files_properties(${PROJECT_SOURCE_DIR}/src/${file} TARGET_DIRECTORY dohle_${module} PROPERTIES COMPILE_OPTIONS "-fPIC;-ftls-model=initial-exec"
