@@ -48,8 +48,8 @@ def certificate(name, subject, issuer=None, extensions='', key='ec -pkeyopt ec_p
     """NAME.crt, NAME.key, and both in NAME.pem. A certificate does not identify the key of its issuer."""
     pathlib.Path('extensions').write_text(f'{extensions}\nauthorityKeyIdentifier=none\n')
     signer = f'-CA {issuer}.crt -CAkey {issuer}.key' if issuer else f'-signkey {name}.key'
-    sh(f'openssl req -new -newkey {key} -nodes -subj /CN={subject} -keyout {name}.key | '
-       f'openssl x509 -req {signer} {options} -extfile extensions -out {name}.crt; cat {name}.key {name}.crt >{name}.pem')
+    sh(f'openssl req -new -newkey {key} -nodes -subj /CN={subject} -keyout {name}.key -out {name}.csr; '
+       f'openssl x509 -req -in {name}.csr {signer} {options} -extfile extensions -out {name}.crt; cat {name}.key {name}.crt >{name}.pem')
 
 
 class Node:
