@@ -1,4 +1,4 @@
-// What the console parses: cursors and cookies from the page, metrics pages from brokers, and the fields of records.
+// Input of the console: cursors and cookies from the page, metrics pages from brokers, and the fields of records.
 #include <cstdint>
 #include <string>
 

@@ -1,4 +1,4 @@
-// What the shards of a process have exchanged since its start.
+// Counts of messages and wake-ups between the shards of a process.
 #pragma once
 
 #include <cstdint>
