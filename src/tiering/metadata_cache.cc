@@ -10,7 +10,8 @@
 namespace dohle::tiering {
 namespace {
 
-constexpr std::uint16_t kSnapshotVersion = 2;
+constexpr std::uint16_t kSnapshotVersion = 3;
+constexpr std::uint16_t kSnapshotVersionWithoutUploader = 2;
 constexpr std::size_t kSnapshotHeaderBytes = 8;
 // In place of the time since which a topic is missing.
 constexpr std::int64_t kTopicExists = -1;
@@ -44,11 +45,12 @@ void append_segment(std::vector<std::uint8_t>& out, const RemoteSegment& segment
     append_be(out, entry.epoch.value());
     append_be(out, entry.start.value());
   }
+  append_be(out, segment.uploader.value());
 }
 
 std::string_view read_text(Reader& in) { return as_text(in.read_bytes(in.read<std::uint32_t>())); }
 
-RemoteSegment read_segment(Reader& in) {
+RemoteSegment read_segment(Reader& in, std::uint16_t version) {
   RemoteSegment segment{.id = in.read_uuid(),
                         .start = Offset(in.read<std::int64_t>()),
                         .end = Offset(in.read<std::int64_t>()),
@@ -60,6 +62,7 @@ RemoteSegment read_segment(Reader& in) {
   for (auto count = in.read<std::uint32_t>(); count > 0 && in.ok(); --count) {
     segment.epochs.push_back({LeaderEpoch(in.read<std::int32_t>()), Offset(in.read<std::int64_t>())});
   }
+  if (version != kSnapshotVersionWithoutUploader) segment.uploader = BrokerId(in.read<std::int32_t>());
   return segment;
 }
 
@@ -93,7 +96,9 @@ void RemotePartition::apply(const SegmentEvent& event) {
   const SegmentState state = event.segment.state;
   if (state == SegmentState::kCopyStarted) {
     if (topic_.empty()) topic_ = event.topic;
-    return insert(event.segment);
+    RemoteSegment started = event.segment;
+    started.uploader = event.broker;
+    return insert(std::move(started));
   }
   const std::size_t index = index_of(event.segment.id);
   if (index == segments_.size()) return;
@@ -148,7 +153,9 @@ std::vector<std::uint8_t> CacheSnapshot::encode(const MetadataCache& cache, std:
 
 Result<MetadataCache> CacheSnapshot::decode(Bytes body, std::uint32_t scope) {
   Reader in(body);
-  if (in.read<std::uint16_t>() != kSnapshotVersion || in.read<std::uint32_t>() != scope) return corrupt_snapshot();
+  const auto version = in.read<std::uint16_t>();
+  if (version != kSnapshotVersion && version != kSnapshotVersionWithoutUploader) return corrupt_snapshot();
+  if (in.read<std::uint32_t>() != scope) return corrupt_snapshot();
   MetadataCache cache{.source = {TopicId{in.read_uuid()}, in.read<std::int32_t>()},
                       .next_offset = Offset(in.read<std::int64_t>()),
                       .last_epoch = LeaderEpoch(in.read<std::int32_t>())};
@@ -160,7 +167,7 @@ Result<MetadataCache> CacheSnapshot::decode(Bytes body, std::uint32_t scope) {
     partition.is_topic_deleted = missing_since_ms == kTopicDeleted;
     if (missing_since_ms >= 0) partition.topic_missing_since_ms = missing_since_ms;
     for (auto count = in.read<std::uint32_t>(); count > 0; --count) {
-      RemoteSegment segment = read_segment(in);
+      RemoteSegment segment = read_segment(in, version);
       if (!in.ok() || !segment.is_valid()) return corrupt_snapshot();
       partition.insert(std::move(segment));
     }

@@ -1,7 +1,6 @@
 // ShardTiering: compares the segment metadata with what the store has.
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +12,7 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <tiering/manifest.h>
+#include <tiering/store_sample.h>
 
 #include "remote/shard_tiering.h"
 
@@ -54,19 +54,13 @@ struct StoreEvidence {
   std::string missing = {};  // the store's error for the first of them
 };
 
-enum class LedBy : std::uint8_t { kOtherBrokers, kAnyBroker };
+enum class UploadedBy : std::uint8_t { kOtherBrokers, kAnyBroker };
 
-// The newest and the oldest finished segment.
-std::vector<SegmentRef> outer_segments(const TopicIdPartition& id, const tiering::RemotePartition& remote) {
-  const auto is_finished = [](const tiering::RemoteSegment& each) {
-    return each.state == tiering::SegmentState::kCopyFinished;
-  };
-  const auto& segments = remote.segments();
-  const auto oldest = std::ranges::find_if(segments, is_finished);
-  if (oldest == segments.end()) return {};
-  const auto newest = std::find_if(segments.rbegin(), segments.rend(), is_finished);
-  std::vector<SegmentRef> out{{id, remote.topic(), *newest}};
-  if (oldest->id != newest->id) out.push_back({id, remote.topic(), *oldest});
+std::vector<SegmentRef> sampled_segments(const tiering::StoreSample& sample) {
+  std::vector<SegmentRef> out;
+  for (const tiering::StoreSample::Entry& entry : sample.entries()) {
+    for (const tiering::RemoteSegment& segment : entry.segments) out.push_back({entry.partition, entry.topic, segment});
+  }
   return out;
 }
 
@@ -91,39 +85,31 @@ Task<Result<StoreEvidence>> find_any_object(RemoteContext* context, std::vector<
   co_return out;
 }
 
-// Looks for the segments of a few partitions whose metadata this shard holds, with different leaders if possible.
-Task<Result<StoreEvidence>> find_on_shard(RemoteContext* context, LedBy led_by, bool syncs) {
-  constexpr int kMaxPartitions = 4;
-  constexpr int kMaxPerLeader = 2;
+// Looks for the segments of a few partitions whose metadata this shard holds.
+Task<Result<StoreEvidence>> find_on_shard(RemoteContext* context, UploadedBy uploaded_by, bool syncs) {
   if (context->stop.stopped()) co_return fail(Errc::kNotLeader, "the broker is stopping");
   const auto pass = context->gate.enter();
-  std::vector<SegmentRef> sample;
-  std::map<std::int32_t, int> by_leader;
-  int partitions = 0;
-  for (std::int32_t source = 0; source < context->metadata.partition_count() && partitions < kMaxPartitions; ++source) {
-    if (syncs) static_cast<void>(co_await context->metadata.sync(source));  // after a failure, what is known must do
+  tiering::StoreSample sample;
+  if (uploaded_by == UploadedBy::kOtherBrokers) sample = tiering::StoreSample(context->here.broker().id());
+  for (std::int32_t source = 0; source < context->metadata.partition_count(); ++source) {
+    // After a failure, the cached metadata is used.
+    if (syncs && !sample.is_full()) static_cast<void>(co_await context->metadata.sync(source));
     for (const auto& [id, remote] : context->metadata.cache(source).partitions) {
       const auto* const topic = context->here.image()->topics().find(id.topic);
       const auto* const state = topic == nullptr ? nullptr : topic->find(id.partition);
-      if (state == nullptr || by_leader[state->leader] == kMaxPerLeader) continue;
-      if (led_by == LedBy::kOtherBrokers && state->leader == context->here.broker().id().value()) continue;
-      const std::vector<SegmentRef> segments = outer_segments(id, remote);
-      if (segments.empty()) continue;
-      sample.insert(sample.end(), segments.begin(), segments.end());
-      ++by_leader[state->leader];
-      if (++partitions == kMaxPartitions) break;
+      if (state != nullptr) sample.add(id, remote, BrokerId(state->leader));
     }
   }
-  co_return co_await find_any_object(context, std::move(sample));
+  co_return co_await find_any_object(context, sampled_segments(sample));
 }
 
-Task<Result<StoreEvidence>> find_in_cluster(RemoteContext* context, LedBy led_by, bool syncs) {
+Task<Result<StoreEvidence>> find_in_cluster(RemoteContext* context, UploadedBy uploaded_by, bool syncs) {
   const std::size_t count = context->tiered.shards.size();
   StoreEvidence out;
   for (std::size_t step = 0; step < count; ++step) {
     const std::size_t index = (context->here.index() + step) % count;
-    auto find = [other = context->tiered.shards[index].context, led_by, syncs] {
-      return find_on_shard(other, led_by, syncs);
+    auto find = [other = context->tiered.shards[index].context, uploaded_by, syncs] {
+      return find_on_shard(other, uploaded_by, syncs);
     };
     DOHLE_CO_ASSIGN(StoreEvidence found, co_await runtime::submit_to(context->here.broker().at(index).shard(), find));
     if (found.is_found) co_return found;
@@ -142,7 +128,7 @@ Result<bool> require_segments(RemoteContext& context, const Result<StoreEvidence
 }
 
 Task<Result<bool>> check_store_is_shared(RemoteContext* context, bool syncs) {
-  const auto evidence = co_await find_in_cluster(context, LedBy::kOtherBrokers, syncs);
+  const auto evidence = co_await find_in_cluster(context, UploadedBy::kOtherBrokers, syncs);
   co_return require_segments(*context, evidence, "the other brokers");
 }
 
@@ -153,12 +139,14 @@ Task<Result<bool>> check_store_is_shared(RemoteContext* context, bool syncs) {
 // that the metadata lists as finished, whether or not their records are still on disk.
 Task<Result<>> ShardTiering::check_store(PartitionRef partition) {
   const TopicIdPartition id = partition->id();
-  const auto own = co_await find_any_object(&context_, outer_segments(id, context_.metadata.find(id)));
+  tiering::StoreSample sample;
+  sample.add(id, context_.metadata.find(id), context_.here.broker().id());
+  const auto own = co_await find_any_object(&context_, sampled_segments(sample));
   DOHLE_CO_ASSIGN(const bool has_own, require_segments(context_, own, "this partition"));
   // The first upload decides where the partition's segments are, so it needs current metadata.
   DOHLE_CO_ASSIGN(const bool is_shared, co_await check_store_is_shared(&context_, !has_own));
   if (has_own || is_shared) co_return Result<>{};
-  const auto others = co_await find_in_cluster(&context_, LedBy::kAnyBroker, false);
+  const auto others = co_await find_in_cluster(&context_, UploadedBy::kAnyBroker, false);
   DOHLE_CO_TRY(require_segments(context_, others, "the other partitions"));
   co_return Result<>{};
 }

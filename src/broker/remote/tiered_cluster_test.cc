@@ -567,6 +567,22 @@ TEST_F(TieredClusterTest, LeaderWhoseStoreHasOnlyItsOwnSegmentsKeepsThemOnDisk) 
   EXPECT_EQ(local_start(1), 8);
 }
 
+TEST_F(TieredClusterTest, FormerLeaderDoesNotConfirmItsStoreWithItsOwnUpload) {
+  create({1, 2}, {{"local.retention.bytes", "-2"}});
+  write(1, 6);
+  fill_other_topic(2, false);
+  settle();
+  // Broker 1's store after both have uploaded their first segment at the same time, to different stores.
+  const auto both = world_.bucket().objects;
+  ASSERT_EQ(std::erase_if(world_.bucket().objects, [](const auto& each) { return each.first.starts_with('u'); }), 3U);
+  world_.elect("t", 2);
+  world_.configure_topic("t", {{"local.retention.bytes", "1"}});
+  settle();
+  EXPECT_EQ(local_start(1), 0);
+  world_.bucket().objects = both;
+  world_.run_until([&] { return local_start(1) == 4; });
+}
+
 TEST_F(TieredClusterTest, LeaderUploadsNothingToAStoreThatLacksTheEarlierSegments) {
   create({1});
   write(1, 10);

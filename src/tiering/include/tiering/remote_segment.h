@@ -32,6 +32,9 @@ struct RemoteSegment {
   bool is_txn_index_empty = false;                 // false: unknown
   absl::InlinedVector<EpochEntry, 1> epochs = {};  // at least one; both columns ascend
   std::string custom_metadata = {};
+  // The broker that recorded kCopyStarted, and so had the objects in its store. RemotePartition sets it from the event.
+  // kNoBroker if the segment comes from a snapshot of version 2.
+  BrokerId uploader = kNoBroker;
 
   [[nodiscard]] LeaderEpoch last_epoch() const { return epochs.back().epoch; }
   // After `start` and `end`. Takes Kafka's entries in any order, and drops those without records in the segment.
