@@ -9,8 +9,10 @@ target_include_directories(dohle_connect SYSTEM PRIVATE ${LIBPQ_HEADERS} ${LIBMA
 # The client's public names lie in dohle::v1 here, beside the modules' own.
 target_compile_definitions(dohle_connect PRIVATE DOHLE_LIBRARY_SOURCE)
 if(TARGET connect_test)
-  target_include_directories(connect_test PRIVATE ${PROJECT_SOURCE_DIR}/include)
-  target_compile_definitions(connect_test PRIVATE DOHLE_LIBRARY_SOURCE)
+  foreach(target connect_test request_bodies_fuzz)
+    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/include)
+    target_compile_definitions(${target} PRIVATE DOHLE_LIBRARY_SOURCE)
+  endforeach()
 endif()
 target_link_libraries(dohle_connect PRIVATE ZLIB::ZLIB PkgConfig::ZSTD)  # compressed binlogs
 dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validation.cc rest/*.cc

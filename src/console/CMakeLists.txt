@@ -23,4 +23,7 @@ add_custom_command(
 
 dohle_module(NAME console DEPS base runtime http records protocol placement security client rebalance formats registry LIBS fmt::fmt PkgConfig::RE2 OpenSSL::Crypto
              SOURCES ${work}/web_assets.cc)
+if(DOHLE_TESTS)
+  target_link_libraries(api_requests_fuzz PRIVATE dohle_client_testing)
+endif()
 dohle_optimize_for_size(*.cc api/*.cc core/*.cc monitor/*.cc reassignment/*.cc)

@@ -1,5 +1,5 @@
 // Records of the topic _schemas, and request bodies. Each line has two fields, separated by a tab. They are replayed as
-// a key and a value, and then sent as a subject and a body.
+// a key and a value, and then sent as a subject and a body. The input is also read as the registry's properties file.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +10,8 @@
 #include <base/check.h>
 #include <base/json.h>
 #include <base/log.h>
+#include <base/properties.h>
+#include <registry/registry_config.h>
 
 #include "queries.h"
 #include "registration.h"
@@ -35,7 +37,21 @@ void send_requests(Catalog& catalog, const Subject& subject, const Json& body) {
   store(catalog, put_mode(catalog, subject, body, true, defaults));
 }
 
+void check_settings(std::string_view text) {
+  auto settings = parse_java_properties(text);
+  if (!settings) return;
+  // With TLS, the client's settings would load key stores and download CRLs.
+  settings->erase("kafkastore.security.protocol");
+  const auto config = RegistryConfig::from(*settings);
+  DOHLE_CHECK(config || config.error().code == Errc::kInvalidConfig);
+  if (!config) return;
+  DOHLE_CHECK(!config->client.bootstrap_servers.empty() && !config->listeners.empty());
+  DOHLE_CHECK(config->topic_replication_factor > 0 && config->timeout_ms > 0);
+  for (const http::Url& listener : config->listeners) DOHLE_CHECK(!listener.host.empty());
+}
+
 void check_input(std::string_view text) {
+  check_settings(text);
   Catalog catalog;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));

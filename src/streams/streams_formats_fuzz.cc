@@ -1,6 +1,6 @@
 // What a task reads that another program may have written: changelogs, repartition topics, commit metadata and JSON;
 // and the messages of a classic group. The first byte chooses the store or topic; the second is the size of the key;
-// key and value follow.
+// key and value follow. The whole input is also read as a properties file with the settings of an instance.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -10,10 +10,12 @@
 
 #include <base/check.h>
 #include <base/log.h>
+#include <base/properties.h>
 #include <dohle/streams/builder.h>
 #include <dohle/streams/json.h>
 
 #include "group/classic_messages.h"
+#include "runtime/streams_config.h"
 #include "task/commit_metadata.h"
 #include "task/task.h"
 
@@ -59,6 +61,24 @@ void check_round_trip(std::optional<Message> (*decode)(dohle::Bytes), std::strin
   DOHLE_CHECK(!message || decode(encode(*message, TopologyPlan())) == message);
 }
 
+void check_settings(std::string_view text) {
+  auto properties = parse_java_properties(text);
+  if (!properties) return;
+  // With TLS, the clients' settings would load key stores and download CRLs.
+  std::erase_if(*properties, [](const auto& entry) { return entry.first.ends_with("security.protocol"); });
+  const Settings settings(properties->begin(), properties->end());
+  StreamsBuilder builder;
+  builder.stream<std::string, std::string>("stream").group_by_key().count();
+  const auto plan = plan_topology(builder.build(), settings);
+  DOHLE_CHECK(!plan || !(*plan)->subtopologies.empty());
+  const auto config = StreamsConfig::parse(settings);
+  DOHLE_CHECK(config || config.error().code == ErrorCode::kInvalidConfig);
+  if (!config) return;
+  DOHLE_CHECK(config->threads > 0 && config->replication_factor != 0 && !config->state_dir.empty());
+  DOHLE_CHECK(!config->is_exactly_once ||
+              config->consumer.own.isolation_level == client::IsolationLevel::kReadCommitted);
+}
+
 void run_with(std::size_t target, Bytes key, Bytes value) {
   static const std::shared_ptr<const TopologyPlan> plan = plan_with_every_format();
   std::vector<std::int32_t> ids;
@@ -90,6 +110,8 @@ void run_with(std::size_t target, Bytes key, Bytes value) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace detail = dohle::v1::streams::detail;
+  dohle::log::set_level("streams", dohle::log::Level::kOff);
+  detail::check_settings(dohle::as_text({data, size}));
   if (size < 2 || size - 2 < data[1]) return 0;
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 2, size - 2);
   const std::string_view value = bytes.substr(data[1]);

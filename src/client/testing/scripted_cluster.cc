@@ -241,6 +241,7 @@ protocol::FetchResponse ScriptedCluster::fetch(std::int32_t broker, const protoc
   wait_ = std::chrono::milliseconds(request.max_wait_ms);
   for (const auto& asked : request.topics) {
     auto& topic = response.responses.emplace_back();
+    topic.topic = asked.topic.str();
     topic.topic_id = asked.topic_id;
     for (const auto& wanted : asked.partitions) {
       auto& answer = topic.partitions.emplace_back();

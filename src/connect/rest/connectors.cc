@@ -159,15 +159,16 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
   return Reply{.status = 201, .body = info(name, *after), .location = "/connectors/" + http::encode_percent(name)};
 }
 
-Reply RestFace::create(const http::Request& request) {
-  const auto json = parse_json(plain_text(request.body));
-  if (!json) return refusal(400, "The body cannot be read: " + json.error().message);
+Result<ConnectorCreation> read_creation(const std::string& body) {
+  const auto json = parse_json(plain_text(body));
+  if (!json) return fail(Errc::kMalformed, "The body cannot be read: " + json.error().message);
   const auto* members = json->as<Value::Map>();
-  if (members == nullptr) return refusal(400, "The body must be an object with \"name\" and \"config\"");
+  if (members == nullptr) return fail(Errc::kMalformed, "The body must be an object with \"name\" and \"config\"");
   for (const auto& [member, value] : *members) {
     const std::string& known = *member.as<std::string>();
     if (known != "name" && known != "config" && known != "initial_state") {
-      return refusal(400, fmt::format("Unknown field \"{}\": expected name, config and initial_state", known));
+      return fail(Errc::kMalformed,
+                  fmt::format("Unknown field \"{}\": expected name, config and initial_state", known));
     }
   }
   std::string name(json->text_at("name"));
@@ -175,16 +176,24 @@ Reply RestFace::create(const http::Request& request) {
   name.erase(name.find_last_not_of(' ') + 1);
   const Value* settings = json->find("config");
   auto config = properties_of(settings == nullptr ? Value() : *settings);
-  if (!config) return refusal(400, "\"config\" cannot be read: " + config.error().message);
+  if (!config) return fail(Errc::kMalformed, "\"config\" cannot be read: " + config.error().message);
   std::optional<TargetState> target;
   if (const std::string_view initial = json->text_at("initial_state"); !initial.empty()) {
     target = target_of(std::string(initial));
-    if (!target)
-      return refusal(400, fmt::format("\"initial_state\" is '{}'; expected RUNNING, PAUSED or STOPPED", initial));
+    if (!target) {
+      return fail(Errc::kMalformed,
+                  fmt::format("\"initial_state\" is '{}'; expected RUNNING, PAUSED or STOPPED", initial));
+    }
   }
-  return store_config(name, std::move(*config), target,
+  return ConnectorCreation{std::move(name), std::move(*config), target};
+}
+
+Reply RestFace::create(const http::Request& request) {
+  auto creation = read_creation(request.body);
+  if (!creation) return refusal(400, creation.error().message);
+  return store_config(creation->name, std::move(creation->config), creation->target,
                       [](const ConnectorState* current) { return current == nullptr; })
-      .value_or(refusal(409, "There is a connector " + name + " already"));
+      .value_or(refusal(409, "There is a connector " + creation->name + " already"));
 }
 
 Reply RestFace::show(const http::Request& request) {

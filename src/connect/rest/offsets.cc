@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <utility>
 
 #include <base/ascii.h>
 #include <base/text_encoding.h>
@@ -12,27 +13,6 @@ namespace dohle::connect {
 namespace {
 
 using OffsetList = std::vector<std::pair<Value, Value>>;
-
-Result<OffsetList> read_offsets(const std::string& body) {
-  DOHLE_ASSIGN(const Value json, parse_json(plain_text(body)));
-  const Value* offsets = json.find("offsets");
-  const auto* list = offsets == nullptr ? nullptr : offsets->as<Value::List>();
-  if (list == nullptr || list->empty())
-    return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
-  OffsetList out;
-  for (const Value& one : *list) {
-    const Value* partition = one.find("partition");
-    const Value* offset = one.find("offset");
-    // As with Kafka's workers, one without an offset is forgotten.
-    const bool is_offset = offset == nullptr || offset->is_null() || offset->as<Value::Map>() != nullptr;
-    if (partition == nullptr || partition->as<Value::Map>() == nullptr || !is_offset) {
-      return fail(Errc::kMalformed,
-                  "each of \"offsets\" must have an object \"partition\", and an object or null as \"offset\"");
-    }
-    out.emplace_back(*partition, offset == nullptr ? Value() : *offset);
-  }
-  return out;
-}
 
 std::optional<std::int64_t> number_at(const Value& json, std::string_view key) {
   const Value* value = json.find(key);
@@ -76,6 +56,48 @@ Result<> once_group_is_empty(const Call& call) {
 
 }  // namespace
 
+Result<OffsetList> read_offsets(const std::string& body) {
+  DOHLE_ASSIGN(const Value json, parse_json(plain_text(body)));
+  const Value* offsets = json.find("offsets");
+  const auto* list = offsets == nullptr ? nullptr : offsets->as<Value::List>();
+  if (list == nullptr || list->empty())
+    return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
+  OffsetList out;
+  for (const Value& one : *list) {
+    const Value* partition = one.find("partition");
+    const Value* offset = one.find("offset");
+    // As with Kafka's workers, one without an offset is forgotten.
+    const bool is_offset = offset == nullptr || offset->is_null() || offset->as<Value::Map>() != nullptr;
+    if (partition == nullptr || partition->as<Value::Map>() == nullptr || !is_offset) {
+      return fail(Errc::kMalformed,
+                  "each of \"offsets\" must have an object \"partition\", and an object or null as \"offset\"");
+    }
+    out.emplace_back(*partition, offset == nullptr ? Value() : *offset);
+  }
+  return out;
+}
+
+Result<SinkOffsetChanges> read_sink_offsets(const OffsetList& offsets) {
+  SinkOffsetChanges changes;
+  for (const auto& [partition, offset] : offsets) {
+    const auto number = number_or_text_at(partition, "kafka_partition");
+    const std::string_view topic = partition.text_at("kafka_topic");
+    const auto place = number_or_text_at(offset, "kafka_offset");
+    if (topic.empty() || !number || (!place && !offset.is_null())) {
+      return fail(Errc::kMalformed,
+                  "a sink's partition must have kafka_topic and kafka_partition, its offset kafka_offset");
+    }
+    if (!std::in_range<std::int32_t>(*number)) return fail(Errc::kMalformed, "kafka_partition must fit 32 bits");
+    const kafka::TopicPartition id{std::string(topic), static_cast<std::int32_t>(*number)};
+    if (place) {
+      changes.altered[id] = {.offset = *place};
+    } else {
+      changes.deleted.push_back(id);
+    }
+  }
+  return changes;
+}
+
 Result<kafka::Admin> RestFace::admin() const {
   kafka::Settings settings = client_settings(herder_.options().worker, "admin");
   settings.try_emplace("default.api.timeout.ms", "10000");
@@ -113,29 +135,13 @@ Reply RestFace::show_offsets(const http::Request& request) {
 }
 
 Result<> RestFace::write_sink_offsets(const std::string& name, const OffsetList& offsets) {
-  kafka::Offsets wanted;
-  std::vector<kafka::TopicPartition> unwanted;
-  for (const auto& [partition, offset] : offsets) {
-    const auto number = number_or_text_at(partition, "kafka_partition");
-    const std::string_view topic = partition.text_at("kafka_topic");
-    const auto place = number_or_text_at(offset, "kafka_offset");
-    if (topic.empty() || !number || (!place && !offset.is_null())) {
-      return fail(Errc::kMalformed,
-                  "a sink's partition must have kafka_topic and kafka_partition, its offset kafka_offset");
-    }
-    const kafka::TopicPartition id{std::string(topic), static_cast<std::int32_t>(*number)};
-    if (place) {
-      wanted[id] = {.offset = *place};
-    } else {
-      unwanted.push_back(id);
-    }
-  }
+  DOHLE_ASSIGN(const SinkOffsetChanges changes, read_sink_offsets(offsets));
   DOHLE_ASSIGN(kafka::Admin client, admin());
-  if (!wanted.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.alter_group_offsets(group_of(name), wanted).get(); }));
+  if (!changes.altered.empty()) {
+    DOHLE_TRY(once_group_is_empty([&] { return client.alter_group_offsets(group_of(name), changes.altered).get(); }));
   }
-  if (!unwanted.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.delete_group_offsets(group_of(name), unwanted).get(); }));
+  if (!changes.deleted.empty()) {
+    DOHLE_TRY(once_group_is_empty([&] { return client.delete_group_offsets(group_of(name), changes.deleted).get(); }));
   }
   return {};
 }

@@ -103,6 +103,23 @@ class RestFace {
 [[nodiscard]] Reply no_connector(const std::string& name);
 // An object of texts; numbers and truths count as theirs.
 [[nodiscard]] Result<PropertyMap> properties_of(const Value& json);
+
+struct ConnectorCreation {
+  std::string name;
+  PropertyMap config;
+  std::optional<TargetState> target;
+};
+// The body of POST /connectors. An error's message is that of the response.
+[[nodiscard]] Result<ConnectorCreation> read_creation(const std::string& body);
+// The body of PATCH /connectors/{connector}/offsets: partitions with their offsets, where null deletes one.
+[[nodiscard]] Result<std::vector<std::pair<Value, Value>>> read_offsets(const std::string& body);
+struct SinkOffsetChanges {
+  kafka::Offsets altered;
+  std::vector<kafka::TopicPartition> deleted;
+};
+// The same for a sink's consumer group. kMalformed if a member is missing or out of range.
+[[nodiscard]] Result<SinkOffsetChanges> read_sink_offsets(const std::vector<std::pair<Value, Value>>& offsets);
+
 // Null where its class is not here.
 [[nodiscard]] const Plugin* plugin_of(const PropertyMap& config);
 [[nodiscard]] std::string_view type_of(const PropertyMap& config);

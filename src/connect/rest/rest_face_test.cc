@@ -96,6 +96,15 @@ TEST_F(RestApiTest, RejectsControlCharactersInNames) {
   EXPECT_EQ(call("PUT", "/connectors/%C3%A4%20b/config", settings("")).status, 201);
 }
 
+TEST(SinkOffsetRequest, RejectsAPartitionBeyond32Bits) {
+  const auto read = [](const std::string& partition) {
+    const std::string body = R"({"offsets":[{"partition":{"kafka_topic":"in","kafka_partition":)" + partition + "}}]}";
+    return read_sink_offsets(read_offsets(body).value());
+  };
+  EXPECT_EQ(read("2147483647").value().deleted.at(0).partition, 2147483647);
+  EXPECT_FALSE(read("4294967296")) << "it would be truncated to partition 0";
+}
+
 TEST_F(RestApiTest, RejectsTheContentTypesOfForms) {
   for (const char* type : {"text/plain", "application/x-www-form-urlencoded", "multipart/form-data"}) {
     EXPECT_EQ(finish(begin("POST", "/connectors", creation(""), type)).status, 415) << type;

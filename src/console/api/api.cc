@@ -10,6 +10,7 @@
 
 #include "api/json_fields.h"
 #include "api/service_topics.h"
+#include "records/field_text.h"
 
 namespace dohle::console {
 
@@ -120,8 +121,9 @@ Body service_topic_denial() {
   return Body(object({{"error", "ROLE_REQUIRED"}, {"message", kMessage}}).dump(), 403);
 }
 
+// A message may quote the path of the request, which can have any bytes.
 http::Response error_response(int status, std::string_view code, std::string_view message) {
-  return json_response(Body(object({{"error", code}, {"message", message}}).dump(), status));
+  return json_response(Body(object({{"error", code}, {"message", valid_utf8(message)}}).dump(), status));
 }
 
 client::Answer<> first_failure(Call& call, const client::PerPartition<void>& results) {
