@@ -29,7 +29,8 @@ LARGE = {'records': 128, 'bytes': 1000}
 SMALL = {'records': 145, 'bytes': 100}
 MANY = 100
 SEEDS = {'speed/speed': 2, 'plain': 4, 'groups': 2, 'kill': 2, 'power': 2, 'topics': 2, 'storm': 2, 'groups_young': 2, 'transactions': 2, 'compaction': 2,
-         'trim': 1, 'recovery': 1, 'cluster_kill': 2, 'cluster_moves': 1, 'cluster_transactions': 1, 'cluster_compaction': 1}
+         'trim': 1, 'recovery': 1, 'cluster_kill': 2, 'cluster_moves': 1, 'cluster_transactions': 1, 'cluster_compaction': 1,
+         'cluster_tiered': 1, 'shares': 2}
 # The loads above cover the node, so a function of these namespaces that never ran is cold, and is compiled as such. Elsewhere it only was not measured.
 COVERED = re.compile(r'_ZZ?NK?5dohle(6broker|8metadata|4raft|11coordinator|11replication|7storage)')
 
@@ -68,14 +69,16 @@ def transact(node):
     node.load('transact', topic='transacted', partitions=4, records=100, producers=4, seconds=3)
 
 
-def replicate():
-    nodes = cluster.dohle(1)
+def replicate(shards):
+    """Three nodes as they run in production: each leads a third of the partitions, and flushes before it acknowledges."""
+    nodes = cluster.dohle(shards, kind=cluster.SpreadCluster, flushes=True)
     try:
         nodes.start()
-        nodes.create('small', 8)
-        nodes.load('produce', topic='small', connections=8, requests=20_000)
-        nodes.create('large')
-        nodes.load('produce', topic='large', requests=200, **LARGE)
+        nodes.create('flushed', 12)
+        nodes.create('cached', 12, [f'flush.messages={2**63 - 1}'])
+        for topic, consume in (('flushed', 0), ('flushed', 1), ('cached', 0)):
+            nodes.load('produce', topic=topic, consume=consume, connections=32, partitions=12, requests=30_000)
+            nodes.load('produce', topic=topic, consume=consume, connections=12, requests=600, **LARGE)
         for member in nodes.members:
             member.stop()
     finally:
@@ -127,7 +130,8 @@ def main():
     shutil.rmtree(COUNTED, ignore_errors=True)
     COUNTED.mkdir()
     serve()
-    replicate()
+    replicate(shards=1)
+    replicate(shards=4)
     simulate()
     merge()
     print(f'{INTO}: {INTO.stat().st_size} bytes')
