@@ -73,7 +73,8 @@ class Suite:
         self.made_again = 0
         self.disturbed_runs = collections.Counter()
         self.libs, why = kafka_libs()
-        if FULL and self.libs is None:
+        self.has_kafka = self.libs is not None  # a suite that compares no brokers clears `libs`
+        if FULL and not self.has_kafka:
             self.say(f'Apache Kafka is not measured: {why}')
         self.say(f'# bench/{name}\n\n{about}\n')
         self.say(f'Measured on {datetime.date.today()}, commit {self.commit}, on {self.machine}; '
@@ -225,7 +226,7 @@ class Suite:
             return
         warm_ups = [{'seconds': each.seconds, 'has_converged': each.has_converged} for each in self.warm_ups]
         results = saved.Results(name, self.machine, str(datetime.date.today()), self.commit, FULL, PAIRS, self.other_load, self.longest_pause_ms,
-                                time.monotonic() - self.began, warm_ups, rows, self.libs is not None, dict(self.disturbed_runs))
+                                time.monotonic() - self.began, warm_ups, rows, self.has_kafka, dict(self.disturbed_runs))
         results.save(RESULTS)
         self.disturbed_runs.clear()
         self.write_text()
