@@ -132,6 +132,16 @@ TEST_P(ControllerWorld, AnUnregisteredBrokerStopsAtOnce) {
   EXPECT_LT(world.shards.clock().now() - began, milliseconds(100));
 }
 
+TEST_P(ControllerWorld, ABrokerStaysFencedAfterItsControlledShutdown) {
+  world.start();
+  world.start_broker();
+  const auto home = world.shards.size() - 1;
+  ASSERT_TRUE(world.shards.run(
+      home, [this]() -> runtime::Task<bool> { return world.lifecycle->controlled_shutdown(seconds(15)); }));
+  world.shards.advance(seconds(5));
+  EXPECT_TRUE(world.image().cluster().broker(1)->fenced);
+}
+
 TEST_P(ControllerWorld, ACleanStopLeavesASnapshotOfWhatWouldTakeLongToReplay) {
   world.start();
   world.start_broker();

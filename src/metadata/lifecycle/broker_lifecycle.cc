@@ -149,7 +149,8 @@ runtime::Task<void> BrokerLifecycle::pause(runtime::Duration duration) {
 
 runtime::Task<void> BrokerLifecycle::run([[maybe_unused]] runtime::Gate::Pass pass) {
   registered_ = co_await register_broker();
-  while (registered_ && !stopped_) {
+  // After the shutdown is granted, a heartbeat would unfence the broker and renew its session.
+  while (registered_ && !stopped_ && state_ != BrokerState::kShuttingDown) {
     send_now_ = false;
     if (!substitutes_.empty()) co_await amend_directories();
     const runtime::Duration next = co_await heartbeat();
