@@ -7,7 +7,7 @@ FROM debian:12-slim AS runtime
 # The libraries of the server; nc for people's health checks, and ps for kafka-server-stop.sh.
 # Directories belong to the group root as well, in which a container runs that is given any other user.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libcurl4 libisal2 libldap-2.5-0 libmariadb3 libmimalloc2.0 libpq5 libspdlog1.10 libsqlite3-0 libssl3 netcat-openbsd procps \
+ && apt-get install -y --no-install-recommends ca-certificates libcurl4 libisal2 libldap-2.5-0 libmariadb3 libmimalloc2.0 libodbc2 libpq5 libspdlog1.10 libsqlite3-0 libssl3 netcat-openbsd procps \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* \
  && useradd --uid 1000 --create-home --shell /bin/bash appuser \
  && install -d -o appuser -g root -m 775 /opt/kafka /opt/kafka/config /var/lib/kafka/data /etc/kafka /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config \

@@ -330,7 +330,7 @@ Task<Result<>> ReplicaFetcher::skip_tiered(Partition& partition, FetchPosition a
   if (tier == nullptr) co_return fail(Errc::kInvalidConfig, "the records are in remote storage, which is not enabled");
   DOHLE_CO_ASSIGN(const Offset log_start, co_await ask_offset(partition, asked, storage::kEarliestTimestamp));
   DOHLE_CO_ASSIGN(Offset first, co_await ask_offset(partition, asked, storage::kEarliestLocalTimestamp));
-  if (config_.starts_after_uploads && asked.from == asked.log_start) {
+  if (host_.starts_after_uploads() && asked.from == asked.log_start) {
     first = (co_await ask_offset(partition, asked, storage::kEarliestPendingUploadTimestamp)).value_or(first);
   }
   // The next fetch gets records, or OFFSET_OUT_OF_RANGE.

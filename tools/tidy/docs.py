@@ -35,7 +35,7 @@ def configuration_reference(repository: Repository) -> str:
         settings = {row[0]: row for row in _rows(repository, table) + [row[1:] for row in _rows(repository, 'dohle') if row[0] == table]}
         page += f'\n## {title}\n\n| Setting | Type | Default | Dynamic | Meaning |\n|---|---|---|---|---|\n'
         for name, (_, kind, default, _, _, change, *_) in sorted(settings.items()):
-            shown = '' if default in ('null', '', '""') else f'`{default}`'
+            shown = '' if default in ('null', '', '""') else 'none (required)' if default == 'required' else f'`{default}`'
             page += f'| `{name}` | {kind} | {shown} | {"" if change == "static" else "yes"} | {notes[table, name]} |\n' if (table, name) in notes else ''
     return page
 

@@ -69,6 +69,15 @@ storage::LogConfig log_config(const Values& topic) {
   return out;
 }
 
+storage::CleanerConfig cleaner_config(const ServerConfig& server) {
+  const Values& v = server.values();
+  return {.enabled = v.get_bool("log.cleaner.enable"),
+          .backoff_ms = v.get_long("log.cleaner.backoff.ms"),
+          .buffer_bytes = static_cast<std::uint64_t>(v.get_long("log.cleaner.dedupe.buffer.size")),
+          .buffer_load_factor = v.get_double("log.cleaner.io.buffer.load.factor"),
+          .bytes_per_second = v.get_double("log.cleaner.io.max.bytes.per.second")};
+}
+
 storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
   const Values& v = server.values();
   storage::LogManagerConfig out;
@@ -78,17 +87,12 @@ storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
   out.recovery_checkpoint_interval_ms = v.get_int("log.flush.offset.checkpoint.interval.ms");
   out.start_offset_checkpoint_interval_ms = v.get_int("log.flush.start.offset.checkpoint.interval.ms");
   out.high_watermark_checkpoint_interval_ms = v.get_long("replica.high.watermark.checkpoint.interval.ms");
-  out.cleaner = {.enabled = v.get_bool("log.cleaner.enable"),
-                 .backoff_ms = v.get_long("log.cleaner.backoff.ms"),
-                 .buffer_bytes = static_cast<std::uint64_t>(v.get_long("log.cleaner.dedupe.buffer.size")),
-                 .buffer_load_factor = v.get_double("log.cleaner.io.buffer.load.factor"),
-                 .bytes_per_second = v.get_double("log.cleaner.io.max.bytes.per.second")};
+  out.cleaner = cleaner_config(server);
   out.stray_retention_ms = v.get_long("log.stray.retention.ms");
   out.truncation_guard = {.retention_ms = v.get_long("log.truncated.retention.ms"),
                           .retention_bytes = static_cast<std::uint64_t>(v.get_long("log.truncated.retention.bytes"))};
   out.scan = {.bytes_per_second = v.get_long("log.scan.bytes.per.second"),
               .interval_ms = v.get_long("log.scan.interval.ms")};
-  out.producer_id_expiration_ms = v.get_int("producer.id.expiration.ms");
   out.producer_id_expiration_check_interval_ms = v.get_int("producer.id.expiration.check.interval.ms");
   return out;
 }
@@ -134,8 +138,7 @@ replication::ReplicationConfig replication_config(const ServerConfig& server) {
                       .partition_bytes = v.get_int("replica.fetch.max.bytes"),
                       .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
-                      .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms")),
-                      .starts_after_uploads = v.get_bool("follower.fetch.last.tiered.offset.enable")},
+                      .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
           .lag_time_max = std::chrono::milliseconds(v.get_long("replica.lag.time.max.ms")),
           .inter_broker_listener = server.inter_broker_listener(),
           .log_dirs = server.log_dirs()};

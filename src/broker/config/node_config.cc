@@ -173,6 +173,15 @@ Result<Values> NodeConfig::topic_under(const TextMap& cluster, const TextMap& br
   return out;
 }
 
+Value NodeConfig::value_under(const TextMap& cluster, const TextMap& broker, std::string_view name) const {
+  for (const TextMap* layer : {&broker, &cluster}) {
+    const auto at = layer->find(name);
+    if (at == layer->end() || not_dynamic(name, layer == &broker)) continue;
+    if (auto value = parse_value(*find_setting(Table::kServer, name), at->second)) return std::move(*value);
+  }
+  return from_file_.values().get(name);
+}
+
 Result<Values> NodeConfig::topic(const TextMap& overrides) const {
   return resolve(Table::kTopic, current_.values(), overrides);
 }

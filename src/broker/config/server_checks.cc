@@ -37,11 +37,12 @@ Result<> check_log(const ServerConfig& config) {
     return no("'0' for configuration log.retention.ms is not allowed; it must be -1 for no limit, or at least 1");
   }
   if (config.log_dirs().empty()) return no("log.dirs and log.dir name no directory; at least one is required");
-  if (v.get_long("log.cleaner.dedupe.buffer.size") / v.get_int("log.cleaner.threads") <= 1024 * 1024) {
+  const std::int32_t cleaner_threads = std::max(v.get_int("log.cleaner.threads"), 1);  // 0 is a valid value
+  if (v.get_long("log.cleaner.dedupe.buffer.size") / cleaner_threads <= 1024 * 1024) {
     return no(
         fmt::format("'{}' for configuration log.cleaner.dedupe.buffer.size is not allowed; it must be more than "
                     "1048576 for each of the {} log.cleaner.threads",
-                    v.get_long("log.cleaner.dedupe.buffer.size"), v.get_int("log.cleaner.threads")));
+                    v.get_long("log.cleaner.dedupe.buffer.size"), cleaner_threads));
   }
   return {};
 }

@@ -29,8 +29,9 @@ std::optional<std::int32_t> number_within(const metadata::ConfigMap& settings, s
 
 }  // namespace
 
-GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config)
-    : metadata_(metadata), config_(config) {
+GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config,
+                             const ShardSettings& shard_settings)
+    : metadata_(metadata), config_(config), shard_settings_(shard_settings) {
   metadata_.add_listener(this);
 }
 
@@ -66,6 +67,15 @@ std::vector<std::string> GroupMetadata::racks(const Uuid& topic, std::int32_t pa
 std::int64_t GroupMetadata::version() const { return image().last_offset().value(); }
 
 coordinator::GroupOverrides GroupMetadata::overrides(std::string_view group_id) const {
+  coordinator::GroupOverrides out = stored_overrides(group_id);
+  const auto inherit = [](std::optional<std::int32_t>& own, std::int32_t of_broker) { own = own.value_or(of_broker); };
+  inherit(out.consumer_assignment_interval_ms, shard_settings_.consumer_assignment_interval_ms);
+  inherit(out.share_assignment_interval_ms, shard_settings_.share_assignment_interval_ms);
+  inherit(out.streams_assignment_interval_ms, shard_settings_.streams_assignment_interval_ms);
+  return out;
+}
+
+coordinator::GroupOverrides GroupMetadata::stored_overrides(std::string_view group_id) const {
   const auto& settings = image().configs().of(metadata::ConfigResourceType::kGroup, group_id);
   if (settings.empty()) return {};
   const auto& consumer = config_.consumer;

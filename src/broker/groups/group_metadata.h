@@ -5,12 +5,15 @@
 #include <coordinator/group/metadata_view.h>
 #include <metadata/publisher.h>
 
+#include "shard/shard_settings.h"
+
 namespace dohle::broker {
 
 class GroupMetadata final : public coordinator::MetadataView, public metadata::MetadataListener {
  public:
-  // `metadata` must outlive this object, or close() be called before.
-  GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config);
+  // `metadata` must outlive this object, or close() be called before. `shard_settings` must outlive it.
+  GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config,
+                const ShardSettings& shard_settings);
   void close();
 
   // coordinator::MetadataView
@@ -21,6 +24,7 @@ class GroupMetadata final : public coordinator::MetadataView, public metadata::M
   [[nodiscard]] std::int64_t version() const override;
   [[nodiscard]] std::int64_t topics_created_at() const override { return created_at_; }
   [[nodiscard]] std::int64_t topics_changed_at() const override { return changed_at_; }
+  // Includes the current broker value of each dynamic setting that the group does not override.
   [[nodiscard]] coordinator::GroupOverrides overrides(std::string_view group_id) const override;
 
   // metadata::MetadataListener
@@ -28,9 +32,11 @@ class GroupMetadata final : public coordinator::MetadataView, public metadata::M
 
  private:
   [[nodiscard]] const metadata::MetadataImage& image() const { return *metadata_.image(); }
+  [[nodiscard]] coordinator::GroupOverrides stored_overrides(std::string_view group_id) const;
 
   metadata::ShardMetadata& metadata_;
   const coordinator::GroupConfig config_;
+  const ShardSettings& shard_settings_;
   std::int64_t created_at_ = 0;
   std::int64_t changed_at_ = 0;
 };

@@ -16,7 +16,7 @@ ShardGroups::ShardGroups(BrokerShard& here, ShareStateClient& share_state, metad
       streams_topic_creator_(here.broker().controller(), here.shard().clock(), here.broker().audit_log()),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
-      metadata_(metadata, config),
+      metadata_(metadata, config, here.settings()),
       coordinator_(here.shard(), partitions_, *this, here.settled_clock(), metadata_, config) {}
 
 void ShardGroups::connect(runtime::Shards& shards, std::vector<coordinator::GroupCoordinator*> coordinators) {

@@ -23,6 +23,7 @@
 #include "dispatch/controller_dispatcher.h"
 #include "node/broker_part.h"
 #include "node/change_log.h"
+#include "node/dynamic_config.h"
 #include "node/known_directories.h"
 #include "node/listener_switch.h"
 #include "node/metrics_endpoint.h"
@@ -110,6 +111,7 @@ class NodeOfRoles final : public Node {
   std::vector<std::unique_ptr<ListenerSwitch>> sinks_;
   std::unique_ptr<ConnectionQuotas> connection_quotas_;
   std::unique_ptr<transport::Server> server_;
+  std::unique_ptr<DynamicConfig> connection_limits_;
   std::vector<transport::ListenerOptions> for_clients_;  // known to be free, and not open yet
   std::unique_ptr<ElectionCounts> elections_;
   std::unique_ptr<ClientTelemetry> telemetry_;
@@ -259,6 +261,9 @@ Result<> NodeOfRoles::open_listeners() {
         return *sinks_[shard];
       },
       std::move(server_options));
+  connection_limits_ = std::make_unique<DynamicConfig>(
+      broker_->broker().config(), quorum_->metadata(0),
+      [this](const config::ServerConfig& current) { server_->update_limits(config::connection_limits(current)); });
   for (auto& listener : config::listener_options(config_, config_.listeners())) {
     listener.security = security_->of_listener(listener.name);
     // A client that was let in before this broker serves would wait here for as long as the logs take to load, while
@@ -594,6 +599,7 @@ runtime::Task<void> NodeOfRoles::stop() {
     if (server_) server_->stop_accepting();
   }
   change_log_.reset();
+  if (connection_limits_) connection_limits_->close();
   if (security_) co_await security_->stop();
   if (quorum_) quorum_->begin_stop();
   if (metrics_) co_await metrics_->stop();

@@ -1,5 +1,6 @@
 #include "node/partition_services.h"
 
+#include <broker/config/module_settings.h>
 #include <storage/log_manager.h>
 
 #include "dispatch/handler_table.h"
@@ -24,7 +25,9 @@ PartitionServices::PartitionServices(std::size_t index, const Parts& parts)
                  .before_update = [this](const auto& update) { client_quotas_.on_metadata_update(update); },
                  .on_topic_deleted = [this](const TopicId& topic) { here_.metrics().forget(topic); },
                  .wake_followers = [this] { wake_followers(); }}),
-      dispatcher_(here_, services_) {
+      dispatcher_(here_, services_),
+      dynamic_config_(parts.broker.config(), parts.metadata,
+                      [this](const config::ServerConfig& server) { apply_settings(server); }) {
   authorizer_.set_audit_log(parts.broker.audit_log());
   fetch_sessions_.set_watcher(&resting_partitions_);
   parts.broker.set_shard(index, here_);
@@ -43,6 +46,16 @@ void PartitionServices::start() {
   if (tiering_) tiering_->start();
 }
 
+void PartitionServices::apply_settings(const config::ServerConfig& server) {
+  const config::Values& values = server.values();
+  here_.set_settings({.verify_transactions = values.get_bool("transaction.partition.verification.enable"),
+                      .consumer_assignment_interval_ms = values.get_int("group.consumer.assignment.interval.ms"),
+                      .share_assignment_interval_ms = values.get_int("group.share.assignment.interval.ms"),
+                      .streams_assignment_interval_ms = values.get_int("group.streams.assignment.interval.ms")});
+  here_.broker().logs().on(here_.index()).set_cleaner_config(config::cleaner_config(server));
+  replicas_.replicator().set_starts_after_uploads(values.get_bool("follower.fetch.last.tiered.offset.enable"));
+}
+
 void PartitionServices::wake_followers() {
   for (std::size_t i = 0; i < here_.broker().shard_count(); ++i) {
     auto& sessions = services_.get<FetchSessions>(i);
@@ -51,6 +64,7 @@ void PartitionServices::wake_followers() {
 }
 
 runtime::Task<void> PartitionServices::close() {
+  dynamic_config_.close();
   if (tiering_) co_await tiering_->stop();
   co_await replicas_.stop();
   co_await topic_creator_.close();

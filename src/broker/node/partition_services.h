@@ -18,6 +18,7 @@
 #include "dispatch/service_table.h"
 #include "fetch/fetch_session.h"
 #include "fetch/resting_partitions.h"
+#include "node/dynamic_config.h"
 #include "produce/slow_appends.h"
 #include "quotas/shard_quotas.h"
 #include "shard/auto_topic_creator.h"
@@ -55,6 +56,7 @@ class PartitionServices {
   [[nodiscard]] runtime::Task<void> close();
 
  private:
+  void apply_settings(const config::ServerConfig& server);
   void wake_followers();
 
   ServiceTable& services_;
@@ -68,6 +70,7 @@ class PartitionServices {
   ShardQuotas client_quotas_;
   replication::ReplicaManager replicas_;
   Dispatcher dispatcher_;
+  DynamicConfig dynamic_config_;  // after the services that it configures
   std::unique_ptr<ShardTiering> tiering_;
 };
 

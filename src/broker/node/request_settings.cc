@@ -26,7 +26,6 @@ RequestSettings request_settings(const ServerConfig& server) {
   out.fetch_max_bytes = values.get_int("fetch.max.bytes");
   out.max_request_partition_size_limit = values.get_int("max.request.partition.size.limit");
   out.request_timeout_ms = values.get_int("request.timeout.ms");
-  out.verify_transactions = values.get_bool("transaction.partition.verification.enable");
   out.enlist_pause_ms = values.get_int("add.partitions.to.txn.retry.backoff.ms");
   out.enlist_patience_ms =
       std::min(values.get_int("add.partitions.to.txn.retry.backoff.max.ms"), out.request_timeout_ms);

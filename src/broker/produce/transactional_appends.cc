@@ -107,7 +107,7 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTra
   const Enlistment how = enlistment_of_produce(version);
   std::vector<AppendOutcome> out(items.size());
   const std::vector<Asked> asked = transactional(items, how);
-  const bool must_be_open = here.broker().settings().verify_transactions;
+  const bool must_be_open = here.settings().verify_transactions;
   if (asked.empty() || (!must_be_open && how != Enlistment::kAdd)) co_return out;
   for (const Asked& each : asked) {
     if (each.producer_id == asked.front().producer_id && each.epoch == asked.front().epoch) continue;

@@ -178,6 +178,20 @@ TEST_F(TieredClusterTest, NewReplicaCopiesOnlyTheLocalTail) {
   EXPECT_EQ(world_.produce_in_order(3, "t", 1), ErrorCode::kNone);
 }
 
+TEST_F(TieredClusterTest, DynamicSettingMakesNewReplicaStartAfterTheUploads) {
+  create({1}, {{"local.retention.bytes", "2500"}});
+  write(1, 30);
+  settle();
+  ASSERT_GT(local_start(1), 0);
+  ASSERT_LT(local_start(1), 28);
+  world_.configure_brokers("follower.fetch.last.tiered.offset.enable", "true");
+  const auto sent_before = world_.replica_traffic(1).bytes_out;
+  world_.assign("t", {1, 2});
+  world_.run_until([&] { return world_.partition("t").is_in_sync(2); });
+  EXPECT_LE(world_.replica_traffic(1).bytes_out - sent_before, 1024U);
+  EXPECT_GT(local_start(2), local_start(1));
+}
+
 // 15351, 16146
 TEST_F(TieredClusterTest, LocalRetentionIsNotDamageAndKeepsTheLogStart) {
   create({1, 2});

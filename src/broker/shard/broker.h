@@ -37,7 +37,6 @@ struct RequestSettings {
   std::int32_t fetch_max_bytes = 55 * 1024 * 1024;
   std::int32_t max_request_partition_size_limit = 2000;
   std::int32_t request_timeout_ms = 30000;
-  bool verify_transactions = true;    // a partition asks whether a transaction is open before it takes its records
   std::int32_t enlist_pause_ms = 20;  // before a partition is added again to a transaction whose last one ends still
   std::int32_t enlist_patience_ms = 100;
   QuotaWindow quota_window;

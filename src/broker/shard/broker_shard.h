@@ -10,6 +10,7 @@
 
 #include "metrics/shard_metrics.h"
 #include "shard/broker.h"
+#include "shard/shard_settings.h"
 
 namespace dohle::broker {
 
@@ -24,10 +25,13 @@ class BrokerShard final : public replication::ShardReplicas {
 
   [[nodiscard]] Broker& broker() { return broker_; }
   [[nodiscard]] ShardMetrics& metrics() { return metrics_; }
+  [[nodiscard]] const ShardSettings& settings() const { return settings_; }
+  void set_settings(const ShardSettings& settings) { settings_ = settings; }
 
  private:
   Broker& broker_;
   ShardMetrics metrics_;
+  ShardSettings settings_;
 };
 
 }  // namespace dohle::broker

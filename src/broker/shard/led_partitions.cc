@@ -109,4 +109,10 @@ runtime::Task<Result<coordinator::PartitionWriter::Chunk>> LedPartitions::read_o
   co_return Chunk{std::move(batches), end};
 }
 
+std::optional<std::size_t> LedPartitions::max_batch_bytes(std::int32_t partition) const {
+  const auto leader = led(partition);
+  if (!leader) return std::nullopt;
+  return static_cast<std::size_t>((*leader)->log().config().max_message_bytes);
+}
+
 }  // namespace dohle::broker

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -42,6 +43,7 @@ class LedPartitions final : public coordinator::PartitionWriter {
                                coordinator::TransactionCheck check) override;
   [[nodiscard]] runtime::Task<Result<>> wait_committed(std::int32_t partition, Offset last) override;
   [[nodiscard]] runtime::Task<Result<Chunk>> read(std::int32_t partition, Offset from, std::size_t max_bytes) override;
+  [[nodiscard]] std::optional<std::size_t> max_batch_bytes(std::int32_t partition) const override;
 
  private:
   [[nodiscard]] runtime::Task<Result<Chunk>> read_once(PartitionRef leader, Offset from, std::size_t max_bytes);

@@ -120,9 +120,13 @@ void PartitionRuntime::attach(Batch& batch, Outcome outcome, Waiter waiter) {
                                       [this, id = batch.id] { commit_timed_out(id); });
 }
 
+std::size_t PartitionRuntime::max_batch_bytes() const {
+  return std::max(writer_.max_batch_bytes(partition_).value_or(config_.max_batch_bytes), kBatchHeaderBytes);
+}
+
 Decision<void> PartitionRuntime::queue_records(const Turn& turn) {
   if (auto error = not_active()) return std::unexpected(*error);
-  const std::size_t limit = config_.max_batch_bytes - kBatchHeaderBytes;
+  const std::size_t limit = max_batch_bytes() - kBatchHeaderBytes;
   std::size_t total = 0;
   for (const auto& record : turn.records()) {
     const std::size_t bytes = encoded_bytes(record);
@@ -160,7 +164,7 @@ Decision<void> PartitionRuntime::replay_records(const Turn& turn, ProducerId tra
 }
 
 void PartitionRuntime::queue_record(const CoordinatorRecord& record, std::size_t bytes, UndoLog::Mark mark) {
-  const std::size_t limit = config_.max_batch_bytes - kBatchHeaderBytes;
+  const std::size_t limit = max_batch_bytes() - kBatchHeaderBytes;
   if (pending_.empty() || pending_.back().sealed || pending_.back().bytes + bytes > limit) {
     if (!pending_.empty()) pending_.back().sealed = true;
     Batch& batch = pending_.emplace_back();

@@ -39,7 +39,7 @@ Decision<runtime::Future<>> PartitionRuntime::queue_transactional(const Turn& tu
   batch.sealed = true;
   batch.transactional = std::move(transactional);
   const Slice encoded = encode(batch);
-  if (encoded.size() > config_.max_batch_bytes) return std::unexpected(ErrorCode::kMessageTooLarge);
+  if (encoded.size() > max_batch_bytes()) return std::unexpected(ErrorCode::kMessageTooLarge);
   if (auto allowed = writer_.check(partition_, encoded, batch.transactional->check()); !allowed) {
     DOHLE_MARK("coordinator.transactional_write_refused");
     return std::unexpected(refusal(allowed.error()));

@@ -1,6 +1,7 @@
 #include <runtime/live/system.h>
 
 #include <fcntl.h>
+#include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -16,7 +17,6 @@
 #include <string>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include <base/check.h>
 #include <runtime/live/allocator.h>
@@ -24,6 +24,7 @@
 #include <mimalloc.h>
 #endif
 
+#include "control_groups.h"
 #include "event_loop.h"
 
 namespace dohle::runtime {
@@ -66,40 +67,31 @@ class SystemRandom final : public Random {
   std::size_t left_ = 0;
 };
 
-}  // namespace
-
-std::unique_ptr<Clock> make_system_clock() { return std::make_unique<SystemClock>(); }
-std::size_t processors() { return std::max(1U, std::thread::hardware_concurrency()); }
-
-namespace {
-
-// The smallest limit of the control groups that this process is in, from its own up to the root; nothing when none is
-// set.
-std::optional<std::uint64_t> control_group_limit() {
-  std::string group;
-  std::ifstream own("/proc/self/cgroup");
-  for (std::string line; std::getline(own, line);) {
-    if (line.starts_with("0::")) group = line.substr(3);
-  }
-  std::vector<std::string> files{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"};
-  for (; group.starts_with('/') && group.size() > 1; group.resize(group.rfind('/')))
-    files.push_back("/sys/fs/cgroup" + group + "/memory.max");
-  std::optional<std::uint64_t> out;
-  for (const std::string& path : files) {
-    std::ifstream file(path);
-    std::uint64_t limit = 0;  // "max" is no number: no limit
-    if (file >> limit && limit > 0) out = std::min(out.value_or(limit), limit);
-  }
-  return out;
+std::string read_kernel_file(const std::string& path) {
+  std::ifstream file(path);
+  std::string content;
+  std::getline(file, content, '\0');
+  return content;
 }
 
 }  // namespace
+
+std::unique_ptr<Clock> make_system_clock() { return std::make_unique<SystemClock>(); }
+
+std::size_t processors() {
+  cpu_set_t mask{};
+  // The call fails on a machine with more than CPU_SETSIZE processors.
+  const std::uint64_t allowed = ::sched_getaffinity(0, sizeof(mask), &mask) == 0
+                                    ? static_cast<std::uint64_t>(CPU_COUNT(&mask))
+                                    : std::thread::hardware_concurrency();
+  return std::max<std::uint64_t>(1, std::min(allowed, control_group_processors(read_kernel_file).value_or(allowed)));
+}
 
 std::uint64_t memory_bytes() {
   const std::uint64_t machine =
       static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   // Version 1 says a number near 2^63 where there is no limit.
-  const auto limit = control_group_limit();
+  const auto limit = control_group_memory(read_kernel_file);
   return limit && *limit < machine ? *limit : machine / 4;
 }
 

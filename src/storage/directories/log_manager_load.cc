@@ -386,8 +386,7 @@ LogSetup LogManager::State::setup_for(Found& found, const LogConfig& log_config,
                  .log_start = found.log_start,
                  .high_watermark = found.high_watermark,
                  .cleaned_end = found.cleaned_end,
-                 .checkpointed_in = found.slot->directory,
-                 .producer_id_expiration_ms = config.producer_id_expiration_ms};
+                 .checkpointed_in = found.slot->directory};
   setup.is_replicated = is_replicated(found.partition, options);
   if (found.written_down != nullptr && !setup.summary) setup.files_at_stop = found.written_down->files;
   setup.on_recovered_bytes = [this, progress, &options](std::uint64_t bytes) {

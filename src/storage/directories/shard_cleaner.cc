@@ -1,6 +1,7 @@
 // The cleaner of one shard: of its compacted logs the dirtiest is cleaned, then the next, until none is worth it.
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include <base/log.h>
 #include <storage/batch_time.h>
@@ -12,10 +13,17 @@ namespace dohle::storage {
 
 runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
   const auto pass = self->gate_.enter();
-  const auto pause = std::chrono::milliseconds(self->config_.cleaner.backoff_ms);
+  constexpr std::int64_t kMaxBackoffMs = 365LL * 24 * 3600 * 1000;  // prevents an overflow in nanoseconds
   self->cleaner_looked_ = self->shard_.clock().now();
   self->cleaner_status_.emplace();
-  while (co_await runtime::sleep_for(pause, &self->stop_)) {
+  while (!self->stop_.stopped()) {
+    const std::chrono::milliseconds backoff(
+        std::clamp<std::int64_t>(self->cleaner_config_.backoff_ms, 1, kMaxBackoffMs));
+    runtime::StopSource pause;
+    self->cleaner_pause_ = &pause;
+    const bool has_elapsed = co_await runtime::sleep_for(backoff, &pause);
+    self->cleaner_pause_ = nullptr;
+    if (!has_elapsed) continue;
     self->not_cleaned_.clear();
     for (;;) {
       const auto dirtiest = co_await find_dirtiest(self);
@@ -24,6 +32,15 @@ runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
     }
   }
   self->cleaner_status_->has_ended = !self->stop_.stopped();
+}
+
+void ShardLogsImpl::set_cleaner_config(const CleanerConfig& config) {
+  const CleanerConfig previous = std::exchange(cleaner_config_, config);
+  // A larger buffer may have room for the keys of a log that failed.
+  if (config.buffer_bytes > previous.buffer_bytes || config.buffer_load_factor > previous.buffer_load_factor) {
+    uncleanable_.clear();
+  }
+  if (config.backoff_ms != previous.backoff_ms && cleaner_pause_ != nullptr) cleaner_pause_->stop();
 }
 
 std::optional<CleanerStatus> ShardLogsImpl::cleaner_status() {
@@ -93,10 +110,12 @@ runtime::Task<bool> ShardLogsImpl::clean(ShardLogsImpl* self, TopicPartition par
   Offset replicas_cleaned_end(kMaxLong);
   if (self->cleaned_end_query_) replicas_cleaned_end = co_await self->cleaned_end_query_(id);
   if (self->find(partition) != log || log->topic_id().value_or(TopicId{}) != id.topic) co_return true;
-  const CleanerConfig& config = self->config_.cleaner;
+  const CleanerConfig& config = self->cleaner_config_;
   const std::uint64_t buffer = config.buffer_bytes / self->shard_count_;
-  // Kafka's default, where the setting is no share.
-  const bool is_share = config.buffer_load_factor > 0 && config.buffer_load_factor <= 1;
+  // Kafka's default, if the factor is above 1 or leaves no room for a key: the table would then exceed the buffer.
+  const bool is_share =
+      config.buffer_load_factor <= 1 &&
+      static_cast<double>(buffer) * config.buffer_load_factor >= static_cast<double>(KeyOffsets::kEntryBytes);
   const double load_factor = is_share ? config.buffer_load_factor : CleanerConfig{}.buffer_load_factor;
   const CleaningLimits limits{
       .most_keys = static_cast<std::size_t>(static_cast<double>(buffer) * load_factor) / KeyOffsets::kEntryBytes,

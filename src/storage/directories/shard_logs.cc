@@ -25,6 +25,7 @@ ShardLogsImpl::ShardLogsImpl(runtime::Shards& shards, std::size_t id, const LogM
     : shard_(shards.at(id)),
       shard_count_(shards.size()),
       config_(config),
+      cleaner_config_(config.cleaner),
       directories_(directories),
       names_(names),
       tail_cache_(config.tail_cache_bytes_per_shard, runtime::BufferGauge(shards, config.buffer_bytes)),
@@ -126,8 +127,7 @@ runtime::Task<Result<Log*>> ShardLogsImpl::create(TopicPartition partition, Topi
                  .topic_id = topic_id,
                  .config = std::move(config),
                  .journal = slot->directory->journal(),
-                 .checkpointed_in = slot->directory,
-                 .producer_id_expiration_ms = config_.producer_id_expiration_ms};
+                 .checkpointed_in = slot->directory};
   // Now, so that those which are made meanwhile find it fuller.
   slot->logs.fetch_add(1);
   Log::Opened log = co_await open_in(slot, std::move(setup));
@@ -380,6 +380,7 @@ void ShardLogsImpl::choose_closed_unsynced() {
 
 runtime::Task<Result<>> ShardLogsImpl::close_logs() {
   stop_.stop();
+  if (cleaner_pause_ != nullptr) cleaner_pause_->stop();
   co_await gate_.wait_empty();
   co_await end_moves();
   choose_closed_unsynced();

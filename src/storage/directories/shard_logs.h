@@ -66,6 +66,7 @@ class ShardLogsImpl final : public ShardLogs {
   [[nodiscard]] Result<std::unique_ptr<Log>> open_unmanaged(LogDirectory& directory, LogSetup setup) override;
   void set_replication_check(ReplicationCheck check) override { replication_check_ = std::move(check); }
   void set_cleaned_end_query(CleanedEndQuery query) override { cleaned_end_query_ = std::move(query); }
+  void set_cleaner_config(const CleanerConfig& config) override;  // shard_cleaner.cc
 
   // shard_strays.cc
   // Renames the partition's directory, which no open log uses; returns the new path.
@@ -166,6 +167,8 @@ class ShardLogsImpl final : public ShardLogs {
   runtime::Shard& shard_;
   const std::size_t shard_count_;
   const LogManagerConfig& config_;
+  CleanerConfig cleaner_config_;
+  runtime::StopSource* cleaner_pause_ = nullptr;  // while the cleaner backs off
   DirectorySlots& directories_;
   PartitionNames& names_;
   TailCachePool tail_cache_;

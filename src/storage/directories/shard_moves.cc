@@ -46,8 +46,7 @@ runtime::Task<Result<Log*>> ShardLogsImpl::begin_move(TopicPartition partition, 
   LogSetup setup{.path = name_for(*slot.directory, partition, DirectoryKind::kFuture),
                  .partition = partition,
                  .topic_id = log->topic_id(),
-                 .config = log->config(),
-                 .producer_id_expiration_ms = config_.producer_id_expiration_ms};
+                 .config = log->config()};
   const auto name = parse_partition_directory(std::string_view(setup.path).substr(slot.directory->path().size() + 1));
   if (!name || name->partition != partition) co_return fail(Errc::kInvalidRequest, "the topic's name is too long");
   const auto pass = gate_.enter();
@@ -118,8 +117,7 @@ runtime::Task<Result<Log*>> ShardLogsImpl::finish_move(TopicPartition partition)
                  .recovery_point = copy.log->log_end(),
                  .log_start = copy.log->log_start(),
                  .high_watermark = current.log->high_watermark(),
-                 .checkpointed_in = &to,
-                 .producer_id_expiration_ms = config_.producer_id_expiration_ms};
+                 .checkpointed_in = &to};
   const MovedNames names{
       .old = current.log->path(),
       .away = runtime::join_path(from.path(), retired_as(name_in(copy.log->path()), DirectoryKind::kDelete)),

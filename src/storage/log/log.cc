@@ -25,7 +25,7 @@ Log::State::State(LogSetup log_setup, LogServices log_services)
       snapshots(services.files, path),
       pool(&services.open_files),
       roll_jitter_ms(draw_roll_jitter()),
-      producers(setup.producer_id_expiration_ms),
+      producers(config.producer_id_expiration_ms),
       tail(services.tail_cache),
       cleaned_end(setup.cleaned_end) {}
 
@@ -71,7 +71,7 @@ Result<ProducerState> Log::State::rebuild_producers(Offset upto, bool clean) {
   // Stopped cleanly by a release that wrote no snapshot: nothing is known, as in Kafka; the log is not read for it.
   const bool unread = clean || segments.empty();
   const Offset from = unread ? upto : std::max(log_start, segments.first().base());
-  return ProducerHistory(segments, snapshots, made_ms, setup.producer_id_expiration_ms).state_at(upto, from);
+  return ProducerHistory(segments, snapshots, made_ms, config.producer_id_expiration_ms).state_at(upto, from);
 }
 
 // Consumers ask again and again.
@@ -307,7 +307,10 @@ std::vector<ProducerInfo> Log::producer_states() const {
   return out;
 }
 
-void Log::remove_expired_producers(std::int64_t now_ms) { state_->producers.remove_expired(now_ms); }
+void Log::remove_expired_producers(std::int64_t now_ms) {
+  state_->producers.set_expiration_ms(config().producer_id_expiration_ms);
+  state_->producers.remove_expired(now_ms);
+}
 
 void Log::write_left_behind() {
   if (state_->left_behind.empty() || state_->door.is_held() || state_->services.commit_log.lives_on_reserve()) return;

@@ -41,10 +41,10 @@ runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
                              .from = std::max(log_start, segments.first().base()),
                              .upto = end,
                              .now_ms = made_ms,
-                             .expiration_ms = setup.producer_id_expiration_ms};
+                             .expiration_ms = config.producer_id_expiration_ms};
   if (const auto* mark = follower_cache ? follower_cache->mark_before(end) : nullptr) {
     DOHLE_MARK("storage.replay_from_follower_mark");
-    work.start.emplace(setup.producer_id_expiration_ms).load(mark->producers, mark->offset, std::nullopt);
+    work.start.emplace(config.producer_id_expiration_ms).load(mark->producers, mark->offset, std::nullopt);
     // The replay finds the mark through the index file. Without its newest entries the search only takes longer.
     static_cast<void>(segments.active().offset_index().file().write_out());
   }

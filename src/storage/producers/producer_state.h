@@ -89,6 +89,7 @@ struct ProducerUpdate {
 class ProducerState {
  public:
   explicit ProducerState(std::int64_t expiration_ms) : expiration_ms_(expiration_ms) {}
+  void set_expiration_ms(std::int64_t expiration_ms) { expiration_ms_ = expiration_ms; }
 
   [[nodiscard]] const ProducerEntry* find(ProducerId id) const;
   [[nodiscard]] const std::map<ProducerId, ProducerEntry>& producers() const { return producers_; }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include <base/buffer.h>
 #include <base/ids.h>
@@ -39,6 +40,10 @@ class PartitionWriter {
   // Reads from `from` (or the log start, whichever is later) up to the log end, committed or not.
   [[nodiscard]] virtual runtime::Task<Result<Chunk>> read(std::int32_t partition, Offset from,
                                                           std::size_t max_bytes) = 0;
+  // The partition's current max.message.bytes; nothing if it is not known.
+  [[nodiscard]] virtual std::optional<std::size_t> max_batch_bytes(std::int32_t /*partition*/) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace dohle::coordinator

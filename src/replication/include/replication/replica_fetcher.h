@@ -31,7 +31,6 @@ struct FetcherConfig {
   std::int32_t response_bytes = 10 << 20;                // replica.fetch.response.max.bytes
   runtime::Duration backoff = std::chrono::seconds(1);   // replica.fetch.backoff.ms, the longest pause
   runtime::Duration timeout = std::chrono::seconds(30);  // replica.socket.timeout.ms
-  bool starts_after_uploads = false;                     // follower.fetch.last.tiered.offset.enable
   transport::ClientSecurityRef security{};
 };
 

@@ -31,6 +31,8 @@ class ReplicaHost : public ClusterView {
   virtual void on_damage(const Partition& partition) = 0;
   // Null if the broker has no remote storage.
   [[nodiscard]] virtual RemoteTier* remote_tier() const { return nullptr; }
+  // The current value of follower.fetch.last.tiered.offset.enable.
+  [[nodiscard]] virtual bool starts_after_uploads() const { return false; }
 };
 
 }  // namespace dohle::replication

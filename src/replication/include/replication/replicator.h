@@ -35,6 +35,7 @@ class Replicator final : public ReplicaHost {
   void on_brokers_changed(const metadata::MetadataUpdate& update);
   // Of records from other brokers, so far.
   [[nodiscard]] std::uint64_t bytes_received() const;
+  void set_starts_after_uploads(bool enabled) { starts_after_uploads_ = enabled; }
   // Waits for what is under way. Before the partitions go.
   [[nodiscard]] runtime::Task<void> close();
 
@@ -54,6 +55,7 @@ class Replicator final : public ReplicaHost {
   void on_no_space(const Partition& partition) override;
   void on_damage(const Partition& partition) override;
   [[nodiscard]] RemoteTier* remote_tier() const override { return here_.remote_tier(); }
+  [[nodiscard]] bool starts_after_uploads() const override { return starts_after_uploads_; }
 
  private:
   using FetcherRef = std::shared_ptr<ReplicaFetcher>;
@@ -72,6 +74,7 @@ class Replicator final : public ReplicaHost {
   std::map<TopicIdPartition, BrokerId> followed_;
   std::uint64_t bytes_before_ = 0;  // of fetchers that are gone
   bool reviews_ = false;
+  bool starts_after_uploads_ = false;
   std::vector<PartitionRef> unheard_;  // led anew, and not all of their followers have asked yet
   runtime::Duration next_call_{0};
   runtime::StopSource stop_;

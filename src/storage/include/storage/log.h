@@ -51,7 +51,6 @@ struct LogSetup {
   Offset cleaned_end{0};     // from cleaner-offset-checkpoint
   // Has those checkpoints, and outlives the log; null: none.
   CheckpointStore* checkpointed_in = nullptr;
-  std::int64_t producer_id_expiration_ms = 86'400'000;
   std::function<void(std::uint64_t bytes)> on_recovered_bytes;  // progress, may be empty
   // For the metadata log: a damaged batch that was durable is an error, not the end of the log. Some are known by a
   // clean stop, the others by their age.

@@ -53,6 +53,7 @@ struct LogConfig {
   std::int64_t timestamp_before_max_ms = kMaxLong;
   std::int64_t timestamp_after_max_ms = 3'600'000;
   TieringConfig tiering = {};
+  std::int64_t producer_id_expiration_ms = 86'400'000;  // of the broker; no topic overrides it
 
   // True when acks=all waits for fdatasync (design section 5).
   [[nodiscard]] bool flush_before_ack() const { return flush_messages <= 1; }

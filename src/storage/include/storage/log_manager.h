@@ -45,7 +45,6 @@ struct LogManagerConfig {
   std::int64_t recovery_checkpoint_interval_ms = 60'000;       // log.flush.offset.checkpoint.interval.ms
   std::int64_t start_offset_checkpoint_interval_ms = 60'000;   // log.flush.start.offset.checkpoint.interval.ms
   std::int64_t high_watermark_checkpoint_interval_ms = 5'000;  // replica.high.watermark.checkpoint.interval.ms
-  std::int64_t producer_id_expiration_ms = 86'400'000;         // producer.id.expiration.ms
   std::int64_t producer_id_expiration_check_interval_ms = 600'000;
   std::int64_t stray_retention_ms = 7LL * 24 * 3600 * 1000;  // log.stray.retention.ms; -1: never removed
   std::uint64_t journal_bytes = 64U << 20U;  // of each of a directory's two journal files; 0: none
@@ -123,6 +122,8 @@ class ShardLogs {
   // compacted; tombstones and markers from there on are kept. Without a query there is no such limit.
   using CleanedEndQuery = std::function<runtime::Task<Offset>(const TopicIdPartition&)>;
   virtual void set_cleaned_end_query(CleanedEndQuery query) = 0;
+  // Replaces LogManagerConfig::cleaner on this shard, except for `enabled`. A running compaction keeps its limits.
+  virtual void set_cleaner_config(const CleanerConfig& config) = 0;
 };
 
 struct DirectoryDescription {

@@ -17,17 +17,22 @@ struct ConnectionLimitOptions {
 
 class ConnectionLimits {
  public:
-  explicit ConnectionLimits(ConnectionLimitOptions options) : options_(std::move(options)) {}
+  explicit ConnectionLimits(ConnectionLimitOptions options) : initial_(options), options_(std::move(options)) {}
+  // Never lowers a limit below its initial value for `privileged` connections: the node needs them to start, and an
+  // operator to undo the change.
   void update(ConnectionLimitOptions options) { options_ = std::move(options); }
   // Whether the total allows one more: if not, the next connection waits to be accepted.
-  [[nodiscard]] bool has_room() const { return total_ < options_.max_connections; }
+  [[nodiscard]] bool has_room(bool privileged = false) const {
+    return total_ < options_.max_connections || (privileged && total_ < initial_.max_connections);
+  }
   // Counts a connection from `address`; false, and not counted, when that address has too many.
-  [[nodiscard]] bool add(const std::string& address);
+  [[nodiscard]] bool add(const std::string& address, bool privileged = false);
   void remove(const std::string& address);
   [[nodiscard]] std::int32_t total() const { return total_; }
-  [[nodiscard]] std::int32_t limit_of(const std::string& address) const;
+  [[nodiscard]] std::int32_t limit_of(const std::string& address, bool privileged = false) const;
 
  private:
+  ConnectionLimitOptions initial_;
   ConnectionLimitOptions options_;
   std::int32_t total_ = 0;
   std::map<std::string, std::int32_t> by_address_;

@@ -127,7 +127,7 @@ class Server {
   runtime::Shards* shards_;
   ServerOptions options_;
   ConnectionLimits limits_;
-  runtime::Event room_;  // set while the total allows another connection
+  runtime::Event room_;  // set while the total allows another connection on some listener
   bool stopping_ = false;
   std::size_t next_shard_ = 0;
   std::uint64_t next_connection_ = 0;

@@ -47,6 +47,8 @@ class NodeConfig {
   [[nodiscard]] Result<Values> topic(const TextMap& overrides) const;
   // with_dynamic(cluster, broker).topic(overrides) without laying over what is no topic's: cheap enough for each topic.
   [[nodiscard]] Result<Values> topic_under(const TextMap& cluster, const TextMap& broker, const TextMap& overrides) const;
+  // The same for one server setting that has no synonyms and does not depend on others.
+  [[nodiscard]] Value value_under(const TextMap& cluster, const TextMap& broker, std::string_view name) const;
   [[nodiscard]] Result<Values> group(const TextMap& overrides) const;
 
  private:

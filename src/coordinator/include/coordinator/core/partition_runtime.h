@@ -39,7 +39,7 @@ using Decision = std::expected<R, protocol::ErrorCode>;
 
 struct RuntimeConfig {
   std::size_t load_buffer_bytes = 5 * 1024 * 1024;  // offsets.load.buffer.size
-  std::size_t max_batch_bytes = 1048588;            // max.message.bytes of the partition
+  std::size_t max_batch_bytes = 1048588;            // unless the writer knows the partition's limit
   std::int64_t append_linger_ms = -1;     // group.coordinator.append.linger.ms; -1: until the run queue is through
   std::int64_t commit_timeout_ms = 5000;  // offsets.commit.timeout.ms
   records::Compression compression;       // offsets.topic.compression.codec
@@ -113,6 +113,7 @@ class PartitionRuntime {
                                               std::vector<UndoLog::Mark>& marks);
   // The same for what lies in a batch of its own; the future completes when it is written or given up.
   [[nodiscard]] Decision<runtime::Future<>> queue_transactional(const Turn& turn, Transactional transactional);
+  [[nodiscard]] std::size_t max_batch_bytes() const;
   void queue_record(const CoordinatorRecord& record, std::size_t bytes, UndoLog::Mark mark);
   // A turn that nobody waits for: a timer, an outcome.
   void run_background(const TimerAction& body);
