@@ -4,7 +4,7 @@
 #   docker build -t dohle .    compiles this checkout; needs nothing but Docker
 
 FROM debian:12-slim AS runtime
-# The libraries of the server; nc for people's health checks, and ps for kafka-server-stop.sh.
+# The libraries of the server; nc and ps for people's health checks.
 # Directories belong to the group root as well, in which a container runs that is given any other user.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates libcurl4 libisal2 libldap-2.5-0 libmariadb3 libmimalloc2.0 libodbc2 libpq5 libspdlog1.10 libsqlite3-0 libssl3 netcat-openbsd procps \

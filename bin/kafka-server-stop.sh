@@ -3,15 +3,20 @@
 key= wanted=
 while [ $# -gt 0 ]; do
   case $1 in
-    --process-role=*) key=process.roles wanted=${1#*=} ;;
+    # As with Kafka, the node id takes precedence.
+    --process-role=*) [ "$key" = node.id ] || key=process.roles wanted=${1#*=} ;;
     --node-id=*) key=node.id wanted=${1#*=} ;;
     *) echo "usage: kafka-server-stop.sh [--process-role=ROLE | --node-id=ID]" >&2; exit 1 ;;
   esac
   shift
 done
-# Process id and properties file of every dohle server. The tarball's loader has three arguments of its own.
-servers=$(ps -eo pid=,args= |
-  awk '{ n = split($2, path, "/"); at = $3 == "--library-path" ? 6 : 3 } path[n] == "dohle" && $at == "server" { print $1, $(at + 1) }')
+# Process id and properties file of every dohle server. /proc keeps arguments with spaces apart, and needs no ps.
+# The tarball's loader has three arguments of its own.
+servers=$(grep -ls dohle /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
+  tr '\0' '\n' 2>/dev/null <"/proc/$pid/cmdline" |
+    awk -v pid="$pid" '{ word[NR] = $0 }
+      END { at = word[2] == "--library-path" ? 5 : 2; if (word[1] ~ "(^|/)dohle$" && word[at] == "server") print pid, word[at + 1] }'
+done)
 if [ -z "$servers" ]; then
   echo "No kafka server to stop"
   exit 1
