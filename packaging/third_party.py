@@ -11,6 +11,19 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 ONLY_FOR_TESTS = {'libbenchmark-dev', 'libgmock-dev', 'libgtest-dev'}
+# Debian's copyright file starts with the licence of a whole source package, which is often that of its programs. A release has only its library.
+LIBRARY_LICENCES = {
+    'e2fsprogs': 'MIT-style (libcom_err)',
+    'gcc-12': 'GPL-3+ with the GCC Runtime Library Exception (libstdc++, libgcc_s)',
+    'glibc': 'LGPL-2.1+',
+    'gnutls28': 'LGPL-2.1+',
+    'keyutils': 'LGPL-2+ (libkeyutils)',
+    'libidn2': 'LGPL-3+ or GPL-2+',
+    'libtasn1-6': 'LGPL-2.1+',
+    'libtool': 'LGPL-2+ (libltdl)',
+    'mariadb': 'LGPL-2+ (libmariadb)',
+    'rtmpdump': 'LGPL-2.1+ (librtmp)',
+}
 COMMON_LICENCES = pathlib.Path('/usr/share/common-licenses')
 
 
@@ -39,7 +52,7 @@ def debian_component(package: str) -> Component:
     name, version = dpkg_query('--show', '--showformat=${source:Package} ${source:Version}\n', package).splitlines()[0].split()
     text = pathlib.Path('/usr/share/doc', package, 'copyright').read_text(errors='replace')
     main_licence = re.search(r'^Files:\s+\*$(?:\n.+)*?\nLicense: *(.+)', text, re.MULTILINE)
-    return Component(name, version, 'Debian', main_licence[1] if main_licence else 'see its text', text)
+    return Component(name, version, 'Debian', LIBRARY_LICENCES.get(name, main_licence[1] if main_licence else 'see its text'), text)
 
 
 def npm_components(web: pathlib.Path) -> list[Component]:
