@@ -20,6 +20,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - name: Check that the tag names this version
+        if: github.ref_type == 'tag'
+        run: |
+          grep -Fx "appVersion: ${GITHUB_REF_NAME#v}" packaging/helm/dohle/Chart.yaml
       - name: Build
         run: make release docs
       - uses: actions/upload-artifact@v4
