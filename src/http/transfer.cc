@@ -31,6 +31,11 @@ CURLcode on_tls_context(CURL* /*easy*/, void* context, void* /*data*/) {
   return CURLE_OK;
 }
 
+std::string trust_store_name(const TlsSettings& tls) {
+  if (!tls.trusted_text.empty()) return "the trust store";
+  return tls.trusted_file.empty() ? "the system's trust store, or SSL_CERT_FILE," : tls.trusted_file;
+}
+
 }  // namespace
 
 Transfer::Transfer(const LibCurl& curl, CURLM* multi, const ClientOptions& options, const ClientRequest& request)
@@ -239,8 +244,7 @@ Error Transfer::error_for(CURLcode code) const {
       return {Errc::kPermissionDenied, fmt::format("{}: its certificate is not trusted: {}", server, detail)};
     case CURLE_SSL_CACERT_BADFILE:
       return {Errc::kInvalidConfig,
-              fmt::format("{} has no certificates in PEM format that can be read",
-                          options_.tls.trusted_text.empty() ? options_.tls.trusted_file : "the trust store")};
+              fmt::format("{} has no certificates in PEM format that can be read", trust_store_name(options_.tls))};
     case CURLE_SSL_CERTPROBLEM:
       return {Errc::kInvalidConfig, fmt::format("the client's certificate or key cannot be loaded: {}", detail)};
     case CURLE_SSL_CONNECT_ERROR:
