@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs one of the long tiers: `make test-long TIER=x`.
 
-    extra        the tiers that CI leaves out: short runs of the benchmarks, and the build by FetchContent
+    extra        the tiers that CI leaves out, among them short runs of the benchmarks
     shards       each tier of a node with the number of shards that `make test` and `make test-interop` leave out
     sanitizers   unit tests, seeds and real nodes under ASan with UBSan, then TSan
     mutants      all planted bugs

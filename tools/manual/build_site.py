@@ -98,6 +98,8 @@ def main() -> None:
     source, site = folder / 'source', folder / 'site'
     for old in source, site, folder / 'include':
         shutil.rmtree(old, ignore_errors=True)
+    numbers = re.findall(r'(?m)^#define DOHLE_VERSION_\w+ (\d+)$', (ROOT / 'include/dohle/version.h').read_text())
+    os.environ['DOHLE_VERSION'] = '.'.join(numbers)  # for conf.py and the Doxyfile
     staged = stage_pages(source)
     if missing := sorted({page.relative_to(ROOT) for page in (ROOT / 'docs').rglob('*.md')} - staged):
         sys.exit(f'No page links to {", ".join(map(str, missing))}.')
