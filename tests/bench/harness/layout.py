@@ -38,6 +38,20 @@ def streams(name: str, title: str) -> list[Row]:
     return [Row(f'{name}: CPU per record', 'streams', f'{title}: ns CPU', 'ns'), Row(f'{name}: memory', 'streams', f'{title}: MiB', 'MiB')]
 
 
+def failover(name: str, table: str) -> list[Row]:
+    clients = [f'librdkafka {version}, {settings}' for version in ('2.0.2', '2.16.0') for settings in ('default settings', 'idempotent')]
+    return [*(Row(f'{name}: {client}', 'failover', f'{client}, ms', 'ms', table, is_optional=True) for client in clients),
+            Row(f'{name}: a client that hardly waits', 'failover', 'a client that hardly waits, ms', 'ms', table)]
+
+
+def plan(situation: str, title: str) -> Row:
+    return Row(f'A plan for 1,000 brokers and a million replicas: {situation}', 'balancer', f'{title}: *', 's', is_optional=True)
+
+
+def controller(label: str, title: str, unit: str) -> Row:
+    return Row(label, 'controller_scale', title, unit)
+
+
 BULK_THROUGHPUT = production('Large batches: throughput', 'large batches: MiB/s', 'MiB/s')
 BULK_CPU = production('Large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's')
 SMALL_THROUGHPUT = production('Single records: requests per second', 'single records: requests/s', '')
@@ -70,6 +84,11 @@ PERFORMANCE = [
         Row("Kafka's warm-up took {}.", 'production', "Kafka's warm-up, s", 's', is_optional=True),
     ]),
     Block('same-durability', [*same_durability('Both flush', BOTH), *same_durability('Neither flushes', NEITHER)]),
+    Block('failover', [
+        *failover('A broker', '* that is not the active *'),
+        *failover('The active controller', '* that is the active *'),
+        Row('10,000 partitions have new leaders after `kill -9` of theirs', 'cluster', '* have another leader *', 's'),
+    ], against=None),
     Block('latency', [*latency('Plaintext', 'Plaintext*'), *latency('TLS', 'TLS*')],
           images={'latency.svg': 'The p50, p99 and p99.9 latency of Dohle and Kafka against offered load'}),
     Block('java-tools', [
@@ -132,6 +151,8 @@ PERFORMANCE = [
         Row('Resident memory after these PostgreSQL loads', 'connect', 'resident memory, MiB', 'MiB', '* into a table'),
         Row('Peak memory for MariaDB changes of 500 kB each', 'connect', 'changes', 'MiB', is_optional=True),
     ]),
+    Block('parquet', [Row(f'Parquet with {codec}: CPU per MB of input', 'parquet', f'{codec}: ms CPU a MB', 'ms') for codec in ('snappy', 'zstd', 'gzip')],
+          against=None),
     Block('mirror', [
         *mirror('Uncompressed source', 'none'),
         *mirror('LZ4 source', 'lz4'),
@@ -160,6 +181,41 @@ PERFORMANCE = [
         Row('Restoring the stream-stream join: CPU', 'streams', 'restore*: s CPU', 's'),
         Row('Memory that a store of 320 MiB adds, with a budget of 32 MiB', 'streams', 'resident with the store*', 'MiB'),
     ], against='Java'),
+    Block('tiered', [
+        Row('Upload to a directory: CPU per GiB', 'tiered', 'CPU-s/GiB uploaded', 's'),
+        Row('Read from it: CPU per GiB', 'tiered', 'CPU-s/GiB read back', 's'),
+        Row('One consumer reads from the S3 stub', 'tiered', 'MB a second', 'MB/s'),
+        Row("Producers' p99 latency without that consumer", 'tiered', "producers' p99 without the reader, us", 'µs'),
+        Row("Producers' p99 latency beside it, relative to that", 'tiered', '*, over that without'),
+        Row('Memory for the metadata of a million remote segments', 'tiered', 'resident in addition, MiB', 'MiB'),
+    ]),
+    Block('balancer', [
+        plan('one is new', 'one new broker'),
+        plan('100 are new', 'hundred new brokers'),
+        plan('100 are dead', 'hundred dead brokers'),
+        plan('unequal racks', 'unequal racks'),
+        Row('Time to fill the fourth broker', 'balancer', 'time to balance, s', 's'),
+        Row('Bytes moved, relative to a quarter of all', 'balancer', 'bytes moved*'),
+        Row("Producers' p99 latency at rest", 'balancer', 'Produce p99 at rest, µs', 'µs'),
+        Row("Producers' p99 latency during the moves, relative to that", 'balancer', 'that relative to the p99 at rest'),
+    ], against=None),
+    Block('controller', [
+        controller('Memory of the active controller', 'memory of the active*', 'MB'),
+        controller('Memory of a standby controller', 'memory of a standby*', 'MB'),
+        controller('An idle second: CPU', 'idle: CPU*', 'ms'),
+        controller('An idle second: traffic', 'idle: traffic*', 'MB'),
+        controller('A broker fails: CPU', 'a broker fails: CPU*', 'ms'),
+        controller('A broker fails: traffic', 'a broker fails: traffic*', 'MB'),
+        controller("Another broker's CPU to load that change", 'a broker fails: another*', 'ms'),
+        controller('Rolling restart, per broker: CPU', 'rolling restart, per broker: CPU, ms', 'ms'),
+        controller('Rolling restart, per broker: traffic', 'rolling restart, per broker: traffic*', 'MB'),
+        controller('Preferred elections for a tenth of the partitions: CPU', 'preferred elections for*', 'ms'),
+        controller('Preferred elections: longest pause', 'preferred elections: longest*', 'ms'),
+        controller("Controller failover: the new controller's CPU in 15 s", 'controller failover: the new*', 'ms'),
+        controller('Controller failover: longest pause', 'controller failover: longest*', 'ms'),
+        controller('Encoding a snapshot, which the other rows exclude: CPU', 'a snapshot: CPU*', 'ms'),
+        controller('Size of a snapshot', 'a snapshot: size*', 'MB'),
+    ], columns={size: f'Dohle, {size}' for size in (f'{brokers:,} brokers, {1000 * brokers:,} partitions' for brokers in (10, 100, 1000))}),
 ]
 
 # By path from the repository's root.

@@ -50,6 +50,8 @@ class Block:
     notes: Sequence[Row] = ()
     # Alternative text by file name.
     images: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    # For a table of Dohle in several configurations: the suite's columns, by heading. It has no ratios and no targets.
+    columns: Mapping[str, str] = dataclasses.field(default_factory=dict)
 
     @property
     def suites(self) -> list[str]:
@@ -90,10 +92,17 @@ def _target(target: dict[str, Any], row: Row, against: str | None) -> str:
     return f'{"≥" if target["at_least"] else "≤"} {limit}' + (', **missed**' if target['is_missed'] else '')
 
 
+def _median(figures: Sequence[float] | None, unit: str, shows_range: bool = False) -> str:
+    if not figures:
+        return ''
+    lowest, highest = quantity(min(figures), unit), quantity(max(figures), unit)
+    return quantity(statistics.median(figures), unit) + (f' ({lowest} to {highest})' if shows_range and lowest != highest else '')
+
+
 def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[list[str], bool]:
     """A line of the table, and whether Dohle is worse in it."""
     sides = [measured['figures'].get(name) for name in ('Dohle', against) if name]
-    cells = [row.label, *(quantity(statistics.median(side), row.unit) if side else '' for side in sides)]
+    cells = [row.label, *(_median(side, row.unit, shows_range=not against) for side in sides)]
     is_worse = False
     if against and all(sides) and min(sides[1]) > 0:
         ratios = ratios_of(*sides)
@@ -108,10 +117,15 @@ def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[lis
 
 def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]]:
     """The table, and the labels of the rows in which Dohle is worse."""
-    lines = [['', 'Dohle', block.against, 'Ratio (range)', 'Target'] if block.against else ['', 'Measured', 'Target']]
+    headings = list(block.columns) or (['Dohle', block.against, 'Ratio (range)'] if block.against else ['Measured'])
+    lines = [['', *headings, 'Target']]
     worse = []
     for row in block.rows:
-        if measured := row.find(results[row.suite]):
+        if not (measured := row.find(results[row.suite])):
+            continue
+        if block.columns:
+            lines.append([row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values()), ''])
+        else:
             cells, is_worse = _cells(row, measured, block.against)
             lines.append(cells)
             worse += [row.label] * is_worse
@@ -131,8 +145,8 @@ def render(block: Block, results: Mapping[str, Results]) -> str:
         notes.append("**Kafka's warm-up did not converge**, so these ratios may favour Dohle.")
     disturbed = sum((collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]())
     if disturbed:
-        counts = ', '.join(f'{name} {count}' for name, count in sorted(disturbed.items()))
-        notes.append(f'Runs of {", ".join(block.suites)} that count although the host or a JIT compiler disturbed them: {counts}.')
+        counts = '; '.join(f'{count} of {name}' for name, count in sorted(disturbed.items()))
+        notes.append(f'Runs that count although the host or a JIT compiler disturbed them, in the suites of this table: {counts}.')
     images = [f'![{text}]({file})' for file, text in block.images.items()]
     return '\n\n'.join(filter(None, [block.caption, *images, table, '\n'.join(notes)]))
 

@@ -155,13 +155,20 @@ class Pages(unittest.TestCase):
             '',
             '**Kafka is better in:** Throughput.'])
 
+    def test_table_without_another_product_shows_the_range(self):
+        self.assertIn('| CPU | 1.5 ms (1.0 ms to 3.0 ms) |', page.render(Block('first', [self.CPU], against=None), {'one': measured()}))
+
+    def test_table_of_chosen_columns(self):
+        block = Block('first', [self.CPU], columns={'Theirs': 'Kafka', 'Ours': 'Dohle'})
+        self.assertEqual(page.render(block, {'one': measured()}).splitlines(), ['| | Theirs | Ours |', '|---|---|---|', '| CPU | 4.0 ms | 1.5 ms |'])
+
     def test_says_when_kafka_was_not_warm(self):
         for has_converged in (False, True):
             text = page.render(self.BLOCKS[0], {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
             self.assertEqual('did not converge' in text, not has_converged)
 
     def test_counts_disturbed_runs(self):
-        self.assertIn('disturbed them: Kafka 2.', page.render(self.BLOCKS[0], {'one': measured(disturbed_runs={'Kafka': 2})}))
+        self.assertIn('this table: 2 of Kafka.', page.render(self.BLOCKS[0], {'one': measured(disturbed_runs={'Kafka': 2})}))
 
     def test_run_without_the_other_product_is_not_published(self):
         self.assertIn('not installed', measured(has_kafka=False).why_not_publishable())
