@@ -104,7 +104,7 @@ void parse_datagen_settings(const Plugin& plugin, const Config& config) {
                                   .clock = clock}));
 }
 
-// What a connector reads before it connects. Plugin::check must not be called here, because it does connect.
+// Parses the settings that a connector reads before it connects. Plugin::check is left out, because it connects.
 void parse_connector_settings(const Plugin& plugin, const Config& config) {
   const std::string_view name = plugin.class_name;
   if (plugin.permit != nullptr) is_accepted(plugin.permit({{"program.path", "/opt/connectors"}}, config));
