@@ -160,7 +160,7 @@ release: all
 .PHONY: docs
 docs:
 	@tools/dev/packages.sh tools/dev/debian-packages-docs.txt
-	@python3 tools/manual/build_site.py build/docs
+	@python3 -m tools.manual.build_site build/docs
 
 .PHONY: image
 image: build

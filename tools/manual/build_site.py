@@ -1,4 +1,4 @@
-"""Builds the manual as a searchable site, with the API reference of include/dohle: build_site.py FOLDER
+"""Builds the manual as a searchable site, with the API reference of include/dohle: python3 -m tools.manual.build_site FOLDER
 
 The site is FOLDER/site. Its navigation follows the table of pages in the README, and a page that is not reachable from there is an error.
 """
@@ -8,6 +8,9 @@ import re
 import shutil
 import subprocess
 import sys
+
+from tools.tidy import version
+from tools.tidy.repository import Repository
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HERE = pathlib.Path(__file__).resolve().parent
@@ -98,8 +101,7 @@ def main() -> None:
     source, site = folder / 'source', folder / 'site'
     for old in source, site, folder / 'include':
         shutil.rmtree(old, ignore_errors=True)
-    numbers = re.findall(r'(?m)^#define DOHLE_VERSION_\w+ (\d+)$', (ROOT / 'include/dohle/version.h').read_text())
-    os.environ['DOHLE_VERSION'] = '.'.join(numbers)  # for conf.py and the Doxyfile
+    os.environ['DOHLE_VERSION'] = version.current(Repository(ROOT))  # for conf.py and the Doxyfile
     staged = stage_pages(source)
     if missing := sorted({page.relative_to(ROOT) for page in (ROOT / 'docs').rglob('*.md')} - staged):
         sys.exit(f'No page links to {", ".join(map(str, missing))}.')

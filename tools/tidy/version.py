@@ -8,16 +8,17 @@ CHART = 'packaging/helm/dohle/Chart.yaml'
 CHANGELOG = 'CHANGELOG.md'
 
 
-def _version(repository: Repository) -> str:
+def current(repository: Repository) -> str:
+    """MAJOR.MINOR.PATCH, as the header defines them."""
     return '.'.join(re.findall(r'(?m)^#define DOHLE_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)$', repository.text(HEADER)))
 
 
 def chart(repository: Repository) -> str:
-    return re.sub(r'(?m)^(version|appVersion): .*', rf'\1: {_version(repository)}', repository.text(CHART))
+    return re.sub(r'(?m)^(version|appVersion): .*', rf'\1: {current(repository)}', repository.text(CHART))
 
 
 def check(repository: Repository) -> list[Finding]:
-    version = _version(repository)
+    version = current(repository)
     findings = []
     if repository.text(CHART) != chart(repository):
         findings.append(Finding(CHART, 1, 'version', f'its versions are not {version}; `make format` writes them'))
