@@ -31,6 +31,7 @@ pack() {
 node=$stage/dohle
 put Unspecified dohle
 strip "$node/usr/bin/dohle"
+python3 "$here/../copy_manual.py" "$node/usr/share/doc/dohle"
 mkdir -p "$node/etc" "$node/lib/systemd/system" "$node/DEBIAN"
 mv "$node/usr/etc/dohle" "$node/etc/dohle"
 rmdir "$node/usr/etc"
