@@ -92,15 +92,40 @@ TEST(AnswerOrder, AnswersWaitForTheOnesBefore) {
 
 TEST(ConnectionLimits, CountByAddressAndInAll) {
   ConnectionLimits limits({.max_connections = 3, .max_per_address = 1, .max_per_address_overrides = {{"b", 2}}});
-  EXPECT_TRUE(limits.add("a"));
-  EXPECT_FALSE(limits.add("a"));
-  EXPECT_TRUE(limits.add("b"));
-  EXPECT_TRUE(limits.has_room());
-  EXPECT_TRUE(limits.add("b"));
-  EXPECT_FALSE(limits.has_room());
-  limits.remove("a");
-  EXPECT_TRUE(limits.add("a"));
+  EXPECT_TRUE(limits.add("L", "a"));
+  EXPECT_FALSE(limits.add("L", "a"));
+  EXPECT_TRUE(limits.add("L", "b"));
+  EXPECT_TRUE(limits.has_room("L"));
+  EXPECT_TRUE(limits.add("L", "b"));
+  EXPECT_FALSE(limits.has_room("L"));
+  limits.remove("L", "a");
+  EXPECT_TRUE(limits.add("L", "a"));
   EXPECT_EQ(limits.total(), 3);
+}
+
+TEST(ConnectionLimits, ClientsCannotLockOutReplicasOrControllers) {
+  ConnectionLimits limits({.max_connections = 2, .inter_broker_listener = "INTERNAL"});
+  for (const std::string listener : {"EXTERNAL", "INTERNAL", "CONTROLLER"}) {
+    const bool privileged = listener == "CONTROLLER";
+    for (int i = 0; i < 2; ++i) {
+      EXPECT_TRUE(limits.has_room(listener, privileged)) << listener;
+      EXPECT_TRUE(limits.add(listener, "a", privileged));
+    }
+    EXPECT_FALSE(limits.has_room(listener, privileged)) << listener;
+  }
+  limits.remove("EXTERNAL", "a");
+  EXPECT_FALSE(limits.has_room("EXTERNAL"));  // the total is still above the limit
+}
+
+TEST(ConnectionLimits, ListenerLimitAppliesOnlyToItsListener) {
+  ConnectionLimits limits({});
+  limits.update({.max_per_listener = {{"A", 1}, {"CONTROLLER", 0}}});
+  EXPECT_TRUE(limits.add("A", "a"));
+  EXPECT_FALSE(limits.has_room("A"));
+  EXPECT_TRUE(limits.has_room("B"));
+  EXPECT_TRUE(limits.has_room("CONTROLLER", true));
+  limits.remove("A", "a");
+  EXPECT_TRUE(limits.has_room("A"));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
   for (;;) {
     auto peer = co_await accepting->listener->accept();
-    while (!limits_.has_room(accepting->options.privileged) && !stopping_) {
+    while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_) {
       room_.reset();
       co_await room_.wait();
     }
@@ -72,7 +72,7 @@ void Server::hand_over(const ListenerOptions& listener, std::unique_ptr<runtime:
     if (kept_waiting_ < kMostKeptWaiting) spawn(keep_waiting(std::move(peer), refusal, accepting_.enter()));
     return;
   }
-  if (!limits_.add(address, listener.privileged)) {
+  if (!limits_.add(listener.name, address, listener.privileged)) {
     log::info("transport", "rejected a connection from {}: it has {} already", address,
               limits_.limit_of(address, listener.privileged));
     return;
@@ -108,14 +108,14 @@ void Server::evict_connections() {
   }
 }
 
-void Server::connection_ended(const std::string& address) {
-  limits_.remove(address);
-  if (limits_.has_room(true)) room_.set();
+void Server::connection_ended(const std::string& listener, const std::string& address) {
+  limits_.remove(listener, address);
+  room_.set();
 }
 
 void Server::update_limits(ConnectionLimitOptions limits) {
   limits_.update(std::move(limits));
-  if (limits_.has_room(true)) room_.set();
+  room_.set();
 }
 
 ServerCounts Server::counts_on(std::size_t shard) const { return parts_[shard]->counts(); }

@@ -36,7 +36,7 @@ void ShardServer::serve(const ListenerOptions& listener, std::unique_ptr<runtime
   std::string address = peer->peer().host;
   auto connection = stopping_ ? fail(Errc::kClosed) : shard_->network().attach(std::move(peer));
   if (!connection) {
-    report_end(std::move(address));
+    report_end(listener.name, std::move(address));
     return;
   }
   assigned_.fetch_add(1, std::memory_order_relaxed);
@@ -53,7 +53,7 @@ runtime::Task<void> ShardServer::run(ServerConnectionRef connection, runtime::Ga
   if (connections_.empty()) {
     shard_->executor().cancel_timer(std::exchange(watch_timer_, runtime::kNoTimer));
   }
-  if (target == nullptr) co_return report_end(connection->peer().host);
+  if (target == nullptr) co_return report_end(connection->listener(), connection->peer().host);
   target->assigned_.fetch_add(1, std::memory_order_relaxed);
   target->shard_->executor().post(
       [target, moved = std::move(connection)]() mutable { target->take_over(std::move(moved)); });
@@ -65,8 +65,9 @@ void ShardServer::take_over(ServerConnectionRef connection) {
   connection->attach(*this);
   if (!stopping_) return spawn(run(std::move(connection), gate_.enter()));
   std::string address = connection->peer().host;
+  std::string listener = connection->listener();
   connection.reset();
-  report_end(std::move(address));
+  report_end(std::move(listener), std::move(address));
 }
 
 bool ShardServer::accepts_moves() const {
@@ -78,9 +79,9 @@ bool ShardServer::accepts_moves() const {
 }
 
 // The counts are kept where connections are accepted.
-void ShardServer::report_end(std::string address) {
-  server_->shards_->at(0).executor().post(
-      [server = server_, address = std::move(address)] { server->connection_ended(address); });
+void ShardServer::report_end(std::string listener, std::string address) {
+  server_->shards_->at(0).executor().post([server = server_, listener = std::move(listener),
+                                           address = std::move(address)] { server->connection_ended(listener, address); });
 }
 
 // Looks at all connections now and then, as long as there are any.

@@ -84,7 +84,7 @@ class ShardServer {
   void wake(Pool pool, const std::vector<Admission::Ticket>& tickets);
   void watch();
   void look_for_room();
-  void report_end(std::string address);
+  void report_end(std::string listener, std::string address);
   [[nodiscard]] Admission& admission(Pool pool) { return admission_[static_cast<std::size_t>(pool)]; }
   [[nodiscard]] const Admission& admission(Pool pool) const { return admission_[static_cast<std::size_t>(pool)]; }
 

@@ -1,8 +1,12 @@
-// Keys of settings for a listener whose name contains dots.
+// Settings whose keys have the prefix of a listener.
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <string>
+#include <string_view>
+#include <variant>
 
 #include <base/ascii.h>
 #include <broker/config/server_config.h>
@@ -19,6 +23,22 @@ namespace dohle::broker::config {
     std::replace(name, name + std::ssize(listener), '.', '_');
   }
   return key;
+}
+
+// The integer values of the setting `name` that have a listener's prefix, by listener. Fails if one is invalid.
+[[nodiscard]] inline Result<std::map<std::string, std::int32_t>> integers_by_listener(const ServerConfig& config,
+                                                                                      std::string_view name) {
+  std::map<std::string, std::int32_t> out;
+  for (const auto& [key, text] : config.originals()) {
+    if (!key.ends_with(name)) continue;
+    for (const Endpoint& endpoint : config.listeners()) {
+      if (ascii_upper(key) != "LISTENER.NAME." + endpoint.listener + '.' + ascii_upper(name)) continue;
+      const auto value = parse_value(*find_setting(Table::kServer, name), text);
+      if (!value) return fail(Errc::kInvalidConfig, key + ": " + value.error().message);
+      out.insert_or_assign(endpoint.listener, std::get<std::int32_t>(*value));
+    }
+  }
+  return out;
 }
 
 }  // namespace dohle::broker::config

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <chrono>
 
+#include "config/listener_prefix.h"
+
 namespace dohle::broker::config {
 namespace {
 
@@ -282,6 +284,8 @@ transport::ConnectionLimitOptions connection_limits(const ServerConfig& server) 
   const Values& v = server.values();
   transport::ConnectionLimitOptions out;
   out.max_connections = v.get_int("max.connections");
+  out.max_per_listener = integers_by_listener(server, "max.connections").value();  // ServerConfig has checked them
+  if (server.broker_listeners().size() > 1) out.inter_broker_listener = server.inter_broker_listener();
   out.max_per_address = v.get_int("max.connections.per.ip");
   for (const auto& item : split_list(v.get_string("max.connections.per.ip.overrides"))) {
     const auto colon = item.rfind(':');

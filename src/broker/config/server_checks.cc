@@ -5,6 +5,8 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include "config/listener_prefix.h"
+
 namespace dohle::broker::config {
 namespace {
 
@@ -210,6 +212,7 @@ Result<> check_across(const ServerConfig& config) {
   DOHLE_TRY(check_limits(config));
   DOHLE_TRY(check_groups(config.values()));
   DOHLE_TRY(check_connection_overrides(config));
+  DOHLE_TRY(integers_by_listener(config, "max.connections"));
   DOHLE_TRY(check_quorum(config));
   DOHLE_TRY(check_controller_listeners(config));
   DOHLE_TRY(check_broker_listeners(config));

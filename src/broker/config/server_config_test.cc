@@ -154,6 +154,8 @@ TEST(ServerConfig, AcrossSettings) {
   EXPECT_NE(refused(with({{"log.roll.ms", "0"}})).find("log.roll.ms"), std::string::npos);
   EXPECT_NE(refused(with({{"queued.max.request.bytes", "1000"}})).find("socket.request.max.bytes"), std::string::npos);
   EXPECT_NE(refused(with({{"max.connections.per.ip", "0"}})).find("overrides"), std::string::npos);
+  EXPECT_NE(refused(with({{"listener.name.plaintext.max.connections", "many"}})).find("listener.name.plaintext"),
+            std::string::npos);
   EXPECT_NE(refused(with({{"replica.fetch.wait.max.ms", "40000"}})).find("replica.socket.timeout.ms"),
             std::string::npos);
   EXPECT_NE(refused(with({{"cordoned.log.dirs", "/other"}})).find("/other"), std::string::npos);

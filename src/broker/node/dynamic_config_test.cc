@@ -295,5 +295,18 @@ TEST_P(DynamicConfigTest, ConnectionLimitRejectsClientsButDoesNotStopTheNode) {
   EXPECT_FALSE(accepts_connection());
 }
 
+TEST_P(DynamicConfigTest, ListenerConnectionLimitDelaysClientsUntilItIsRaised) {
+  start();
+  alter(kThisBroker, "listener.name.plaintext.max.connections", "1");  // the connection of alter() is open
+  const double open = world_.scrape().at("dohle_connections");
+  auto waiting = world_.raw_connection();
+  wait(1);
+  EXPECT_EQ(world_.scrape().at("dohle_connections"), open);
+  alter(kThisBroker, "listener.name.plaintext.max.connections", nullptr);
+  EXPECT_EQ(world_.scrape().at("dohle_connections"), open + 1);
+  const auto scope = world_.shards.enter(0);
+  waiting.reset();
+}
+
 }  // namespace
 }  // namespace dohle::broker

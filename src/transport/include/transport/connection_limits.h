@@ -13,6 +13,10 @@ struct ConnectionLimitOptions {
   std::int32_t max_connections = std::numeric_limits<std::int32_t>::max();
   std::int32_t max_per_address = std::numeric_limits<std::int32_t>::max();
   std::map<std::string, std::int32_t> max_per_address_overrides;
+  // By listener name. The others have max_connections as their own limit.
+  std::map<std::string, std::int32_t> max_per_listener;
+  // This listener, like a privileged one, is bound only by its own limit, so that clients cannot lock replicas out.
+  std::string inter_broker_listener;
 };
 
 class ConnectionLimits {
@@ -21,13 +25,11 @@ class ConnectionLimits {
   // Never lowers a limit below its initial value for `privileged` connections: the node needs them to start, and an
   // operator to undo the change.
   void update(ConnectionLimitOptions options) { options_ = std::move(options); }
-  // Whether the total allows one more: if not, the next connection waits to be accepted.
-  [[nodiscard]] bool has_room(bool privileged = false) const {
-    return total_ < options_.max_connections || (privileged && total_ < initial_.max_connections);
-  }
+  // Whether the total and the listener's limit allow one more: if not, the next connection waits to be accepted.
+  [[nodiscard]] bool has_room(const std::string& listener, bool privileged = false) const;
   // Counts a connection from `address`; false, and not counted, when that address has too many.
-  [[nodiscard]] bool add(const std::string& address, bool privileged = false);
-  void remove(const std::string& address);
+  [[nodiscard]] bool add(const std::string& listener, const std::string& address, bool privileged = false);
+  void remove(const std::string& listener, const std::string& address);
   [[nodiscard]] std::int32_t total() const { return total_; }
   [[nodiscard]] std::int32_t limit_of(const std::string& address, bool privileged = false) const;
 
@@ -36,6 +38,7 @@ class ConnectionLimits {
   ConnectionLimitOptions options_;
   std::int32_t total_ = 0;
   std::map<std::string, std::int32_t> by_address_;
+  std::map<std::string, std::int32_t> by_listener_;
 };
 
 }  // namespace dohle::transport

@@ -120,14 +120,14 @@ class Server {
   };
   [[nodiscard]] runtime::Task<void> accept(Accepting* accepting, runtime::Gate::Pass pass);
   void hand_over(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer);
-  void connection_ended(const std::string& address);
+  void connection_ended(const std::string& listener, const std::string& address);
   [[nodiscard]] runtime::Task<void> keep_waiting(std::unique_ptr<runtime::AcceptedPeer> peer, runtime::Duration time,
                                                  runtime::Gate::Pass pass);
 
   runtime::Shards* shards_;
   ServerOptions options_;
   ConnectionLimits limits_;
-  runtime::Event room_;  // set while the total allows another connection on some listener
+  runtime::Event room_;  // set when a listener that waits for room may have some
   bool stopping_ = false;
   std::size_t next_shard_ = 0;
   std::uint64_t next_connection_ = 0;
