@@ -42,13 +42,14 @@ endif()
 
 # dohle_optimize_for_size(<glob>...)
 #
-# For sources of the current folder that no record passes through: without inlining they compile in less than half the time.
+# For sources of the current folder that no record passes through: without inlining, and with the passes of -O1, they compile in less than half the time.
 function(dohle_optimize_for_size)
   file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
+  list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
   if((CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION) AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Attributes in place of -Oz, which would need a precompiled header of its own.
     set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS
-                                "-fno-profile-use;-fno-profile-generate;-mllvm;-force-attribute=minsize;-mllvm;-force-attribute=optsize")
+                                "-O1;-fno-profile-use;-fno-profile-generate;-mllvm;-force-attribute=minsize;-mllvm;-force-attribute=optsize")
   endif()
 endfunction()
 
@@ -59,13 +60,13 @@ endfunction()
 function(dohle_batch target)
   cmake_parse_arguments(B "TESTS;BY_FOLDER" "" "" ${ARGN})
   if(B_TESTS)
-    set(arguments --size 12)
+    set(arguments --size 24)
     dohle_precompile(${target} tests)
     dohle_skip_optimization(${target})
   else()
     # Small batches keep a rebuild short; large ones repeat less work.
     if(CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE)
-      set(arguments --size 40)
+      set(arguments --size 64)
     else()
       set(arguments --size 12)
     endif()

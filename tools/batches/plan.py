@@ -83,23 +83,28 @@ def clash(earlier: Source, later: Source) -> bool:
             or any(later.names.declared & header.declared for header in only_in(earlier, later)))
 
 
-def fits(batch: list[Source], source: Source, by_folder: bool) -> bool:
-    return (batch[0].has_mutants == source.has_mutants and not source.names.leaks and (not by_folder or batch[0].path.parent == source.path.parent)
-            and not any(clash(earlier, source) for earlier in batch))
+def position(batch: list[Source], source: Source, by_folder: bool) -> int | None:
+    """The last place in `batch` at which no earlier source could change the meaning of `source`, nor `source` that of a later one."""
+    if batch[0].has_mutants != source.has_mutants or source.names.leaks or (by_folder and batch[0].path.parent != source.path.parent):
+        return None
+    at = next((at for at, earlier in enumerate(batch) if clash(earlier, source)), len(batch))
+    is_safe = not any(later.names.leaks or clash(source, later) for later in batch[at:])
+    return at if is_safe else None
 
 
 def plan(sources: list[Source], size: int, by_folder: bool) -> list[list[Source]]:
-    """Puts each source into the first batch that has room and in which no earlier source could change its meaning.
+    """Puts each source into the first batch that has room and a safe position for it.
 
     Sources with planted bugs stay among themselves, because their batches are compiled twice.
     """
     batches: list[list[Source]] = []
     for source in sources:
-        batch = next((batch for batch in batches if len(batch) < size and fits(batch, source, by_folder)), None)
-        if batch is None:
-            batches.append([source])
+        for batch in batches:
+            if len(batch) < size and (at := position(batch, source, by_folder)) is not None:
+                batch.insert(at, source)
+                break
         else:
-            batch.append(source)
+            batches.append([source])
     return batches
 
 

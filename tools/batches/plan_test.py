@@ -26,10 +26,21 @@ class Plan(unittest.TestCase):
                                '--planted', *(paths[number] for number in planted)],
                               check=True, capture_output=True, text=True).stdout.splitlines()
 
+    def precedes(self, first, second, header=''):
+        units = self.units(first, second, header=header)
+        return len(units) == 1 and pathlib.Path(units[0]).read_text().startswith('#include "s0.cc"')
+
+    def test_source_goes_before_one_that_would_disturb_it(self):
+        [batch] = self.units(private('int f(long);'), 'int g() { return f(1); }')
+        self.assertEqual(pathlib.Path(batch).read_text(), '#include "s1.cc"\n#include "s0.cc"\n')
+
+    def test_sources_that_disturb_each_other_stay_apart(self):
+        self.assertEqual(len(self.units(private('int f(long);', 'int a = g(1);'), private('int g(long);', 'int b = f(1);'))), 2)
+
     def test_unrelated_sources_share_a_batch(self):
         first = private('using std::string;\nint size() { return 1; }  // other()\nconst char* kText = "other()";')
         second = private('using std::string;\nint other(string s) { int size = 1\'000; return s.size() + size; }')
-        self.assertEqual(len(self.units(first, second)), 1)
+        self.assertTrue(self.precedes(first, second))
 
     def test_private_name_never_reaches_a_later_source(self):
         for declaration, later in (('int f(long);', 'int g() { return f(1L); }'), ('template <class T> std::vector<T> f(T) {}', 'auto x = f<int>(1);'),
@@ -37,8 +48,8 @@ class Plan(unittest.TestCase):
                                    ('enum { kOne, kTwo };', 'int kTwo;'), ('using Key = int;', 'Key key;'), ('using a::Code;', 'using b::Code;'),
                                    ('using namespace std;', 'int x;'), ('#define LIMIT 1', 'int x;'), ('bool operator<(E, E);', 'int x;'),
                                    ('int table[3] = {};', 'int g() { return *table; }')):
-            self.assertEqual(len(self.units(private(declaration), private(later))), 2, declaration)
-        self.assertEqual(len(self.units('static int f(long);', 'int g() { return f(1); }')), 2)
+            self.assertFalse(self.precedes(private(declaration), private(later)), declaration)
+        self.assertFalse(self.precedes('static int f(long);', 'int g() { return f(1); }'))
 
     def test_private_name_never_meets_a_header_that_its_source_does_not_include(self):
         header = 'namespace dohle { int f(int); }'
@@ -46,10 +57,10 @@ class Plan(unittest.TestCase):
         self.assertEqual(len(self.units(private('int f(long);'), '#include "shared.h"\n', header=header)), 2)
 
     def test_private_type_never_hides_a_type_from_a_later_header(self):
-        self.assertEqual(len(self.units(private('class Reader {};'), '#include "shared.h"\n', header='namespace dohle { Reader open(); }')), 2)
+        self.assertFalse(self.precedes(private('class Reader {};'), '#include "shared.h"\n', header='namespace dohle { Reader open(); }'))
 
     def test_using_declaration_never_meets_a_later_header_with_that_name(self):
-        self.assertEqual(len(self.units(private('using testing::Field;'), '#include "shared.h"\n', header='namespace dohle { struct Field; }')), 2)
+        self.assertFalse(self.precedes(private('using testing::Field;'), '#include "shared.h"\n', header='namespace dohle { struct Field; }'))
 
     def test_planted_bugs_stay_among_themselves(self):
         units = self.units('int a;', 'int b;', 'int c;', planted=(0, 2))
