@@ -92,6 +92,9 @@ foreach(bug_file IN LISTS DOHLE_BUG_FILES)
 endforeach()
 list(REMOVE_DUPLICATES DOHLE_PLANTED_SOURCES)
 
+# The planner runs about a hundred times, and a wrapper such as pyenv's would double the time of each run.
+execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable, end='')" OUTPUT_VARIABLE DOHLE_PLANNER_PYTHON COMMAND_ERROR_IS_FATAL ANY)
+
 # Replaces `sources` of `target`, which all have `definitions` and `options`, with their batches. Appends those that hold planted bugs to `planted` of the caller.
 function(dohle_replace_with_batches target name sources definitions options)
   get_target_property(arguments ${target} DOHLE_BATCH_ARGUMENTS)
@@ -100,7 +103,7 @@ function(dohle_replace_with_batches target name sources definitions options)
   endif()
   get_target_property(folder ${target} SOURCE_DIR)
   get_target_property(out ${target} BINARY_DIR)
-  execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/batches/plan.py --root ${PROJECT_SOURCE_DIR} --folder ${folder}
+  execute_process(COMMAND ${DOHLE_PLANNER_PYTHON} -S ${PROJECT_SOURCE_DIR}/tools/batches/plan.py --root ${PROJECT_SOURCE_DIR} --folder ${folder}
                           --out ${out}/batches/${name} ${arguments} ${sources} --planted ${DOHLE_PLANTED_SOURCES}
                   OUTPUT_VARIABLE lines OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" lines "${lines}")

@@ -64,6 +64,7 @@ int run_server(const Arguments& arguments) {
   configure_log_from_environment();
   auto config = read_server_config(arguments);
   if (!config) return complain(config.error());
+  log::info("broker", "Dohle {} is starting.", DOHLE_VERSION);
   for (const auto& warning : variables_without_effect()) log::warn("config", "{}", warning);
   for (const auto& warning : config->warnings()) log::warn("config", "{}", warning);
   for (const auto& setting : config->changed_settings()) log::info("config", "{}", setting);

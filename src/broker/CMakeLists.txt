@@ -11,7 +11,7 @@ if(DOHLE_TESTS)
   target_include_directories(dohle_broker_testing PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 endif()
 dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispatcher.cc groups/streams_topic_creator.cc metrics/metric_table.cc
-                        config/alter.cc config/describe.cc config/*_checks.cc config/*_settings.cc config/listeners.cc config/properties.cc config/quorum.cc
+                        config/a*.cc config/describe.cc config/*_checks.cc config/*_settings.cc config/listeners.cc config/properties.cc config/quorum.cc
                         config/server_*.cc
                         handlers/*_alter_*.cc handlers/*_create_*.cc handlers/*_delete*.cc handlers/*_describe*.cc handlers/*_description_update.cc
                         handlers/*_list_[cgpt]*.cc handlers/*_token.cc handlers/*_telemetry*.cc handlers/*_voter.cc handlers/*_unregister_*.cc

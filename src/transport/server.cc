@@ -18,7 +18,7 @@ constexpr std::size_t kMostKeptWaiting = 1000;
 constexpr runtime::Duration kEvictionInterval = std::chrono::milliseconds(10);
 // So few are not the cause of a shortage, and peers and operators need them.
 constexpr std::int32_t kMinConnectionsKept = 64;
-constexpr runtime::Duration kEvictionWarningInterval = std::chrono::minutes(1);
+constexpr runtime::Duration kWarningInterval = std::chrono::minutes(1);
 }  // namespace
 
 Server::Server(runtime::Shards& shards, const std::function<RequestSink&(std::size_t shard)>& sink_of,
@@ -45,6 +45,7 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
   for (;;) {
     auto peer = co_await accepting->listener->accept();
     while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_) {
+      warn_of_limit(accepting->options.name);
       room_.reset();
       co_await room_.wait();
     }
@@ -63,6 +64,14 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
     }
     hand_over(accepting->options, std::move(*peer));
   }
+}
+
+void Server::warn_of_limit(const std::string& listener) {
+  const auto now = shards_->at(0).clock().now();
+  if (now < warn_of_limit_at_) return;
+  warn_of_limit_at_ = now + kWarningInterval;
+  log::warn("transport", "New connections to listener {} wait, because max.connections is reached; the node has {}.",
+            listener, limits_.total());
 }
 
 void Server::hand_over(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer) {
@@ -97,7 +106,7 @@ void Server::evict_connections() {
   if (evicted_at_ && now - *evicted_at_ < kEvictionInterval) return;
   evicted_at_ = now;
   if (now >= warn_at_) {
-    warn_at_ = now + kEvictionWarningInterval;
+    warn_at_ = now + kWarningInterval;
     log::warn("transport",
               "Few file descriptors are left, with {} connections open; closing the least recently used ones. Raise "
               "the limit, or find the client that leaks connections.",

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <chrono>
 
+#include "config/address_overrides.h"
 #include "config/listener_prefix.h"
 
 namespace dohle::broker::config {
@@ -287,12 +287,7 @@ transport::ConnectionLimitOptions connection_limits(const ServerConfig& server) 
   out.max_per_listener = integers_by_listener(server, "max.connections").value();  // ServerConfig has checked them
   if (server.broker_listeners().size() > 1) out.inter_broker_listener = server.inter_broker_listener();
   out.max_per_address = v.get_int("max.connections.per.ip");
-  for (const auto& item : split_list(v.get_string("max.connections.per.ip.overrides"))) {
-    const auto colon = item.rfind(':');
-    std::int32_t count = 0;
-    std::from_chars(item.data() + colon + 1, item.data() + item.size(), count);  // ServerConfig has checked the form
-    out.max_per_address_overrides.insert_or_assign(item.substr(0, colon), count);
-  }
+  out.max_per_address_overrides = address_overrides(v.get_string("max.connections.per.ip.overrides")).limits;
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <broker/config/module_settings.h>
 #include <broker/config/node_config.h>
 #include <gtest/gtest.h>
 #include <security/options.h>
@@ -191,6 +192,41 @@ TEST(ServerConfig, Warnings) {
                 "ignoring settings that are not implemented: controller.quorum.append.linger.ms",
                 "ignoring settings that do not apply to Dohle: num.io.threads",
             }));
+}
+
+TEST(ServerConfig, MisplacedSettingsAreNamedInTheFileAndWhenDynamic) {
+  const TextMap ignored = {{"listener.name.plaintext.message.max.bytes", "5"},
+                           {"max.connections.per.ip.overrides", "db.example:1,10.0.0.1:2"},
+                           {"log.retension.ms", "1"}};
+  for (const auto& [key, text] : ignored) {
+    const auto warnings = good(with({{key, text}})).warnings();
+    ASSERT_EQ(warnings.size(), 1U) << key;
+    EXPECT_NE(warnings[0].find(key), std::string::npos);
+    EXPECT_EQ(dynamic_setting_warning(key, text), warnings[0]);
+  }
+  EXPECT_EQ(good(with({{"leader.replication.throttled.rate", "5"}})).warnings().size(), 1U);
+  for (const char* key : {"leader.replication.throttled.rate", "listener.name.plaintext.max.connections",
+                          "listener.name.plaintext.plain.connections.max.reauth.ms"}) {
+    EXPECT_EQ(dynamic_setting_warning(key, "5"), std::nullopt) << key;
+  }
+}
+
+TEST(ServerConfig, ConnectionOverridesMatchEverySpellingOfAnAddress) {
+  const auto limits_of = [](const char* text) {
+    return connection_limits(good(with({{"max.connections.per.ip.overrides", text}}))).max_per_address_overrides;
+  };
+  using Limits = std::map<std::string, std::int32_t>;
+  EXPECT_EQ(limits_of("2001:DB8:0:0:0:0:0:1:2, [fe80::1]:3,::ffff:10.0.0.1:4"),
+            (Limits{{"2001:db8::1", 2}, {"fe80::1", 3}, {"10.0.0.1", 4}}));
+  EXPECT_EQ(limits_of("127.0.0.1:1,LocalHost:5"), (Limits{{"127.0.0.1", 1}, {"::1", 5}}));
+}
+
+TEST(ServerConfig, InterBrokerListenerIsProtectedOnlyBesideAnotherListener) {
+  EXPECT_EQ(connection_limits(good(with({}))).inter_broker_listener, "");
+  const auto two = good(with({{"listeners", "PLAINTEXT://:9092,CLIENT://:9094,CONTROLLER://:9093"},
+                              {"listener.security.protocol.map",
+                               "PLAINTEXT:PLAINTEXT,CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT"}}));
+  EXPECT_EQ(connection_limits(two).inter_broker_listener, "PLAINTEXT");
 }
 
 TEST(ServerConfig, ChangedSettingsHideSecrets) {

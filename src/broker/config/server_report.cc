@@ -8,6 +8,7 @@
 #include <broker/config/node_config.h>
 #include <broker/config/server_config.h>
 
+#include "config/address_overrides.h"
 #include "config/listener_prefix.h"
 #include "config/remote_settings.h"
 
@@ -29,7 +30,38 @@ bool is_prefixed_sasl_setting(std::string_view key) {
          find_setting(Table::kServer, key.substr(at + 1)) != nullptr;
 }
 
+// Whether the setting is read with a listener's prefix. Any other has one value for the whole node.
+bool is_per_listener(std::string_view name) {
+  if (name.starts_with("sasl.mechanism.") || name == "sasl.server.max.receive.size") return false;
+  return name.starts_with("ssl.") || name.starts_with("sasl.") || name.starts_with("ldap.") ||
+         name == "principal.builder.class" || name == "connections.max.reauth.ms" || name == "max.connections";
+}
+
+// Warns of an entry that has no effect although its setting works. `name` is that of the setting.
+std::optional<std::string> misuse_warning(std::string_view key, std::string_view name, const std::string& text) {
+  if (key != name && !is_per_listener(name)) {
+    return fmt::format("configuration {} is ignored: {} cannot be set for a single listener", key, name);
+  }
+  if (name != "max.connections.per.ip.overrides") return std::nullopt;
+  const auto names = address_overrides(text).host_names;
+  if (names.empty()) return std::nullopt;
+  return fmt::format("host names in {} are ignored; give the IP address of {}", key, fmt::join(names, ", "));
+}
+
 }  // namespace
+
+std::optional<std::string> dynamic_setting_warning(std::string_view key, const std::string& text) {
+  const std::string_view name = without_listener_prefix(key).value_or(key);
+  const Setting* setting = find_setting(Table::kServer, name);
+  if (setting == nullptr) {
+    // The prefix may also name a mechanism, or a listener with dots.
+    if (name != key || passed_on(key)) return std::nullopt;
+    return fmt::format("configuration {} is not known and is ignored", key);
+  }
+  if (setting->effect == Effect::kLater) return fmt::format("ignoring settings that are not implemented: {}", key);
+  if (setting->effect == Effect::kMoot) return fmt::format("ignoring settings that do not apply to Dohle: {}", key);
+  return misuse_warning(key, name, text);
+}
 
 std::optional<std::string_view> without_listener_prefix(std::string_view key) {
   constexpr std::string_view kPrefix = "listener.name.";
@@ -57,6 +89,11 @@ std::vector<std::string> ServerConfig::warnings() const {
     const auto given = parse_value(*setting, text);
     const auto standard = default_value(*setting);
     if (given && standard && *given == *standard) continue;
+    if (setting->dynamic_only) {
+      out.push_back(fmt::format("configuration {} is ignored in the file; set it with kafka-configs.sh", key));
+    } else if (setting->effect == Effect::kWorks) {
+      if (auto warning = misuse_warning(key, setting->name, text)) out.push_back(std::move(*warning));
+    }
     if (setting->effect == Effect::kLater) later.push_back(key);
     if (setting->effect == Effect::kMoot) moot.push_back(key);
   }

@@ -86,12 +86,9 @@ void warn_of_ignored_settings(const metadata::MetadataUpdate& update) {
     const ConfigMap& before = update.previous->configs().of(resource);
     for (const auto& [key, value] : update.image->configs().of(resource)) {
       if (const auto old = before.find(key); old != before.end() && old->second == value) continue;
-      const auto* setting =
-          config::find_setting(config::Table::kServer, config::without_listener_prefix(key).value_or(key));
-      if (setting == nullptr || setting->effect == config::Effect::kWorks) continue;
-      log::warn("config", "ignoring settings that {}: {} (set for {})",
-                setting->effect == config::Effect::kLater ? "are not implemented" : "do not apply to Dohle", key,
-                title(resource));
+      if (const auto warning = config::dynamic_setting_warning(key, value)) {
+        log::warn("config", "{} (set for {})", *warning, title(resource));
+      }
     }
   }
 }

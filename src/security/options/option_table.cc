@@ -128,6 +128,7 @@ constexpr std::array kRestSettings = {
 };
 
 constexpr std::array kUnknownSettings = {
+    no_effect("confluent.security.event.logger.exporter.kafka.topic.replicas", "it is only a replication factor"),
     stops("ssl.*|sasl.*|security.*|authentication.*|principal.*|authorizer.*", kUnknownOption),
     stops("confluent.authorizer.*|confluent.security.*", kUnknownOption, "false"),
 };

@@ -119,6 +119,7 @@ class Server {
     std::unique_ptr<runtime::Listener> listener;
   };
   [[nodiscard]] runtime::Task<void> accept(Accepting* accepting, runtime::Gate::Pass pass);
+  void warn_of_limit(const std::string& listener);
   void hand_over(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer);
   void connection_ended(const std::string& listener, const std::string& address);
   [[nodiscard]] runtime::Task<void> keep_waiting(std::unique_ptr<runtime::AcceptedPeer> peer, runtime::Duration time,
@@ -136,6 +137,7 @@ class Server {
   std::size_t kept_waiting_ = 0;
   std::optional<runtime::MonotonicTime> evicted_at_;
   runtime::MonotonicTime warn_at_;  // the earliest time of the next warning about evictions
+  runtime::MonotonicTime warn_of_limit_at_;
   std::vector<std::unique_ptr<Accepting>> listeners_;
   std::vector<std::unique_ptr<ShardServer>> parts_;
 };
