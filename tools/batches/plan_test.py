@@ -62,6 +62,10 @@ class Plan(unittest.TestCase):
     def test_using_declaration_never_meets_a_later_header_with_that_name(self):
         self.assertFalse(self.precedes(private('using testing::Field;'), '#include "shared.h"\n', header='namespace dohle { struct Field; }'))
 
+    def test_using_enum_never_meets_a_constant_with_the_name_of_an_enumerator(self):
+        self.assertEqual(len(self.units(private('using enum Operation;\nauto x = kDelete;'), private('constexpr int kDelete = 1;'))), 2)
+        self.assertEqual(len(self.units(private('using enum Operation;\nauto x = kDelete;'), private('using enum Operation;\nauto y = kDelete;'))), 1)
+
     def test_planted_bugs_stay_among_themselves(self):
         units = self.units('int a;', 'int b;', 'int c;', planted=(0, 2))
         self.assertEqual([unit.startswith('planted ') for unit in units], [True, False])

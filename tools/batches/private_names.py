@@ -114,4 +114,7 @@ def scan(source: str, is_header: bool = False) -> Names:
             names.used.add(token)
             if after in ('(', '<'):
                 names.called.add(token)
+    # The enumerators of a `using enum` are declared elsewhere, so every constant that the source uses counts as one.
+    for enum in re.findall(r'^using enum ([\w:]+);', code, re.MULTILINE):
+        names.imported |= {name: enum for name in names.used - names.declared if re.match('k[A-Z]', name)}
     return names
