@@ -14,9 +14,4 @@ if [ "${1:-}" = -daemon ]; then
   daemon=yes
   shift
 fi
-[ -n "$daemon" ] || exec "$here/dohle.sh" server "$@"
-logs=${LOG_DIR:-$here/../logs}
-mkdir -p "$logs" || exit 1
-# Kafka's own log, where people look for it.
-[ -e "$logs/server.log" ] || ln -sf "$name.out" "$logs/server.log"
-LOG_FILE=$logs/$name.out nohup "$here/dohle.sh" server "$@" >>"$logs/$name.out" 2>&1 </dev/null &
+exec "$here/dohle-start.sh" "$name" server ${daemon:+-daemon} "$@"
