@@ -29,6 +29,8 @@ file(GLOB configs CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/config/*.properties)
 install(FILES ${configs} DESTINATION etc/dohle)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/packaging/monitoring DESTINATION share/dohle)
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/dohle)
+install(CODE "execute_process(COMMAND python3 \"${CMAKE_SOURCE_DIR}/packaging/copy_manual.py\"
+                              \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/dohle\" COMMAND_ERROR_IS_FATAL ANY)")
 
 if(DOHLE_TESTS)
   add_executable(tools_test ${tool_tests} dohle/container_settings.cc dohle/container_settings_test.cc dohle/mirror_progress.cc dohle/mirror_progress_test.cc)

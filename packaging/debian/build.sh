@@ -31,7 +31,6 @@ pack() {
 node=$stage/dohle
 put Unspecified dohle
 strip "$node/usr/bin/dohle"
-python3 "$here/../copy_manual.py" "$node/usr/share/doc/dohle"
 mkdir -p "$node/etc" "$node/lib/systemd/system" "$node/DEBIAN"
 mv "$node/usr/etc/dohle" "$node/etc/dohle"
 rmdir "$node/usr/etc"
@@ -40,7 +39,8 @@ sed -i -e 's|^log.dirs=.*|log.dirs=/var/lib/dohle/data|' \
   -e 's|^listeners=.*|# A fresh installation serves this machine only. For others write PLAINTEXT://:9092 here, and a name they can resolve below.\nlisteners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093|' \
   "$node/etc/dohle/server.properties"
 cp "$here/dohle.service" "$node/lib/systemd/system/"
-cp "$here/postinst" "$here/prerm" "$here/postrm" "$node/DEBIAN/"
+sed "s/@SETTINGS_CHECKSUM@/$(sha256sum <"$node/etc/dohle/server.properties")/" "$here/postinst" >"$node/DEBIAN/postinst"
+cp "$here/prerm" "$here/postrm" "$node/DEBIAN/"
 chmod 755 "$node/DEBIAN/postinst" "$node/DEBIAN/prerm" "$node/DEBIAN/postrm"
 (cd "$node" && find etc -type f | sed 's|^|/|' >DEBIAN/conffiles)
 : >"$stage/debian/control"
