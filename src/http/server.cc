@@ -102,7 +102,7 @@ Result<std::uint16_t> Server::listen(const runtime::Endpoint& endpoint, bool is_
   constexpr int kBacklog = 128;
   DOHLE_CHECK(listener_ == nullptr && shard_.executor().is_current());
   DOHLE_CHECK(!is_https || options_.security.keys != nullptr);
-  if (is_https) pacer_ = std::make_unique<tls::HandshakePacer>();
+  if (is_https) pacer_ = std::make_unique<tls::HandshakePacer>(shard_.clock());
   DOHLE_ASSIGN(listener_, shard_.network().listen(endpoint, kBacklog));
   is_loopback_ = is_loopback(endpoint.host);
   spawn(accept(gate_.enter()));

@@ -24,9 +24,10 @@ constexpr std::size_t kRecordOverhead = 96;       // header, IV, MAC and padding
 constexpr std::size_t kBatchBytes = 7 * kRecordBytes;
 constexpr int kBatchesPerTurn = 4;
 constexpr std::size_t kHandshakeReadBytes = 4U << 10U;
-// A signature takes about a millisecond. In this pause an established connection completes several round trips; with
-// only one between two signatures, a client that waits for each response would fall behind.
-constexpr std::chrono::microseconds kPauseBetweenSteps{400};
+// The pause after a step of a handshake is as long as the step, within these limits. A client that waits for each
+// response needs a fixed share of the shard's time, and the duration of a signature depends on the key and the CPU.
+constexpr runtime::Duration kMinPauseBetweenSteps = std::chrono::microseconds(400);
+constexpr runtime::Duration kMaxPauseBetweenSteps = std::chrono::milliseconds(50);  // if the process was suspended
 // What a peer may send during the handshake, or afterwards in one go without any application data.
 constexpr std::size_t kMaxControlBytes = 64U << 10U;
 // Reading can produce records, such as the alert that rejects a renegotiation. They wait for the next write.
@@ -135,10 +136,22 @@ Result<std::vector<std::uint8_t>> read_cold_range(const FileRange& range) {
 
 }  // namespace
 
-Task<runtime::Mutex::Hold> HandshakePacer::turn() {
+HandshakePacer::Turn::Turn(HandshakePacer& pacer, runtime::Mutex::Hold hold)
+    : pacer_(&pacer), hold_(std::move(hold)), began_(pacer.clock_->now()) {}
+
+HandshakePacer::Turn::Turn(Turn&& other) noexcept
+    : pacer_(std::exchange(other.pacer_, nullptr)), hold_(std::move(other.hold_)), began_(other.began_) {}
+
+HandshakePacer::Turn::~Turn() {
+  if (pacer_ == nullptr) return;
+  const runtime::MonotonicTime now = pacer_->clock_->now();
+  pacer_->paused_until_ = now + std::min(now - began_, kMaxPauseBetweenSteps);
+}
+
+Task<HandshakePacer::Turn> HandshakePacer::turn() {
   auto hold = co_await mutex_.lock();
-  co_await runtime::sleep_for(kPauseBetweenSteps);
-  co_return std::move(hold);
+  co_await runtime::sleep_for(std::max(paused_until_ - clock_->now(), kMinPauseBetweenSteps));
+  co_return Turn(*this, std::move(hold));
 }
 
 class TlsConnection::Stream {
@@ -221,7 +234,7 @@ Task<Result<>> TlsConnection::Stream::handshake(std::shared_ptr<Stream> self) {
   for (;;) {
     Result<bool> complete;
     {
-      std::optional<runtime::Mutex::Hold> turn;
+      std::optional<HandshakePacer::Turn> turn;
       if (self->options_.pacer != nullptr) turn.emplace(co_await self->options_.pacer->turn());
       if (self->closed_) co_return tls_closed();
       complete = self->start_session().continue_handshake();

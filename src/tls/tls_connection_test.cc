@@ -1,6 +1,7 @@
 #include <tls/tls_connection.h>
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -14,7 +15,10 @@
 namespace dohle::tls {
 namespace {
 
+using runtime::Duration;
 using runtime::Task;
+using std::chrono::microseconds;
+using std::chrono::milliseconds;
 using testing::HasSubstr;
 
 PropertyMap with(PropertyMap settings, const std::string& key, const std::string& value) {
@@ -93,7 +97,7 @@ class TlsConnectionTest : public testing::Test {
   static constexpr std::pair kConnected{Errc::kInternal, Errc::kInternal};
   runtime::MemoryShards shards{1};
   std::unique_ptr<runtime::IoThread> reader = shards.make_io_thread("reader");
-  HandshakePacer pacer;
+  HandshakePacer pacer{shards.clock()};
   TestAuthority authority{"ca"};
   std::unique_ptr<TlsConnection> client;
   std::unique_ptr<TlsConnection> server;
@@ -171,6 +175,53 @@ TEST_F(TlsConnectionTest, ReplacementKeepsSubjectAndNames) {
   EXPECT_THAT(check({.alternative_names = "DNS:less"}), HasSubstr("ssl.allow.san.changes"));
   EXPECT_THAT(check({{{"CN", "other"}}}), HasSubstr("ssl.allow.dn.changes"));
   EXPECT_EQ(check({{{"CN", "other"}}}, {{"ssl.allow.dn.changes", "true"}}), "");
+}
+
+class HandshakePacerTest : public testing::Test {
+ protected:
+  // Blocks the shard for `duration`, as a signature does. Returns how long the step waited for its turn.
+  Task<Duration> step(Duration duration) {
+    const auto requested = shards.clock().now();
+    const auto turn = co_await pacer.turn();
+    const Duration waited = shards.clock().now() - requested;
+    shards.clock().advance(duration);
+    co_return waited;
+  }
+  // The highest latency of a client that sends 1,000 requests per second, one at a time, during 100 handshakes.
+  Task<Duration> max_latency_during_steps(Duration step_duration) {
+    constexpr int kSteps = 100;
+    std::vector<Task<Duration>> steps;
+    steps.reserve(kSteps);
+    for (int i = 0; i < kSteps; ++i) steps.push_back(step(step_duration));
+    auto finished = runtime::start_all(std::move(steps));
+    const auto end = shards.clock().now() + kSteps * step_duration;
+    Duration max_latency{0};
+    for (auto due = shards.clock().now(); due < end; due = due + milliseconds(1)) {
+      const Duration until_due = std::max(due - shards.clock().now(), Duration{0});
+      co_await runtime::sleep_for(until_due + microseconds(150));  // the round trip
+      max_latency = std::max(max_latency, shards.clock().now() - due);
+    }
+    co_await finished;
+    co_return max_latency;
+  }
+
+  runtime::MemoryShards shards{1};
+  HandshakePacer pacer{shards.clock()};
+};
+
+TEST_F(HandshakePacerTest, EstablishedConnectionWaitsForOneStepAtMost) {
+  for (const milliseconds duration : {milliseconds(1), milliseconds(5), milliseconds(30)}) {
+    const Duration latency = shards.run(0, [&] { return max_latency_during_steps(duration); });
+    EXPECT_LT(latency, duration + milliseconds(1)) << "with steps of " << duration.count() << " ms";
+  }
+}
+
+TEST_F(HandshakePacerTest, PauseIsLimitedAndElapsesWhileIdle) {
+  const auto run_step = [&](Duration duration) { return shards.run(0, [&] { return step(duration); }); };
+  run_step(std::chrono::seconds(10));
+  EXPECT_EQ(run_step(milliseconds(5)), milliseconds(50));
+  shards.advance(milliseconds(5));
+  EXPECT_EQ(run_step(milliseconds(5)), microseconds(400));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <string>
 
 #include <base/result.h>
+#include <runtime/clock.h>
 #include <runtime/io_thread.h>
 #include <runtime/network.h>
 #include <runtime/sync.h>
@@ -15,15 +16,31 @@
 
 namespace dohle::tls {
 
-// Lets one expensive step of a handshake run per turn of the shard, so that established connections are served between
-// any two. One per shard.
+// Runs the expensive steps of handshakes one at a time, with a pause between them in which the shard serves its
+// established connections. The pause grows with the duration of the previous step. One per shard.
 class HandshakePacer {
  public:
-  // The step runs while the result lives.
-  [[nodiscard]] runtime::Task<runtime::Mutex::Hold> turn();
+  // The permission to run one step. The step ends when this is destroyed.
+  class Turn {
+   public:
+    Turn(HandshakePacer& pacer, runtime::Mutex::Hold hold);
+    Turn(Turn&& other) noexcept;
+    Turn& operator=(Turn&&) = delete;
+    ~Turn();
+
+   private:
+    HandshakePacer* pacer_;  // null after a move
+    runtime::Mutex::Hold hold_;
+    runtime::MonotonicTime began_;
+  };
+
+  explicit HandshakePacer(const runtime::Clock& clock) : clock_(&clock) {}
+  [[nodiscard]] runtime::Task<Turn> turn();
 
  private:
+  const runtime::Clock* clock_;
   runtime::Mutex mutex_;
+  runtime::MonotonicTime paused_until_;
 };
 
 struct TlsOptions {
