@@ -29,8 +29,8 @@ namespace dohle::DOHLE_V1::streams {
 // the same order give the nodes, stores and topics the same names as in Java.
 //
 // The builder owns what its streams and tables refer to: they are valid until it is destroyed, and follow it when it is
-// moved. Neither the builder nor these handles are thread-safe. An invalid call does not interrupt building:
-// Topology::validate() returns the first error.
+// moved. A moved-from builder can only be assigned or destroyed. Neither the builder nor these handles are thread-safe.
+// An invalid call does not interrupt building: Topology::validate() returns the first error.
 //
 // Source topics must exist when the application runs, and a topic can have only one source. As an exception, stream()
 // may be called again for the same set of topics. That call shares the first one's source, so it must have the same
@@ -53,6 +53,7 @@ class StreamsBuilder {
   KStream<K, V> stream(std::initializer_list<std::string> topics, const Consumed<K, V>& consumed = {}) {
     return stream<K, V>(std::vector<std::string>(topics), consumed);
   }
+  // The same for a list that is computed at run time. It must not be empty.
   template <typename K, typename V>
   KStream<K, V> stream(std::vector<std::string> topics, const Consumed<K, V>& consumed = {}) {
     return KStream<K, V>(
@@ -95,7 +96,7 @@ class StreamsBuilder {
   }
 
   // Returns the topology of the calls so far, without optimizations. It may outlive the builder, and can be extended
-  // through the Processor API.
+  // through the Processor API. The builder stays usable, and later calls do not change the returned topology.
   [[nodiscard]] Topology build() const;
   // Like build(), but applies `topology.optimization` and ignores all other settings. Optimizations change the internal
   // topics, so all instances need the same value. An unknown value makes the topology invalid.

@@ -17,11 +17,12 @@ namespace dohle::DOHLE_V1::streams {
 // the changelog. Keys are ordered as unsigned bytes, and keys and values may be empty. The keys of a plain key-value
 // store are the serialized keys; treat all other bytes as opaque.
 //
-// Calls come from one thread at a time, and their arguments are valid only during the call. An exception fails the task
-// with kKafkaStorageError.
+// The library owns the store. It may keep it after the task has closed, to reuse it if the task returns. Calls come
+// from one thread at a time, not always the same, and their arguments are valid only during the call. An exception
+// fails the task with kKafkaStorageError.
 class CustomStore {
  public:
-  // Returns false to stop. It does not call the store.
+  // Returns false to stop. It copies what it needs of `key` and `value`, and does not call the store.
   using Visitor = std::function<bool(std::string_view key, std::string_view value)>;
 
   virtual ~CustomStore() = default;
@@ -36,8 +37,8 @@ class CustomStore {
 };
 
 // Returns a new, empty store for a partition, which is -1 for a global store. The library then fills it from the
-// changelog, as it does an in-memory store; a store that is not empty fails the task. All stream threads call it
-// concurrently.
+// changelog, as it does an in-memory store; null, an exception or a store that is not empty fails the task with
+// kKafkaStorageError. All stream threads call it concurrently.
 using CustomStoreSupplier = std::function<std::unique_ptr<CustomStore>(std::int32_t partition)>;
 
 }  // namespace dohle::DOHLE_V1::streams

@@ -3,8 +3,10 @@
 // - The first parameter is the key, and may be left out: `[](const K& key, const V& value)` or `[](const V& value)`.
 // - To see nulls, declare a parameter as Nullable<T>. Otherwise a null key arrives as K{}, and for a null value the
 //   function is not called: map_values() and peek() pass the record on, branch() tries the next branch, and the other
-//   operators of a stream drop it. A null key is treated like a null value if K has no default constructor.
-// - To return null, return a std::optional. Null from a predicate counts as false.
+//   operators of a stream drop it. A null key is treated like a null value if K has no default constructor;
+//   map_values() then emits a null value.
+// - To return null, return a std::optional. Null from a predicate counts as false. If a mapper or joiner of a stream
+//   returns null, the record is still emitted.
 // - A number is never truncated silently. These do not compile: a parameter that is narrower than its argument, such as
 //   int for a count; a floating-point result where an integer is needed; and an aggregate that is narrower than the
 //   result and a parameter of its aggregator. Any other integer result that does not fit its signed type fails the
@@ -13,7 +15,8 @@
 // - The topology owns the function object. What it captures by reference must outlive whatever runs the topology.
 // - All stream threads call the same function object concurrently, so it cannot be `mutable`.
 // - After a failure, records are processed again from the last commit, so side effects may be repeated.
-// - An exception fails the record, and `processing.exception.handler` decides whether it is skipped.
+// - A std::exception fails the record, and `processing.exception.handler` decides whether it is skipped. An exception
+//   of another type fails the task.
 //
 // Nothing in this header is to be used directly.
 #pragma once

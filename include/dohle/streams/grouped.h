@@ -8,8 +8,9 @@
 //
 // A result has the highest timestamp of its records. Records with a null key are dropped. So are those with a null
 // value, except that tumbling, hopping and session windows count them and give them to a function that takes Nullable.
-// An aggregator or reducer that returns null deletes the aggregate. Its result must fit the aggregate's type: a sum of
-// doubles compiles only if the initializer returns 0.0, not 0.
+// An aggregator or reducer that returns null deletes the aggregate. If the initializer returns null, the aggregator
+// must take the aggregate as Nullable, or it is never called. A result must fit the aggregate's type: a sum of doubles
+// compiles only if the initializer returns 0.0, not 0.
 //
 // Every count(), reduce() and aggregate() creates a store, by default with a cache and a changelog; see Materialized.
 // If the grouping needs a repartition topic, that is named after Grouped::name, or else after the store.
@@ -35,16 +36,18 @@ namespace detail {
 template <typename K, typename V, typename ResultK>
 class StreamAggregations {
  public:
+  // For the library.
   explicit StreamAggregations(GroupNode* node, Windowing windows = {}) : node_(node), windows_(std::move(windows)) {}
 
-  // The number of records.
+  // Counts the records of each key, or of each key and window. The store gets a generated name.
   KTable<ResultK, std::int64_t> count(const Named& named = {}) const { return add<std::int64_t>({}, {}, false, named); }
   // The same, with options for the store.
   KTable<ResultK, std::int64_t> count(const Materialized<K, std::int64_t>& materialized,
                                       const Named& named = {}) const {
     return add({}, materialized, true, named);
   }
-  // Combines the values with `reducer`.
+  // Combines the values of each key, or of each key and window, with `reducer`. The first value becomes the aggregate
+  // without a call.
   template <Returns<V, K, V, V> F>
   KTable<ResultK, V> reduce(F reducer, const Materialized<K, V>& materialized = {}, const Named& named = {}) const {
     return add({Aggregation::Kind::kReduce, nullptr, erase_aggregator<V, K, V>(std::move(reducer))}, materialized, true,
@@ -84,14 +87,16 @@ class WindowedAggregations : public StreamAggregations<K, V, Windowed<K>> {
     windows.emit = strategy;
     return Self(this->node_, std::move(windows));
   }
-  // Returns a copy that calls `action(const Record<K, V>&)` for each record whose windows have all closed.
+  // Returns a copy that calls `action(const Record<K, V>&)` for each record whose windows have all closed, on the
+  // task's thread. It replaces an earlier action. An exception from it fails the record.
   template <std::invocable<const Record<K, V>&> F>
   [[nodiscard]] Self on_late(F action) const {
     Windowing windows = this->windows_;
     windows.on_late = [action = std::move(action)](const RawRecord& record) { action(typed<K, V>(record)); };
     return Self(this->node_, std::move(windows));
   }
-  // Returns a copy that writes those records to `topic`, which must exist, with the serdes of the grouping.
+  // Returns a copy that writes those records to `topic`, which must exist, with the serdes of the grouping. They keep
+  // their key, timestamp and headers.
   [[nodiscard]] Self send_late_to(std::string topic) const {
     Windowing windows = this->windows_;
     windows.late_topic = std::move(topic);
@@ -265,6 +270,7 @@ class KGroupedStream : public detail::StreamAggregations<K, V, K> {
 template <typename K, typename V>
 class KGroupedTable {
  public:
+  // For the library.
   explicit KGroupedTable(detail::GroupNode* node) : node_(node) {}
 
   // The number of rows in each group. A group that becomes empty stays in the result, with a count of 0.

@@ -177,6 +177,7 @@ template <typename T>
 
 namespace dohle::DOHLE_V1 {
 
+// Makes JSON the default format of every struct with json_fields(), for topics, stores and the clients.
 template <streams::detail::HasJsonFields T>
 struct Serializer<T> : streams::detail::JsonSerializer<T> {};
 

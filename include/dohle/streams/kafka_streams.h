@@ -26,7 +26,7 @@ namespace dohle::DOHLE_V1::streams {
 // The life cycle of an instance. kNotRunning and kError are final.
 enum class State : std::uint8_t {
   kCreated,          // until start()
-  kRebalancing,      // joining the group, or restoring tasks; the other tasks keep processing
+  kRebalancing,      // loading global stores, joining the group, or restoring tasks; other tasks keep processing
   kRunning,          // no thread is rebalancing
   kPendingShutdown,  // a thread has noticed the request to close
   kNotRunning,       // closed without an error
@@ -49,19 +49,22 @@ enum class ErrorResponse : std::uint8_t {
 struct RestoreProgress {
   std::string store;
   TopicPartition changelog;
-  std::int64_t start_offset = 0;
-  std::int64_t next_offset = 0;
+  std::int64_t start_offset = 0;  // where this restore began, after any local state
+  std::int64_t next_offset = 0;   // the first offset that has not been applied
   std::int64_t end_offset = 0;
+  // Whether the store is fully restored. A restore that is interrupted, as by a rebalance, has no such report.
   [[nodiscard]] bool is_done() const { return next_offset >= end_offset; }
 };
 
 // All are optional. They are called one at a time, on the instance's threads; on_state_change also runs in start(), and
 // in the call that closes an instance that was never started. They may call state(), pause(), resume(), request_close()
-// and metrics(), but nothing that blocks. Their exceptions are logged and dropped.
+// and metrics(), but not start(), clean_up() or anything that blocks, which can deadlock. Their exceptions are logged
+// and dropped.
 struct Listeners {
   // Called after state() has changed. All other listeners wait until it returns.
   std::function<void(State current, State previous)> on_state_change = {};
-  // At the start of a restore, after each batch, and at the end.
+  // Called for each store with a changelog when its restore starts, even if there is nothing to restore, and after each
+  // batch. It is not called for standbys or global stores.
   std::function<void(const RestoreProgress&)> on_restore = {};
   // Decides about an error that retrying does not solve. If it is not set or throws, the response is kShutdownClient.
   // It is not called again once an error has begun to stop the instance.
@@ -92,13 +95,14 @@ namespace detail {
 class KafkaStreamsCore;
 }
 
-// Thread-safe. Calls that block fail with kInvalidRequest on the instance's own threads, that is, from a processor, a
-// DSL function or a listener. A moved-from object can only be assigned or destroyed.
+// Thread-safe. Calls that block fail with kInvalidRequest on the instance's own threads, such as in a processor or DSL
+// function. A moved-from object can only be assigned or destroyed.
 class KafkaStreams {
  public:
   // Checks and copies the topology and the settings, and creates and locks <state.dir>/<application.id>. Does not
-  // contact a broker. Fails with kStreamsInvalidTopology, for an invalid setting, or with kKafkaStorageError if another
-  // instance has locked the directory.
+  // contact a broker. The lock is held until the state is final. Fails with kStreamsInvalidTopology, with
+  // kInvalidConfig for a missing or invalid setting, or with kKafkaStorageError if the directory cannot be created or
+  // another instance has locked it. An unknown setting only logs a warning.
   [[nodiscard]] static Result<KafkaStreams> open(const Topology& topology, const Settings& settings,
                                                  Listeners listeners = {});
   KafkaStreams(KafkaStreams&& other) noexcept;
@@ -108,8 +112,9 @@ class KafkaStreams {
   // of the instance's threads.
   ~KafkaStreams();
 
-  // Deletes this instance's local stores, which are then restored from their changelogs. It changes no topic or offset.
-  // Fails with kInvalidRequest unless the state is kCreated.
+  // Deletes this instance's local stores, which are then restored from their changelogs. A store without a changelog is
+  // lost. It changes no topic or offset. Fails with kInvalidRequest unless the state is kCreated, and with
+  // kKafkaStorageError if a file cannot be deleted; it can then be repeated.
   Result<> clean_up();
   // Starts the threads, and returns without waiting for a broker. Later errors go to Listeners::on_error and wait().
   // Fails with kInvalidRequest unless the state is kCreated, so a closed instance cannot be started again.
@@ -117,11 +122,13 @@ class KafkaStreams {
   // Blocks until the state is final, and returns the error that stopped the instance, if any. Fails with
   // kInvalidRequest if the instance was neither started nor asked to close.
   Result<> wait();
-  // Makes the threads commit, leave the group and stop. Does not block, and is safe in a signal handler.
+  // Makes the threads commit, leave the group and stop. An instance with a `group.instance.id` keeps its tasks for the
+  // session timeout. Does not block, and is safe in a signal handler.
   void request_close();
   // Calls request_close() and wait(), and may be repeated. After `timeout` the threads stop waiting for the brokers,
-  // and what has not been committed is left to the next owner of the tasks. A running processor is not interrupted, so
-  // the call can take longer.
+  // and what has not been committed is left to the next owner of the tasks; that is logged, and is not an error. A
+  // running processor is not interrupted, so the call can take longer. On one of the instance's threads it fails, but
+  // has still requested the close.
   Result<> close(Duration timeout = std::chrono::seconds(30));
 
   // Stops processing and punctuation until resume(), without waiting for the records in progress. The instance keeps
@@ -147,15 +154,17 @@ class KafkaStreams {
   // are:
   //
   // - kRebalanceInProgress: a selected partition is being restored; or the state is not kRunning, and the options set
-  //   neither `partition` nor `stale_stores`.
+  //   neither `partition` nor `stale_stores`. That includes an instance that has not started or has stopped, so check
+  //   state() before retrying.
   // - kNotLeaderOrFollower: no selected partition is on this instance; or the key of get() or fetch() was not found,
   //   and may belong to another instance.
   // - kInvalidRequest: the topology has no such store, or its kind or types differ from those of the call.
-  // - kInvalidRecord: a serde failed, or `visit` threw a std::exception. Another exception is kUnknownServerError.
+  // - kInvalidRecord: a serde failed, or `visit` threw a std::exception. Another exception is kUnknownServerError. A
+  //   failure of the store's storage or of the Schema Registry keeps its own code.
 
-  // Calls `visit(const Store&)` for each partition, on its stream thread, which processes nothing meanwhile. `Store` is
-  // a handle such as KeyValueStore<K, V>. The handle and its ranges are valid only during that call, and must not be
-  // used to write. After an error, some partitions may already have been visited.
+  // Calls `visit(const Store&)` for each partition, on the thread that owns it, which processes nothing meanwhile.
+  // `Store` is a handle such as KeyValueStore<K, V>. The handle and its ranges are valid only during that call, and
+  // must not be used to write. After an error, some partitions may already have been visited.
   template <typename Store, typename Visit>
   Result<> query(std::string_view store, Visit visit, const QueryOptions& options = {}) const {
     return query_raw(store, Store::kSignature, options, [&](std::shared_ptr<detail::RawStore> raw) {
@@ -163,8 +172,10 @@ class KafkaStreams {
       visit(handle);
     });
   }
-  // The value of `key` in a key-value store, or nothing if the key's partition was read and does not have it. That is
-  // `options.partition`, or else the one of Java's default partitioner, if the keys stored there follow it.
+  // The value of `key` in a key-value store; use query() for a versioned one. Returns nothing only if the key is known
+  // to be absent: `options.partition` is set, all partitions are local, or the partition that Java's default
+  // partitioner chooses is local and a sample of its keys follows that partitioner. Otherwise a key that is not found
+  // is kNotLeaderOrFollower.
   template <typename K, typename V>
   [[nodiscard]] Result<std::optional<V>> get(std::string_view store, const K& key,
                                              const QueryOptions& options = {}) const {
@@ -194,7 +205,8 @@ class KafkaStreams {
     return collect<KeyValueStore<K, V>>(store, options,
                                         [&](const auto& partition) { return partition.prefix_scan(prefix); });
   }
-  // The windows of `key` in a window store that start from `from_ms` to `to_ms`, both included.
+  // The windows of `key` in a window store that start from `from_ms` to `to_ms`, both included, earliest first. K is
+  // the key without its window. An empty result follows the rule of get().
   template <typename K, typename V>
   [[nodiscard]] Result<std::vector<StoreEntry<K, V>>> fetch(std::string_view store, const K& key, std::int64_t from_ms,
                                                             std::int64_t to_ms,
@@ -210,15 +222,16 @@ class KafkaStreams {
     return entries;
   }
   // The instances that hold `key`, if the store's input is partitioned by the hash of the serialized key. It uses the
-  // last assignment that this instance received, and sends no request. All instances must set `application.server`.
-  // Fails with kInvalidConfig if this one does not, with kRebalanceInProgress while the owner is not known, and with
+  // last assignment that this instance received, and does not block. All instances must set `application.server`. Fails
+  // with kInvalidConfig if this one does not, with kRebalanceInProgress while the owner is not known, and with
   // kInvalidRequest for an unknown store or another key type.
   template <typename K>
   [[nodiscard]] Result<KeyQueryMetadata> query_metadata_for_key(std::string_view store, const K& key) const {
     return locate(store, typeid(K), &key);
   }
-  // The instances with an active partition of `store` and an `application.server`, sorted. Empty until an assignment is
-  // known. Fails with kInvalidRequest for an unknown store.
+  // The instances with an active partition of `store` and an `application.server`, sorted; for a global store, those
+  // with any active task. Does not block, and is empty until an assignment is known. Fails with kInvalidRequest for an
+  // unknown store.
   [[nodiscard]] Result<std::vector<HostInfo>> hosts_for_store(std::string_view store) const;
 
  private:

@@ -15,6 +15,7 @@ namespace dohle::DOHLE_V1::streams {
 template <typename K, typename V>
 class BranchedKStream {
  public:
+  // For the library.
   explicit BranchedKStream(detail::SplitNode* node) : node_(node) {}
 
   // Adds a branch for the records that `predicate([key,] value)` accepts, and returns its stream. The node's name is
@@ -46,11 +47,12 @@ class BranchedKStream {
 // to_table(), or a join with a stream or a KTable; that clears the mark, as does repartition(). A repartition topic
 // drops records with a null key, unless a left or outer join follows it.
 //
-// Co-partitioned inputs have the same number of partitions, and the same key in the same partition. Keys in different
-// partitions are not detected; they just do not match.
+// Co-partitioned inputs have the same number of partitions, and the same key in the same partition. Different partition
+// counts are an error when the application runs. Keys in different partitions are not detected; they just do not match.
 template <typename K, typename V>
 class KStream {
  public:
+  // For the library.
   explicit KStream(detail::StreamNode* node) : node_(node) {}
 
   // Keeps the records that `predicate([key,] value)` accepts.
@@ -111,7 +113,8 @@ class KStream {
   BranchedKStream<K, V> split(const Named& named = {}) const {
     return BranchedKStream<K, V>(detail::add_split(*node_, named));
   }
-  // Returns the records of both streams, with the serdes of this one. The output is rekeyed if either input is.
+  // Returns the records of both streams, with the serdes of this one. Each input keeps its order, but there is no order
+  // between them. The output is rekeyed if either input is.
   KStream merge(const KStream& other, const Named& named = {}) const {
     return KStream(detail::add_merge(*node_, *other.node_, named));
   }
@@ -180,9 +183,10 @@ class KStream {
             const StreamJoined<K, V, OtherV>& joined = {}) const {
     return join_stream<detail::kInner>(other, std::move(joiner), windows, joined);
   }
-  // Like join(), but also joins a record of this stream with null if its window closes without a match, or at once if
-  // its key is null. The joiner must take the other value as Nullable. Unmatched records wait in a third store, which
-  // is checked when a later record arrives.
+  // Like join(), but also joins a record of this stream with null if its window closes without a match. It does so at
+  // once if the key is null, or if the record arrives without a match after stream time has passed its window, even
+  // within the grace period. The joiner must take the other value as Nullable. Unmatched records wait in a third store,
+  // which is checked when a later record arrives.
   template <typename OtherV, detail::TakesJoinedValues<detail::kLeft, K, V, OtherV> F>
   auto left_join(const KStream<K, OtherV>& other, F joiner, const JoinWindows& windows,
                  const StreamJoined<K, V, OtherV>& joined = {}) const {
@@ -235,7 +239,7 @@ class KStream {
                                 detail::join_of<detail::kLeft, K, V, OtherV>(std::move(joiner)), named));
   }
 
-  // Joiners that cannot take a missing value.
+  // The deleted overloads reject, at compile time, a joiner that does not take a missing value as Nullable.
   template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
   void left_join(const KStream<K, OtherV>&, JoinerMustTakeRightValueAsNullable, const JoinWindows&,
                  const StreamJoined<K, V, OtherV>& = {}) const = delete;

@@ -45,6 +45,7 @@ template <typename K>
 template <typename K, typename V>
 class GlobalKTable {
  public:
+  // For the library.
   explicit GlobalKTable(detail::TableNode* node) : node_(node) {}
   // The given or generated name of its store, for interactive queries. The reference is valid as long as the builder.
   [[nodiscard]] const std::string& queryable_store_name() const { return detail::queryable_name(*node_); }
@@ -69,6 +70,7 @@ class GlobalKTable {
 template <typename K, typename V>
 class KTable {
  public:
+  // For the library.
   explicit KTable(detail::TableNode* node) : node_(node) {}
 
   // Keeps the rows that `predicate([key,] value)` accepts, and deletes the others.
@@ -76,7 +78,8 @@ class KTable {
   KTable filter(F predicate, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilter, std::move(predicate), {}, false, named);
   }
-  // Also keeps the result in a store if `materialized` has a name. A history retention without a name is invalid.
+  // Also keeps the result in a store if `materialized` has a name. A history retention without a name is invalid. If K
+  // is Windowed, the store is still a key-value store, so its windows never expire.
   template <detail::Returns<bool, K, V> F>
   KTable filter(F predicate, const Materialized<K, V>& materialized, const Named& named = {}) const {
     return apply<bool, V>(detail::Stateless::kFilter, std::move(predicate), materialized, true, named);
@@ -137,6 +140,10 @@ class KTable {
   // null are left out. The selector is called for both the old and the new value of an update, so it must be
   // deterministic. The aggregation that follows always repartitions. Out-of-order updates of a versioned table are
   // ignored.
+  //
+  // As in Java, an uncached count() or aggregate() of a stream reports the initial aggregate as a new key's old value,
+  // and suppress() reports the value before its last update. To regroup such a table exactly, put
+  // to_stream().to_table() in between.
   template <detail::TakesKeyAndValues<K, V> F, typename Pair = detail::Returned<F, 0, K, V>>
   auto group_by(F selector, const Grouped<detail::KeyOf<Pair>, detail::ValueOf<Pair>>& grouped = {}) const {
     return KGroupedTable<detail::KeyOf<Pair>, detail::ValueOf<Pair>>(
@@ -146,7 +153,8 @@ class KTable {
 
   // Joins the values that both tables have for a key, with `joiner([key,] value, other_value)`. An update of either
   // table updates the result, which has the later of the two timestamps; a deletion in either deletes it. Out-of-order
-  // updates of a versioned table are ignored. The tables must be co-partitioned, as described at KStream.
+  // updates of a versioned table are ignored. The tables must be co-partitioned, as described at KStream. A join of a
+  // table with itself, or with a table derived from it, can miss deletions.
   template <typename OtherV, detail::TakesJoinedValues<detail::kInner, K, V, OtherV> F>
   auto join(const KTable<K, OtherV>& other, F joiner, const Named& named = {}) const {
     return join_table<detail::kInner>(other, std::move(joiner), {}, false, named);
@@ -209,7 +217,7 @@ class KTable {
     return join_foreign<detail::kLeft>(other, std::move(extractor), std::move(joiner), joined, materialized);
   }
 
-  // Joiners that cannot take a missing value.
+  // The deleted overloads reject, at compile time, a joiner that does not take a missing value as Nullable.
   template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>
   void left_join(const KTable<K, OtherV>&, JoinerMustTakeRightValueAsNullable, const Named& = {}) const = delete;
   template <typename OtherV, detail::LacksNullable<detail::kLeft, K, V, OtherV> JoinerMustTakeRightValueAsNullable>

@@ -45,10 +45,12 @@ struct Materialized {
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
   StoreType store_type = StoreType::kPersistent;
-  bool caching = true;                     // forwards only a key's latest update, at commit or eviction
-  bool logging = true;                     // false: no changelog, so the state does not survive a move of its task
-  Settings log_config = {};                // topic settings of the changelog
-  std::optional<Duration> retention = {};  // only with windows; by default, and at least, until they close
+  bool caching = true;       // forwards only a key's latest update, at commit or eviction
+  bool logging = true;       // false: no changelog, so a crash or a move of the task can lose state
+  Settings log_config = {};  // topic settings of the changelog
+  // How long a window stays in the store, in stream time from its start or from the end of a session. The default and
+  // minimum is the grace period plus the size, the gap, or twice the time difference. Invalid without windows.
+  std::optional<Duration> retention = {};
   // Makes the store versioned, with this much history. A versioned store is never cached, and is invalid with windows.
   std::optional<Duration> history_retention = {};
   CustomStoreSupplier custom_store = {};  // overrides `store_type`
@@ -68,8 +70,8 @@ struct Repartitioned {
   std::string name = {};  // the topic is <application.id>-<name>-repartition
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
-  std::int32_t number_of_partitions = 0;  // 0: as many as upstream
-  StreamPartitioner<K, V> partitioner = {};
+  std::int32_t number_of_partitions = 0;     // 0: as many as upstream; negative is invalid
+  StreamPartitioner<K, V> partitioner = {};  // by default the hash of the serialized key
 };
 
 // A join of a stream with a table. The serdes are those of the stream.
@@ -96,8 +98,8 @@ struct StreamJoined {
   Settings log_config = {};
 };
 
-// Returns the partition of a key, from 0 to `partition_count` - 1, or nothing for the hash of the key. It is not called
-// for a null key. All stream threads call it concurrently.
+// Returns the partition of a key, from 0 to `partition_count` - 1, or nothing for the hash of the key. Any other number
+// fails the record. It is not called for a null key. All stream threads call it concurrently.
 template <typename K>
 using KeyPartitioner =
     std::function<std::optional<std::int32_t>(std::string_view topic, const K& key, std::int32_t partition_count)>;

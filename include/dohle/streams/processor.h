@@ -11,10 +11,10 @@
 //     KeyValueStore<std::string, std::int64_t> counts_;
 //   };
 //
-// Each task has its own instance and calls it from one thread at a time. An exception from process() or a punctuator
-// fails the record, and `processing.exception.handler` decides whether it is skipped. An exception from init() always
-// fails the task, and one from close() is logged. forward() and the stores throw too, to end a failed task: do not
-// swallow their exceptions with catch (...).
+// Each task has its own instance and calls it from one thread at a time. A std::exception from process() or a
+// punctuator fails the record, and `processing.exception.handler` decides whether it is skipped. An exception of
+// another type, or any from init(), always fails the task; one from close() is logged. forward() and the stores throw
+// too, to end a failed task: do not swallow their exceptions with catch (...).
 #pragma once
 
 #include <compare>
@@ -33,7 +33,8 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// A task runs one sub-topology on one partition of its source topics.
+// A task runs one sub-topology on one partition of its source topics. In a KafkaStreams, both numbers are -1 for the
+// task of the global stores.
 struct TaskId {
   std::int32_t subtopology = 0;
   std::int32_t partition = 0;
@@ -52,7 +53,7 @@ struct RecordOrigin {
 // The clock of a punctuator. Stream time advances only when a record is processed. It is committed, so a task that
 // restarts does not repeat the stream-time calls that were due before its last commit.
 enum class PunctuationType : std::uint8_t {
-  kStreamTime,     // by the highest timestamp processed; first with the first record
+  kStreamTime,     // by the highest timestamp processed; after the first record, then at multiples of the interval
   kWallClockTime,  // by the system clock; first after one interval
 };
 
@@ -60,6 +61,7 @@ enum class PunctuationType : std::uint8_t {
 class Cancellable {
  public:
   Cancellable() = default;
+  // For the library.
   explicit Cancellable(std::shared_ptr<bool> is_cancelled) : is_cancelled_(std::move(is_cancelled)) {}
   // Stops further calls. Call it on the task's thread, from the processor or a punctuator. It does nothing if the
   // object was default-constructed or is already cancelled.
@@ -79,7 +81,8 @@ class ProcessorContext {
   [[nodiscard]] virtual const std::string& application_id() const = 0;
   // The task that runs this processor.
   [[nodiscard]] virtual TaskId task_id() const = 0;
-  // Absent in init() and close(), and for records that a punctuator forwarded.
+  // The input record that caused the current one; after a repartition topic, the record in that topic. Absent in
+  // init(), close() and punctuators, and for records that a punctuator forwarded.
   [[nodiscard]] virtual std::optional<RecordOrigin> record_metadata() const = 0;
   // The highest timestamp that the task has processed, including that of the current record, or -1 if there is none.
   [[nodiscard]] virtual std::int64_t current_stream_time_ms() const = 0;
@@ -96,9 +99,9 @@ class ProcessorContext {
                        std::optional<std::int64_t> start_ms = {}) {
     return add_schedule(interval.count(), type, std::move(punctuator), start_ms);
   }
-  // Returns a store that is connected to this processor, or a global one, which only its own processor can write.
-  // `Store` is a handle such as KeyValueStore<K, V>. If there is no such store, or its kind or types differ, the call
-  // throws and the task fails with kStreamsInvalidTopology.
+  // Returns a store that is connected to this processor, or a global one, which only its own processor can write. That
+  // processor can use no other store. `Store` is a handle such as KeyValueStore<K, V>. If there is no such store, or
+  // its kind or types differ, the call throws and the task fails with kStreamsInvalidTopology.
   template <typename Store>
   [[nodiscard]] Store get_state_store(std::string_view name) {
     return Store(find_store(name, Store::kSignature));
@@ -152,14 +155,16 @@ class TypedProcessor : public RawProcessor {
 
   // Called once before the first record, when the stores have been restored. It must not forward records.
   virtual void init() {}
-  // Called for each record.
+  // Called for each record, including those with a null key or value. Copy what is needed after the call.
   virtual void process(const Record<KIn, VIn>& record) = 0;
-  // Called when the task closes. It must not forward records or write to stores.
+  // Called once when the task closes, also after a failure, unless init() threw or was not called. No commit follows,
+  // so it must not forward records or write to stores.
   void close() override {}
 
  protected:
   // Available from init() on.
   [[nodiscard]] ProcessorContext& context() const { return *context_; }
+  // For the library.
   [[nodiscard]] RawContext& raw_context() const { return *context_; }
 
  private:
@@ -188,7 +193,9 @@ class Processor : public detail::TypedProcessor<KIn, VIn, KOut, VOut> {
  protected:
   // Passes a record to the children, which process it before the call returns. Key and value may be null. The record
   // has the timestamp and headers of the record being processed; from a punctuator, it has the time of the punctuation
-  // and no headers. Throws if called from init() or close(), for a negative timestamp, and for an unknown child.
+  // and no headers. Throws if called from init() or close(), for a negative timestamp, and for an unknown child. A
+  // child's exception goes to the exception handler, not to the caller: if the handler skips the record, the call
+  // returns normally.
   void forward(NullableArgument<KOut> key, NullableArgument<VOut> value, const ForwardOptions& options = {}) {
     this->raw_context().forward_as(key.get(), value.get(), options);
   }
@@ -199,6 +206,7 @@ class Processor : public detail::TypedProcessor<KIn, VIn, KOut, VOut> {
 template <typename K, typename VIn, typename VOut = VIn>
 class FixedKeyProcessor : public detail::TypedProcessor<K, VIn, K, VOut> {
  public:
+  // For the library.
   static constexpr bool kKeepsKey = true;
 
  protected:

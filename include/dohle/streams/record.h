@@ -37,9 +37,11 @@ class Nullable {
 
   // Whether it is not null.
   [[nodiscard]] bool has_value() const { return object_ != nullptr; }
+  // The same as has_value(). It does not test the object, even if T is bool.
   explicit operator bool() const { return has_value(); }
   // The object, which must not be null.
   [[nodiscard]] const T& operator*() const { return *object_; }
+  // Member access to the object, which must not be null.
   [[nodiscard]] const T* operator->() const { return object_; }
   // The object, or nullptr.
   [[nodiscard]] const T* get() const { return object_; }

@@ -29,11 +29,13 @@ namespace detail {
 // that it uses the key's subject. For a store, the subject is derived from its changelog.
 //
 // `payload` converts T to what SchemaRegistry takes: JSON for Avro and JSON Schema, a serialized message for Protobuf.
-// The default serves std::string, in JsonForm::kExact, and structs with json_fields(), in JsonForm::kPlain.
+// The default serves std::string and structs with json_fields(). The JSON is in JsonForm::kPlain if T has
+// json_fields(), and otherwise in JsonForm::kExact. T must own its data: a std::string_view would dangle.
 //
 // The serde and its copies share one client, which a lock restricts to one thread at a time. The first record of each
-// schema blocks until the registry responds. A failure of the registry skips no record: while it cannot be reached the
-// task is retried for `task.timeout.ms`, and if it rejects the credentials or the schema the task fails.
+// schema blocks until the registry responds, and so does every other thread that uses the serde meanwhile. A failure of
+// the registry skips no record: while it cannot be reached the task is retried for `task.timeout.ms`, and if it rejects
+// the credentials or the schema the task fails.
 template <typename T>
 [[nodiscard]] Result<Serde<T>> registry_serde(const Settings& settings, Schema schema, bool is_key = false,
                                               const Serde<T>& payload = {}) {

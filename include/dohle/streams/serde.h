@@ -148,11 +148,12 @@ class Serde {
   Serde() = default;
   // `write(std::string_view topic, const T&)` returns std::string or Result<std::string>;
   // `read(std::string_view topic, Bytes)` returns T or Result<T>. For a store, `topic` is its changelog.
-  // An error fails the record, and the exception handlers decide. Two kinds never skip a record: after
-  // kNetworkException the task is retried for `task.timeout.ms`, and an error with `is_fatal` stops it.
+  // An error or a std::exception fails the record, and the exception handlers decide. Two kinds never skip a record:
+  // after kNetworkException the task is retried for `task.timeout.ms`, and an error with `is_fatal` stops it.
   template <typename Write, typename Read>
   Serde(Write write, Read read)
       : codec_(detail::share(new detail::CustomCodec<T, Write, Read>(std::move(write), std::move(read)))) {}
+  // For the library.
   explicit Serde(detail::CodecPtr codec) : codec_(std::move(codec)) {}
 
   // Serializer<T>, to override an inherited serde.
@@ -184,13 +185,15 @@ class Serde {
 };
 
 // For keys of tumbling, hopping and sliding windows: the key, then the window's start as 8 bytes, big-endian. The end
-// is not stored but read as the start plus `size`, so `size` must be the windows' size or time difference.
+// is not stored but read as the start plus `size`, so `size` must be the windows' size or time difference. If `key` is
+// not set, it is Serializer<K>; it is not inherited.
 template <typename K>
 [[nodiscard]] Serde<Windowed<K>> time_windowed_serde(Duration size, const Serde<K>& key = {}) {
   return Serde<Windowed<K>>(detail::windowed_codec(key.type().codec, detail::kWindowedAccess<K>, size.count()));
 }
 
-// For keys of session windows: the key, then the window's end and start, each as 8 bytes, big-endian.
+// For keys of session windows: the key, then the window's end and start, each as 8 bytes, big-endian. `key` is as in
+// time_windowed_serde().
 template <typename K>
 [[nodiscard]] Serde<Windowed<K>> session_windowed_serde(const Serde<K>& key = {}) {
   return Serde<Windowed<K>>(detail::windowed_codec(key.type().codec, detail::kWindowedAccess<K>, -1));

@@ -1,7 +1,7 @@
 // State stores: how to declare them, and the handles through which processors read and write them.
 //
 // Every store keeps a timestamp with each value, so there are no separate timestamped kinds. Keys are ordered by their
-// serialized bytes. Reads return copies, or nothing if there is no value.
+// serialized bytes, so by default -1 comes after 1. Reads return copies, or nothing if there is no value.
 //
 // A handle refers to one task's partition of a store. It is cheap to copy, valid until the task closes, and may be used
 // only on the task's thread. A default-constructed handle must be assigned before use. A call throws if a serde fails,
@@ -122,7 +122,8 @@ struct StoreSignature {
 
 // The result of a range query, for one pass with a range-based for loop. It reads the store as it advances, so it has
 // the lifetime and thread of the store's handle. Writes during the loop are allowed, and may or may not be seen. An
-// entry is valid until the iterator advances, and may be moved from.
+// entry is valid until the iterator advances, and may be moved from. Creating or advancing the range can throw, as a
+// read does.
 template <typename K, typename V>
 class StoreRange {
  public:
@@ -209,7 +210,7 @@ class KeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kKeyVa
   [[nodiscard]] std::optional<ValueAndTimestamp<V>> get_with_timestamp(const K& key) const {
     return this->read(key, {});
   }
-  // Sets the value, or deletes it if null. The timestamp defaults to that of the record being processed.
+  // Sets the value, or deletes it if null. The timestamp defaults to that of the current record or punctuation.
   void put(const K& key, NullableArgument<V> value, std::optional<std::int64_t> timestamp_ms = {}) {
     this->write(key, {}, value.get(), timestamp_ms);
   }
@@ -221,11 +222,11 @@ class KeyValueStore : public detail::StoreHandle<K, V, detail::StoreKind::kKeyVa
   }
   // Deletes the value, if there is one.
   void remove(const K& key) { put(key, std::nullopt); }
-  // The entries with `from` <= key <= `to`, in ascending order. A null bound is open.
+  // The entries with `from` <= key <= `to`, in ascending order; none if `from` > `to`. A null bound is open.
   [[nodiscard]] StoreRange<K, V> range(NullableArgument<K> from, NullableArgument<K> to) const {
     return this->scan({from.get(), to.get()});
   }
-  // The same in descending order.
+  // The same in descending order; `from` is still the lower bound.
   [[nodiscard]] StoreRange<K, V> reverse_range(NullableArgument<K> from, NullableArgument<K> to) const {
     return this->scan({from.get(), to.get(), true});
   }
@@ -270,7 +271,7 @@ class WindowStore : public detail::StoreHandle<K, V, detail::StoreKind::kWindow>
     return this->read_value(key, {start_ms, start_ms});
   }
   // Sets the value, or deletes it if null. With duplicates retained, adds the value and ignores null. The timestamp
-  // defaults to that of the record being processed.
+  // defaults to that of the current record or punctuation.
   void put(const K& key, NullableArgument<V> value, std::int64_t start_ms,
            std::optional<std::int64_t> timestamp_ms = {}) {
     this->write(key, {start_ms, start_ms}, value.get(), timestamp_ms);
@@ -327,14 +328,14 @@ class SessionStore : public detail::StoreHandle<K, V, detail::StoreKind::kSessio
   [[nodiscard]] StoreRange<K, V> all() const { return this->scan({}); }
 };
 
-// Options of a store for the Processor API. A serde that is not set is Serializer<T>.
+// Options of a store for the Processor API. A serde that is not set is Serializer<T>. Reads always see cached writes.
 template <typename K, typename V>
 struct StoreOptions {
   Serde<K> key_serde = {};
   Serde<V> value_serde = {};
   StoreType store_type = StoreType::kPersistent;
   bool caching = false;      // writes reach the store and its changelog at commit or eviction, merged by key
-  bool logging = true;       // false: no changelog, so the state does not survive a move of its task
+  bool logging = true;       // false: no changelog, so a crash or a move of the task can lose state
   Settings log_config = {};  // topic settings of the changelog
   CustomStoreSupplier custom_store = {};  // overrides `store_type`
 };
@@ -355,7 +356,8 @@ class StoreBuilder {
                                               const StoreOptions<K, V>& options = {}) {
     return {std::move(name), detail::StoreKind::kVersioned, history_retention, options};
   }
-  // A WindowStore<K, V>. With `retain_duplicates` it keeps every value put for a key and window, and is never cached.
+  // A WindowStore<K, V>. An entry's window ends `window_size` after its start. With `retain_duplicates` it keeps every
+  // value put for a key and window, and is never cached.
   template <typename K, typename V>
   [[nodiscard]] static StoreBuilder window(std::string name, Duration retention, Duration window_size,
                                            bool retain_duplicates = false, const StoreOptions<K, V>& options = {}) {
@@ -364,7 +366,7 @@ class StoreBuilder {
     builder.definition_.retain_duplicates = retain_duplicates;
     return builder;
   }
-  // A SessionStore<K, V>.
+  // A SessionStore<K, V> that keeps a session for `retention` after its end.
   template <typename K, typename V>
   [[nodiscard]] static StoreBuilder session(std::string name, Duration retention,
                                             const StoreOptions<K, V>& options = {}) {

@@ -10,6 +10,12 @@
 // errors. A call returns when all its consequences have been processed, including records that the topology writes and
 // reads back. After an error from processing, the driver stays failed and returns that error again. The driver, its
 // topics and its stores are not thread-safe.
+//
+// Unlike an application, and like Java's driver, it looks for closed windows of EmitStrategy::kOnWindowClose and for
+// unmatched join records at most once a second by its wall clock. Advance the clock by a second before the record that
+// closes a window, or set `__emit.interval.ms.kstreams.windowed.aggregation__` and
+// `__emit.interval.ms.kstreams.outer.join.spurious.results.fix__` to 0. An unmatched record can also wait for one more
+// join window. Records have no size limit, so the production exception handler is never called.
 #pragma once
 
 #include <cstdint>
@@ -54,12 +60,14 @@ using TestBytes = TestRecord<std::string, std::string>;
 template <typename K, typename V>
 class TestInputTopic {
  public:
+  // For the library; use TopologyTestDriver::create_input_topic().
   TestInputTopic(detail::TestDriverCore& driver, std::string topic, const Serde<K>& key, const Serde<V>& value)
       : driver_(&driver), topic_(std::move(topic)), key_(key.type()), value_(value.type()) {}
 
   // Serializes and processes one record; key and value may be null. Its timestamp defaults to the driver's wall clock,
   // which this call does not advance. Returns the error of a serde or of processing, or kUnknownTopicOrPartition if the
-  // topology does not read the topic.
+  // topology does not read the topic. A record that is dropped or skipped is not an error; see
+  // TopologyTestDriver::dropped_records().
   Result<> pipe_input(NullableArgument<K> key, NullableArgument<V> value, std::optional<std::int64_t> timestamp_ms = {},
                       const std::vector<Header>& headers = {}) const {
     return detail::pipe(*driver_, topic_, key_, value_, {key.get(), value.get(), timestamp_ms.value_or(0), headers},
@@ -78,6 +86,7 @@ class TestInputTopic {
 template <typename K, typename V>
 class TestOutputTopic {
  public:
+  // For the library; use TopologyTestDriver::create_output_topic().
   TestOutputTopic(detail::TestDriverCore& driver, std::string topic, Serde<K> key, Serde<V> value)
       : driver_(&driver), topic_(std::move(topic)), key_(std::move(key)), value_(std::move(value)) {}
 
@@ -127,12 +136,14 @@ class TestOutputTopic {
 class TopologyTestDriver {
  public:
   // Copies the topology and initializes its processors. `settings` are those of an application; `application.id`
-  // defaults to "test". All stores are in memory. The wall clock starts at `wall_clock_ms`, and moves only with
-  // advance_wall_clock_time(). Fails for an invalid topology or setting, or if a processor's init() throws.
+  // defaults to "test". All stores other than custom ones are in memory. The wall clock starts at `wall_clock_ms`, and
+  // moves only with advance_wall_clock_time(). Fails for an invalid topology or setting, or if a processor's init()
+  // throws.
   [[nodiscard]] static Result<TopologyTestDriver> open(const Topology& topology, const Settings& settings = {},
                                                        std::int64_t wall_clock_ms = 0);
   TopologyTestDriver(TopologyTestDriver&& other) noexcept;
   TopologyTestDriver& operator=(TopologyTestDriver&& other) noexcept;
+  // Closes the processors, without a commit.
   ~TopologyTestDriver();
 
   // A topic that the topology reads; pipe_input() checks the name. A serde that is not set is Serializer<T>, not the
@@ -157,18 +168,18 @@ class TopologyTestDriver {
   // if `advance` is negative.
   Result<> advance_wall_clock_time(Duration advance);
   // By default the driver commits after each record, so caches hide no update. Without that, they merge updates as in
-  // an application, until commit().
+  // an application, until commit() or a processor's ProcessorContext::commit().
   void set_auto_commit(bool is_enabled);
   // Flushes the caches, until no record is left in any repartition topic or cache.
   Result<> commit();
   // Commits, and replaces the task with one that restores its state from the changelogs, as on another instance.
   // Processors are created again, and stores without a changelog become empty. Global stores are kept. Handles of all
-  // other stores become invalid.
+  // other stores become invalid. A driver that has failed cannot be restarted.
   Result<> restart();
 
-  // A store of the topology, to read or to fill. `Store` is a handle such as KeyValueStore<K, V>, valid until restart()
-  // or the destruction of the driver. Fails with kResourceNotFound for an unknown name, and with kInvalidRequest if the
-  // kind or types differ.
+  // A store of the topology, to read or to fill; a write has the timestamp 0 unless it gives one. `Store` is a handle
+  // such as KeyValueStore<K, V>, valid until restart() or the destruction of the driver. Fails with kResourceNotFound
+  // for an unknown name, and with kInvalidRequest if the kind or types differ.
   template <typename Store>
   [[nodiscard]] Result<Store> get_state_store(std::string_view name) {
     Result<std::shared_ptr<detail::RawStore>> store = find_store(name, Store::kSignature);

@@ -42,16 +42,19 @@ using StreamPartitioner = std::function<std::optional<std::int32_t>(std::string_
                                                                     std::int32_t partition_count)>;
 
 // Returns the topic for a record. The topic must exist, and an illegal name fails the record. All stream threads call
-// it concurrently.
+// it concurrently. With a partitioner, the first record for a topic whose partitions are not known yet restarts the
+// thread's tasks from their last commit.
 template <typename K, typename V>
 using TopicNameExtractor = std::function<std::string(const Record<K, V>& record)>;
 
 // Where to start in a partition without a valid committed offset. kDefault follows `auto.offset.reset`, and kNone fails
-// with kOffsetOutOfRange. A global store is always loaded from the beginning, so kLatest and kNone are invalid for it.
+// with kOffsetOutOfRange. A partition that is added while the instance runs is read from its beginning. A global store
+// is always loaded from the beginning, so kLatest and kNone are invalid for it.
 enum class AutoOffsetReset : std::uint8_t { kDefault, kEarliest, kLatest, kNone };
 
 // How to read a topic. A serde that is not set is Serializer<T>. A record that cannot be deserialized goes to
-// `deserialization.exception.handler`.
+// `deserialization.exception.handler`. A global store ignores `default.timestamp.extractor`, and by default uses the
+// Kafka timestamp.
 template <typename K, typename V>
 struct Consumed {
   std::string name = {};  // of the source node, in the DSL
@@ -73,14 +76,16 @@ struct Produced {
 
 // Selects topics by a regular expression in Java's syntax, which must match the whole name. It never selects Kafka's
 // internal topics or the application's. Topics that are created later are read too. With a pattern, `group.protocol`
-// defaults to `classic`, which it needs.
+// defaults to `classic`, which it needs. An invalid expression makes the topology invalid, and a topic that matches two
+// patterns is a kStreamsInvalidTopology error when the application runs.
 struct TopicPattern {
   explicit TopicPattern(std::string regular_expression) : expression(std::move(regular_expression)) {}
   std::string expression;
 };
 
 // A node that emits records of these types, as a parent for other nodes. It holds only the name, so it also works with
-// a copy of its topology.
+// a copy of its topology. Use only the Nodes that this topology or its original returned: the types of any other are
+// not checked, and a mismatch is undefined behavior.
 template <typename K, typename V>
 struct Node {
   std::string name;
@@ -158,7 +163,8 @@ template <typename K, typename V>
 // node's parents must be added before it. A topology that is built by hand repartitions nothing.
 //
 // An invalid call, such as one with a duplicate name, does not interrupt building: validate() and whatever runs the
-// topology return the first error. Copies can be changed independently. Not thread-safe.
+// topology return the first error. Copies can be changed independently, but share their serdes and DSL functions. Not
+// thread-safe.
 class Topology {
  public:
   Topology();
@@ -221,9 +227,10 @@ class Topology {
   void connect_processor_and_state_stores(const std::string& processor, std::initializer_list<std::string> stores);
 
   // Adds a key-value store that every instance fills from `topic`, through the Processor that `supplier` returns. That
-  // processor runs on a separate thread, and reads all partitions of the topic, also those that are added later. It is
-  // also run to rebuild the store, which has neither a cache nor a changelog. All other processors can read the store
-  // without being connected, and start only when it is loaded.
+  // processor has to write the store itself, and cannot have children. It runs on a separate thread, and reads all
+  // partitions of the topic, also those that are added later. It is also run to rebuild the store, which has neither a
+  // cache nor a changelog. All other processors can read the store without being connected, and start only when it is
+  // loaded.
   template <typename Supplier, typename P = detail::Supplied<Supplier>>
   void add_global_store(const StoreBuilder& store, const std::string& source_name, std::string topic,
                         const std::string& processor_name, Supplier supplier,
@@ -232,7 +239,7 @@ class Topology {
                          std::move(supplier));
   }
 
-  // Replaces the callbacks that decide about failed records.
+  // Replaces all three callbacks that decide about failed records. One that is not set follows its setting.
   void set_exception_handlers(ExceptionHandlers handlers);
 
   // Fails with kStreamsInvalidTopology for the first invalid call, for an empty topology, for a source topic that also

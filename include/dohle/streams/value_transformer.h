@@ -25,7 +25,8 @@ using TransformerFactory = std::function<std::unique_ptr<RawTransformer>()>;
 }  // namespace detail
 
 // Derive from it and override transform(), and init() and close() if needed. It has the life cycle of a Processor, and
-// is also given to the topology as a supplier.
+// is also given to the topology as a supplier. If the resulting table has no store, each join that reads it creates a
+// further instance for its lookups.
 template <typename K, typename VIn, typename VOut = VIn>
 class ValueTransformer : public detail::RawTransformer {
  public:
@@ -35,9 +36,11 @@ class ValueTransformer : public detail::RawTransformer {
 
   // Called once before the first value, when the stores have been restored.
   virtual void init() {}
-  // Returns the new value of `key`, or nothing to delete it. `value` is null for a deletion.
+  // Returns the new value of `key`, or nothing to delete it. `value` is null for a deletion, and for a lookup or old
+  // value of a key that has no row. The arguments are valid only during the call. Exceptions are handled as for
+  // Processor::process().
   virtual std::optional<VOut> transform(const K& key, Nullable<VIn> value) = 0;
-  // Called when the task closes. It must not write to stores.
+  // Called when the task closes, also after a failure. No commit follows, so it must not write to stores.
   void close() override {}
 
  protected:

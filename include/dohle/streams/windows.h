@@ -1,7 +1,7 @@
-// The kinds of windows, and when their results are emitted. Windows follow the records' timestamps, not the clock.
-// A window accepts records until stream time has passed its end by the grace period. A record whose windows have all
-// closed is late, and an aggregation drops it. Stream time is the highest timestamp that the operator has seen, over
-// all keys and restarts. Without new records it stands still, unless `stream.time.idle.ms` is set.
+// The kinds of windows, and when their results are emitted. Windows follow the records' timestamps, not the clock. A
+// window accepts records until stream time has passed its end by the grace period. A record whose windows have all
+// closed is late, and an aggregation drops it. Stream time is the highest timestamp that the operator has seen in its
+// task, over all keys and restarts. Without new records it stands still, unless `stream.time.idle.ms` is set.
 //
 // The functions here check nothing. Invalid lengths, such as a negative grace period, make the topology that uses them
 // invalid.
@@ -22,11 +22,12 @@ namespace dohle::DOHLE_V1::streams {
 // A window closes when stream time reaches its end plus `grace`.
 struct TimeWindows {
   Duration size = {};
-  Duration advance = {};
+  Duration advance = {};  // from 1 ms to `size`; it has no default
   Duration grace = {};
 
-  // Both return tumbling windows, in which each record has exactly one window.
+  // Tumbling windows: each record has exactly one, which closes as soon as stream time reaches its end.
   [[nodiscard]] static TimeWindows of_size_with_no_grace(Duration length) { return {length, length}; }
+  // Tumbling windows that accept out-of-order records for `after_end` after their end.
   [[nodiscard]] static TimeWindows of_size_and_grace(Duration length, Duration after_end) {
     return {length, length, after_end};
   }
@@ -41,7 +42,9 @@ struct SlidingWindows {
   Duration time_difference = {};
   Duration grace = {};
 
+  // Windows that close as soon as stream time exceeds their end.
   [[nodiscard]] static SlidingWindows of_time_difference_with_no_grace(Duration difference) { return {difference}; }
+  // Windows that accept out-of-order records for `after_end` after their end.
   [[nodiscard]] static SlidingWindows of_time_difference_and_grace(Duration difference, Duration after_end) {
     return {difference, after_end};
   }
@@ -53,7 +56,9 @@ struct SessionWindows {
   Duration inactivity_gap = {};
   Duration grace = {};
 
+  // Sessions that close as soon as stream time exceeds their end plus `gap`.
   [[nodiscard]] static SessionWindows of_inactivity_gap_with_no_grace(Duration gap) { return {gap}; }
+  // Sessions that accept out-of-order records for a further `after_end`.
   [[nodiscard]] static SessionWindows of_inactivity_gap_and_grace(Duration gap, Duration after_end) {
     return {gap, after_end};
   }
@@ -67,15 +72,17 @@ struct JoinWindows {
   Duration max_after = {};
   Duration grace = {};
 
-  // Both return windows that reach `difference` in each direction.
+  // Windows that reach `difference` in each direction.
   [[nodiscard]] static JoinWindows of_time_difference_with_no_grace(Duration difference) {
     return {difference, difference};
   }
+  // The same, with a grace period of `after_end`.
   [[nodiscard]] static JoinWindows of_time_difference_and_grace(Duration difference, Duration after_end) {
     return {difference, difference, after_end};
   }
-  // Each returns a copy with one end changed.
+  // Returns a copy that matches the other stream's records up to `difference` earlier.
   [[nodiscard]] JoinWindows before(Duration difference) const { return {difference, max_after, grace}; }
+  // Returns a copy that matches the other stream's records up to `difference` later.
   [[nodiscard]] JoinWindows after(Duration difference) const { return {max_before, difference, grace}; }
 };
 
@@ -85,26 +92,30 @@ enum class EmitStrategy : std::uint8_t {
   kOnWindowClose,   // only the final result; checked when a record arrives
 };
 
-// The limits of the suppression buffer of one task, which is held in memory and has one record for each key.
+// The limits of the suppression buffer of one task, which is held in memory and has one record for each key. A negative
+// limit makes the topology invalid.
 struct BufferConfig {
   std::int64_t max_records = std::numeric_limits<std::int64_t>::max();
   // Counts the serialized keys, values and headers, and a fixed amount for each record. The buffer needs more memory
   // than that.
   std::int64_t max_bytes = std::numeric_limits<std::int64_t>::max();
   // If true, exceeding a limit fails the task with kPolicyViolation; if false, the oldest updates are emitted early.
-  // until_window_closes() always fails the task.
+  // With until_window_closes(), exceeding a limit always fails the task.
   bool shut_down_when_full = false;
   bool logging = true;       // false: no changelog, so buffered updates are lost when the task restarts or moves
   Settings log_config = {};  // topic settings of the changelog
 };
 
-// What KTable::suppress() holds back.
+// What KTable::suppress() holds back. Its stream time advances only with the updates that reach it, so a cache in front
+// of it can delay results until the next commit.
 struct Suppressed {
   std::optional<Duration> time_limit = {};  // absent: until the window closes
   BufferConfig buffer = {};
-  std::string name = {};
+  std::string name = {};  // see with_name(); empty for a generated name
 
-  // Holds each window's result until the window closes. A window that was deleted by then is not emitted.
+  // Holds each window's result until the window closes. A window that was deleted by then is not emitted. A sliding
+  // window or session is emitted 1 ms before it closes, so a record that arrives at exactly that stream time can cause
+  // a second result; EmitStrategy::kOnWindowClose does not.
   [[nodiscard]] static Suppressed until_window_closes(BufferConfig limits = {}) { return {{}, std::move(limits)}; }
   // Emits a key's latest update once stream time has advanced by `limit` since its first buffered update. Later updates
   // do not restart the wait.
