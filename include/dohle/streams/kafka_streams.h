@@ -58,8 +58,8 @@ struct RestoreProgress {
 
 // All are optional. They are called one at a time, on the instance's threads; on_state_change also runs in start(), and
 // in the call that closes an instance that was never started. They may call state(), pause(), resume(), request_close()
-// and metrics(), but not start(), clean_up() or anything that blocks, which can deadlock. Their exceptions are logged
-// and dropped.
+// and metrics(); start(), clean_up(), wait(), close() and queries of stores fail with kInvalidRequest. Their exceptions
+// are logged and dropped.
 struct Listeners {
   // Called after state() has changed. All other listeners wait until it returns.
   std::function<void(State current, State previous)> on_state_change = {};
@@ -95,8 +95,8 @@ namespace detail {
 class KafkaStreamsCore;
 }
 
-// Thread-safe. Calls that block fail with kInvalidRequest on the instance's own threads, such as in a processor or DSL
-// function. A moved-from object can only be assigned or destroyed.
+// Thread-safe. Calls that block fail with kInvalidRequest in a listener and on the instance's own threads, such as in a
+// processor or DSL function. A moved-from object can only be assigned or destroyed.
 class KafkaStreams {
  public:
   // Checks and copies the topology and the settings, and creates and locks <state.dir>/<application.id>. Does not
@@ -108,8 +108,8 @@ class KafkaStreams {
   KafkaStreams(KafkaStreams&& other) noexcept;
   // Closes the instance that this object held, as the destructor does.
   KafkaStreams& operator=(KafkaStreams&& other) noexcept;
-  // Closes the instance and blocks until it has stopped; call close() first to learn of an error. Must not run on one
-  // of the instance's threads.
+  // Closes the instance and blocks until it has stopped; call close() first to learn of an error. Must not run in a
+  // listener or on one of the instance's threads.
   ~KafkaStreams();
 
   // Deletes this instance's local stores, which are then restored from their changelogs. A store without a changelog is
@@ -127,8 +127,8 @@ class KafkaStreams {
   void request_close();
   // Calls request_close() and wait(), and may be repeated. After `timeout` the threads stop waiting for the brokers,
   // and what has not been committed is left to the next owner of the tasks; that is logged, and is not an error. A
-  // running processor is not interrupted, so the call can take longer. On one of the instance's threads it fails, but
-  // has still requested the close.
+  // running processor is not interrupted, so the call can take longer. In a listener or on one of the instance's
+  // threads it fails, but has still requested the close.
   Result<> close(Duration timeout = std::chrono::seconds(30));
 
   // Stops processing and punctuation until resume(), without waiting for the records in progress. The instance keeps

@@ -10,10 +10,10 @@
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
-namespace {
 
 template <typename Call>
-void call_listener(const Call& call) {
+void Instance::call_listener(const Call& call) {
+  listener_thread_ = runtime::current_thread_id();
   try {
     call();
   } catch (const std::exception& failure) {
@@ -21,9 +21,8 @@ void call_listener(const Call& call) {
   } catch (...) {
     log::warn("streams", "A listener threw");
   }
+  listener_thread_ = runtime::ThreadId();
 }
-
-}  // namespace
 
 Instance::Instance(std::shared_ptr<const TopologyPlan> topology, StreamsConfig settings, Listeners listeners,
                    runtime::FileSystem& files, const MakeOpener& make_opener)

@@ -12,6 +12,7 @@
 
 #include <dohle/streams/kafka_streams.h>
 #include <runtime/live/monitor.h>
+#include <runtime/live/thread_id.h>
 
 #include "core/topology_plan.h"
 #include "runtime/outage_log.h"
@@ -63,6 +64,8 @@ class Instance {
   [[nodiscard]] client::ClientConfig client_config(client::ClientConfig base, std::size_t thread,
                                                    std::string_view role) const;
 
+  // Whether the calling thread is running a listener. If so, it must not call anything from start() to wait().
+  [[nodiscard]] bool is_in_listener() const { return listener_thread_ == runtime::current_thread_id(); }
   // False unless the state was kCreated.
   [[nodiscard]] bool start();
   // Called by each thread when it changes between kRebalancing, kRunning and kPendingShutdown, and at kNotRunning.
@@ -80,6 +83,8 @@ class Instance {
   [[nodiscard]] std::shared_ptr<const Ownership> ownership() const;
 
  private:
+  template <typename Call>
+  void call_listener(const Call& call);
   void change_state(State state);
   [[nodiscard]] std::vector<MetricSample> own_metrics() const;
 
@@ -87,6 +92,7 @@ class Instance {
   std::atomic<State> state_ = State::kCreated;
   std::atomic<std::int64_t> live_threads_ = 0;
   runtime::Monitor life_cycle_;  // held while listeners run
+  std::atomic<runtime::ThreadId> listener_thread_ = runtime::ThreadId();
   std::vector<State> thread_states_;
   std::optional<Error> error_;
   mutable OutageLog outages_;

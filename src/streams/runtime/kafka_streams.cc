@@ -36,6 +36,7 @@ class KafkaStreamsCore {
                  [this](MemoryBudget& budget) { return rocksdb_opener(budget, *files_); }) {}
 
   Result<> start() {
+    if (Result<> allowed = check_may_block(); !allowed) return allowed;
     const auto hold = monitor_.enter();
     if (!instance.start()) return Error{ErrorCode::kInvalidRequest, "An instance can be started only once"};
     const auto count = static_cast<std::size_t>(instance.live_threads());
@@ -49,6 +50,7 @@ class KafkaStreamsCore {
   }
 
   Result<> clean_up() {
+    if (Result<> allowed = check_may_block(); !allowed) return allowed;
     const auto hold = monitor_.enter();
     if (instance.state() != State::kCreated)
       return Error{ErrorCode::kInvalidRequest, "clean_up() comes before start()"};
@@ -60,7 +62,9 @@ class KafkaStreamsCore {
   }
 
   [[nodiscard]] Result<> check_may_block() const {
-    if (std::ranges::none_of(threads(), [](const auto& thread) { return thread->guest.is_here(); })) return {};
+    const auto is_here = [](const auto& thread) { return thread->guest.is_here(); };
+    // A listener can also run on the thread that calls start() or wait().
+    if (!instance.is_in_listener() && std::ranges::none_of(threads(), is_here)) return {};
     return Error{ErrorCode::kInvalidRequest, "This call blocks, so it cannot be made from a processor or listener"};
   }
 
