@@ -3,6 +3,7 @@
 // is dropped changes nothing: the call goes on.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <coroutine>
 #include <functional>
@@ -26,7 +27,13 @@ class Outcome {
   [[nodiscard]] virtual Result<> wait(std::optional<std::chrono::milliseconds> at_most) = 0;
   // `go_on` will be called from the client's loop. False when it is ready, and nothing will be called.
   [[nodiscard]] virtual bool when_ready(std::function<void()> go_on) = 0;
+  // Hands the result to the application.
+  [[nodiscard]] Result<T> take() {
+    is_taken = true;
+    return std::move(*value);
+  }
   std::optional<Result<T>> value;  // once it is ready
+  std::atomic<bool> is_taken = false;
 };
 }  // namespace detail
 
@@ -45,7 +52,7 @@ class Future {
 
   // Calls `callback` with the result, from the client's loop; here and now when it is there already.
   void then(std::function<void(Result<T>)> callback) {
-    auto go_on = [outcome = outcome_, callback] { callback(std::move(*outcome->value)); };
+    auto go_on = [outcome = outcome_, callback] { callback(outcome->take()); };
     if (!outcome_->when_ready(go_on)) go_on();
   }
 
@@ -56,13 +63,13 @@ class Future {
     const auto kept = outcome_;
     return kept->when_ready([waiter] { waiter.resume(); });
   }
-  Result<T> await_resume() { return std::move(*outcome_->value); }
+  Result<T> await_resume() { return outcome_->take(); }
 
  private:
   Result<T> get_within(std::optional<std::chrono::milliseconds> at_most) {
     const Result<> waited = outcome_->wait(at_most);
     if (!waited) return waited.error();
-    return std::move(*outcome_->value);
+    return outcome_->take();
   }
 
   std::shared_ptr<detail::Outcome<T>> outcome_;

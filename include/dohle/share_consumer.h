@@ -84,7 +84,10 @@ class ShareConsumer {
   // and headers are views that stay valid as long as the returned Records or a copy of it. A batch is never split to
   // meet `max.poll.records`, so a result can have more records than that unless share.acquire.mode=record_limit.
   //
-  // Fails with kInvalidRequest without a subscription, during another poll(), and in explicit mode unless every
+  // A poll is pending until its result is taken from the Future, with get(), then() or co_await. If the Future is
+  // dropped instead, the poll is pending until it ends, and its records count as received.
+  //
+  // Fails with kInvalidRequest without a subscription, while another poll is pending, and in explicit mode unless every
   // previous record is acknowledged. A corrupt batch is released, and reported once with kCorruptMessage. Errors of the
   // brokers that retrying does not solve, such as a denied authorization, are returned too. The consumer stays usable
   // after any of them.
@@ -100,11 +103,11 @@ class ShareConsumer {
   // Sends the acknowledgements made so far, and waits up to `timeout` (by default `default.api.timeout.ms`) for their
   // outcomes. In implicit mode it first accepts the records of the last poll. Check each entry of the result: there is
   // one for each partition with acknowledgements, and it is kRequestTimedOut if no response came in time. The call
-  // itself fails with kInvalidRequest during a poll().
+  // itself fails with kInvalidRequest while a poll is pending.
   Future<Each<TopicPartition>> commit_sync(std::optional<std::chrono::milliseconds> timeout = {});
   // Like commit_sync(), but returns at once. The outcomes go to ShareConsumerOptions::on_acknowledgement, during a
-  // later call. In implicit mode, do not call it while a poll() is pending: it could accept records that you have not
-  // received yet. Does nothing after close().
+  // later call. Does nothing after close(), or in implicit mode while a poll is pending: that poll accepts the
+  // previous records, and the application has not received the new ones.
   void commit_async();
 
   // The lock duration that a broker reported last, or nothing before the first records arrive.

@@ -165,7 +165,10 @@ class ClientCore {
   // `work` (Own& -> Task<Result<T>>) runs on the shard.
   template <typename T, typename F>
   [[nodiscard]] Future<T> launch(F work) {
-    auto pending = std::make_shared<Pending<T>>(loop_);
+    return launch<T>(std::make_shared<Pending<T>>(loop_), std::move(work));
+  }
+  template <typename T, typename F>
+  [[nodiscard]] Future<T> launch(std::shared_ptr<Pending<T>> pending, F work) {
     loop_->start([own = own_, pending, work = std::move(work)]() mutable {
       if (own->is_closing()) return pending->set(Error{ErrorCode::kInvalidRequest, "The client is closed"});
       runtime::spawn(carry<T>(own->gate().enter(), own.get(), std::move(pending), std::move(work)));

@@ -19,7 +19,7 @@ class OwnShareConsumer final : public Tenant {
  public:
   OwnShareConsumer(runtime::Shard& shard, const client::ClientConfig& client, const client::ShareConsumerConfig& config,
                    AcknowledgementCallback callback)
-      : cluster_(shard, client), consumer_(cluster_, config) {
+      : cluster_(shard, client), consumer_(cluster_, config), is_explicit_(config.explicit_acknowledgement) {
     if (!callback) return;
     // The consumer copies its callback for each call, and the application's may have state.
     consumer_.set_acknowledgement_callback(
@@ -30,21 +30,16 @@ class OwnShareConsumer final : public Tenant {
   }
 
   [[nodiscard]] client::ShareConsumer& consumer() { return consumer_; }
+  [[nodiscard]] bool is_explicit() const { return is_explicit_; }
   [[nodiscard]] std::int64_t patience_ms() const override { return kCloseTimeoutMs; }
 
   runtime::Task<Result<Records>> poll(std::int64_t timeout_ms) {
-    // In implicit mode a second poll would accept records that the application has not seen.
-    if (std::exchange(polling_, true)) {
-      co_return Error{ErrorCode::kInvalidRequest, "Another poll() of this consumer is in progress"};
-    }
     auto polled = co_await consumer_.poll(timeout_ms);
-    polling_ = false;
     if (!polled) co_return error_of(polled.error());
     co_return to_public(std::move(*polled));
   }
 
   runtime::Task<Result<Each<TopicPartition>>> commit(std::optional<std::chrono::milliseconds> timeout) {
-    if (polling_) co_return Error{ErrorCode::kInvalidRequest, "A poll() of this consumer is under way"};
     const std::int64_t timeout_ms = timeout ? timeout->count() : cluster_.config().default_api_timeout_ms;
     co_return each_of<void>(co_await consumer_.commit_sync(timeout_ms), 0);
   }
@@ -67,12 +62,46 @@ class OwnShareConsumer final : public Tenant {
 
   client::Cluster cluster_;
   client::ShareConsumer consumer_;
-  bool polling_ = false;
+  bool is_explicit_;
 };
 
+// In implicit mode, a commit or poll accepts the records of the last poll, so it must not run before the application
+// has taken them. That is checked on the calling thread: the shard may have finished the poll long before.
 class ShareConsumerCore : public ClientCore<OwnShareConsumer> {
  public:
   using ClientCore::ClientCore;
+
+  [[nodiscard]] bool has_pending_poll() {
+    const auto hold = monitor_.enter();
+    const auto poll = last_poll_.lock();
+    return poll != nullptr && !poll->is_taken;
+  }
+
+  [[nodiscard]] Future<Records> poll(std::int64_t timeout_ms) {
+    if (has_pending_poll()) return reject<Records>("Another poll() of this consumer is in progress");
+    auto pending = std::make_shared<Pending<Records>>(loop().weak_from_this());
+    {
+      const auto hold = monitor_.enter();
+      last_poll_ = pending;
+    }
+    return launch<Records>(std::move(pending), [timeout_ms](OwnShareConsumer& own) { return own.poll(timeout_ms); });
+  }
+
+  [[nodiscard]] Future<Each<TopicPartition>> commit(std::optional<std::chrono::milliseconds> timeout) {
+    if (has_pending_poll()) return reject<Each<TopicPartition>>("A poll() of this consumer is under way");
+    return launch<Each<TopicPartition>>([timeout](OwnShareConsumer& own) { return own.commit(timeout); });
+  }
+
+ private:
+  template <typename T>
+  [[nodiscard]] Future<T> reject(const char* message) {
+    auto pending = std::make_shared<Pending<T>>(loop().weak_from_this());
+    pending->set(Error{ErrorCode::kInvalidRequest, message});
+    return Future<T>(std::move(pending));
+  }
+
+  runtime::Monitor monitor_;  // the acknowledgement callback may commit from the consumer's thread
+  std::weak_ptr<Pending<Records>> last_poll_;
 };
 
 }  // namespace detail
@@ -113,9 +142,7 @@ Future<> ShareConsumer::unsubscribe() {
   return core_->launch<void>([](OwnShareConsumer& own) { return own.unsubscribe(); });
 }
 
-Future<Records> ShareConsumer::poll(std::chrono::milliseconds timeout) {
-  return core_->launch<Records>([timeout](OwnShareConsumer& own) { return own.poll(timeout.count()); });
-}
+Future<Records> ShareConsumer::poll(std::chrono::milliseconds timeout) { return core_->poll(timeout.count()); }
 
 void ShareConsumer::wakeup() {
   core_->loop().post([own = core_->own()] { own->consumer().wakeup(); });
@@ -129,12 +156,12 @@ Result<> ShareConsumer::acknowledge(const ConsumerRecord& record, AcknowledgeTyp
 }
 
 Future<Each<TopicPartition>> ShareConsumer::commit_sync(std::optional<std::chrono::milliseconds> timeout) {
-  return core_->launch<Each<TopicPartition>>([timeout](OwnShareConsumer& own) { return own.commit(timeout); });
+  return core_->commit(timeout);
 }
 
 void ShareConsumer::commit_async() {
-  core_->tell([](OwnShareConsumer& own) {
-    if (!own.is_closing()) own.consumer().commit_async();
+  core_->tell([is_polling = core_->has_pending_poll()](OwnShareConsumer& own) {
+    if (!own.is_closing() && (!is_polling || own.is_explicit())) own.consumer().commit_async();
   });
 }
 

@@ -66,6 +66,26 @@ inline void acknowledges_implicitly() {
   CHECK(eventually([] { return share_lag("implicit") == 0; }));
 }
 
+// The poll has ended inside the consumer, but its records are still in the Future.
+inline void accepts_only_received_records() {
+  prepare_queue("unreceived", 3);
+  auto consumer = share_member("unreceived");
+  auto polled = consumer.poll(seconds(60));
+  CHECK(eventually([&] { return polled.is_ready(); }));
+  consumer.commit_async();
+  const auto committed = consumer.commit_sync().get();
+  CHECK(!committed && committed.error().code == dohle::ErrorCode::kInvalidRequest);
+  const auto second = consumer.poll(seconds(0)).get();
+  CHECK(!second && second.error().code == dohle::ErrorCode::kInvalidRequest);
+  CHECK(deliveries(value_of(polled.get())) == "0:1 1:1 2:1");
+  value_of(consumer.close().get());  // releases them
+
+  auto successor = share_member("unreceived");
+  polled = successor.poll(seconds(60));
+  CHECK(deliveries(value_of(polled.get())) == "0:2 1:2 2:2");
+  commit_all(successor);  // the Future still exists, but its result is taken
+}
+
 inline void acknowledges_explicitly() {
   using dohle::AcknowledgeType;
   prepare_queue("explicit", 4);
