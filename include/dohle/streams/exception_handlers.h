@@ -25,7 +25,7 @@ enum class HandlerResponse : std::uint8_t {
 
 // What went wrong, and with which input. The views are valid only during the call. For a result that is emitted because
 // a window closes (EmitStrategy::kOnWindowClose, or an unmatched record of a join), the input is the record that
-// advanced stream time.
+// advanced stream time, as in Java.
 struct FailedRecord {
   std::string_view cause = {};  // the message of the error
   TaskId task_id = {};

@@ -3,8 +3,8 @@
 // - The first parameter is the key, and may be left out: `[](const K& key, const V& value)` or `[](const V& value)`.
 // - To see nulls, declare a parameter as Nullable<T>. Otherwise a null key arrives as K{}, and for a null value the
 //   function is not called: map_values() and peek() pass the record on, branch() tries the next branch, and the other
-//   operators of a stream drop it. A null key is treated like a null value if K has no default constructor;
-//   map_values() then emits a null value.
+//   operators of a stream drop it. Nor is it called for a null key if K has no default constructor; the same then
+//   applies, except that map_values() and joins also drop the record. Dropped records count in `dropped-records-total`.
 // - To return null, return a std::optional. Null from a predicate counts as false. If a mapper or joiner of a stream
 //   returns null, the record is still emitted.
 // - A number is never truncated silently. These do not compile: a parameter that is narrower than its argument, such as

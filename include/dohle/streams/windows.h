@@ -113,9 +113,9 @@ struct Suppressed {
   BufferConfig buffer = {};
   std::string name = {};  // see with_name(); empty for a generated name
 
-  // Holds each window's result until the window closes. A window that was deleted by then is not emitted. A sliding
-  // window or session is emitted 1 ms before it closes, so a record that arrives at exactly that stream time can cause
-  // a second result; EmitStrategy::kOnWindowClose does not.
+  // Holds each window's result until the window closes. A window that was deleted by then is not emitted. As in Java,
+  // a sliding window or session is emitted 1 ms before it closes, so a record that arrives at exactly that stream time
+  // can cause a second result; EmitStrategy::kOnWindowClose does not.
   [[nodiscard]] static Suppressed until_window_closes(BufferConfig limits = {}) { return {{}, std::move(limits)}; }
   // Emits a key's latest update once stream time has advanced by `limit` since its first buffered update. Later updates
   // do not restart the wait.

@@ -95,6 +95,35 @@ TEST_F(Dsl, PassesNullOnlyToNullableParameters) {
   EXPECT_EQ(driver_->dropped_records(), 1);
 }
 
+struct AccountId {
+  explicit AccountId(Text id) : text(std::move(id)) {}
+  Text text;
+};
+
+TEST_F(Dsl, DropsANullKeyThatAFunctionCannotTake) {
+  const Serde<AccountId> serde([](std::string_view /*topic*/, const AccountId& id) { return id.text; },
+                               [](std::string_view /*topic*/, Bytes bytes) { return AccountId(bytes.str()); });
+  const auto accounts = builder_.stream<AccountId, Text>("accounts", {.key_serde = serde});
+  const auto joiner = [](const AccountId& id, const Text& value, Nullable<Text> /*other*/) { return id.text + value; };
+  accounts.map_values([](const AccountId& id, const Text& value) { return id.text + value; }).to("mapped");
+  accounts.map_values([](const AccountId& id, Nullable<Text> value) { return id.text + value.value_or("-"); })
+      .to("nullable");
+  accounts.left_join(builder_.table<AccountId, Text>("table", {.key_serde = serde}), joiner).to("looked-up");
+  accounts
+      .left_join(builder_.stream<AccountId, Text>("other", {.key_serde = serde}), joiner,
+                 JoinWindows::of_time_difference_with_no_grace(Duration(10)))
+      .to("joined");
+  start();
+  ASSERT_TRUE(pipe(std::nullopt, "v", 0, "accounts"));
+  EXPECT_EQ(driver_->dropped_records(), 4);
+  ASSERT_TRUE(pipe(std::nullopt, std::nullopt, 0, "accounts"));
+  ASSERT_TRUE(pipe("k", "v", 0, "accounts"));
+  EXPECT_THAT(output("mapped"), ElementsAre("null=null", "k=kv"));
+  EXPECT_THAT(output("nullable"), ElementsAre("k=kv"));
+  EXPECT_THAT(output("looked-up"), ElementsAre("k=kv"));
+  EXPECT_THAT(output("joined"), IsEmpty());
+}
+
 template <typename F>
 concept FitsMapValues = requires(KStream<Text, Text> stream, F function) { stream.map_values(function); };
 template <typename F>

@@ -132,6 +132,7 @@ class StreamJoin final : public Operator {
 
   void emit(const void* key, bool is_left, const void* value, const void* other, std::int64_t timestamp_ms) const {
     const Computed joined(*side_.join.joiner, key, is_left ? value : other, is_left ? other : value);
+    if (!joined.was_called()) return count_dropped();
     forward({key, joined.get(), timestamp_ms, task().record->headers});
   }
 

@@ -20,7 +20,11 @@ class StatelessOperator final : public Operator {
       return;
     }
     const Computed result(*function_, record.key, record.value);
-    if (kind_ == Stateless::kMapValues) return emit(record.key, result.get());
+    if (kind_ == Stateless::kMapValues) {
+      // If only the null key prevented the call, a null result would be an unintended tombstone.
+      const bool keeps_null = record.value == nullptr && !function_->takes_null(0);
+      return result.was_called() || keeps_null ? emit(record.key, result.get()) : count_dropped();
+    }
     if (kind_ == Stateless::kPeek) return forward(record);
     if (!result.was_called()) return count_dropped();
     if (kind_ == Stateless::kSelectKey) return emit(result.get(), record.value);

@@ -106,6 +106,7 @@ class StreamTableJoin final : public Operator {
     const auto emit = [&](const void* other, std::int64_t /*timestamp_ms*/) {
       if (other == nullptr && join_.join.kind == kInner) return;
       const Computed joined(*join_.join.joiner, record.key, record.value, other);
+      if (!joined.was_called()) return count_dropped();
       forward({record.key, joined.get(), record.timestamp_ms, record.headers});
     };
     Computed selected;
