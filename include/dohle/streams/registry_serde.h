@@ -5,6 +5,7 @@
 //   builder.stream<std::string, Order>("orders", {.value_serde = *orders});
 #pragma once
 
+#include <concepts>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -30,7 +31,7 @@ namespace detail {
 //
 // `payload` converts T to what SchemaRegistry takes: JSON for Avro and JSON Schema, a serialized message for Protobuf.
 // The default serves std::string and structs with json_fields(). The JSON is in JsonForm::kPlain if T has
-// json_fields(), and otherwise in JsonForm::kExact. T must own its data: a std::string_view would dangle.
+// json_fields(), and otherwise in JsonForm::kExact. T must own its data: std::string_view and Bytes do not compile.
 //
 // The serde and its copies share one client, which a lock restricts to one thread at a time. The first record of each
 // schema blocks until the registry responds, and so does every other thread that uses the serde meanwhile. A failure of
@@ -39,6 +40,8 @@ namespace detail {
 template <typename T>
 [[nodiscard]] Result<Serde<T>> registry_serde(const Settings& settings, Schema schema, bool is_key = false,
                                               const Serde<T>& payload = {}) {
+  static_assert(!std::same_as<T, std::string_view> && !std::same_as<T, Bytes>,
+                "registry_serde() decodes into a temporary, so a view would dangle: use std::string");
   Result<SchemaRegistry> opened = SchemaRegistry::open(settings);
   if (!opened) return opened.error();
   const auto registry = std::make_shared<SchemaRegistry>(std::move(*opened));

@@ -1,9 +1,11 @@
 // Calls that must not compile. run defines CASE, and expects the words after `expect:` in the compiler's first error.
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <dohle/streams/builder.h>
+#include <dohle/streams/registry_serde.h>
 
 using namespace dohle::streams;
 using std::string;
@@ -31,5 +33,7 @@ void define(StreamsBuilder& builder) {
   KeyValueStore<string, int>().put("key", 0.5);
 #elif CASE == 8  // expect: JoinerMustTakeRightValueAsNullable
   prices.left_join(table, [](double, const string& name) { return name; }).to("out");
+#elif CASE == 9  // expect: a view would dangle
+  (void)registry_serde<std::string_view>({}, {});
 #endif
 }
