@@ -76,6 +76,8 @@ def add_navigation(source: pathlib.Path, staged: set[pathlib.Path]) -> None:
 
 def with_doc_comments(header: str) -> str:
     """The headers have plain comments. The first describes the file, and one at the end of a line describes that line."""
+    # An example follows an empty comment line and is indented by 2 more spaces than the text. Markdown needs 4.
+    header = re.sub(r'(?m)^ *//\n(?: *//   .*\n)+', lambda example: re.sub(r'(?m)^( *//) ', r'\1   ', example[0]), header)
     head, pragma, body = header.partition('#pragma once')
     body = re.sub(r'(?<=\S)  +//(?! namespace| NOLINT)', ' ///<', body)
     return '/// @file\n' + re.sub(r'^( *)//(?![/<]| NOLINT)', r'\1///', head + pragma + body, flags=re.MULTILINE)
