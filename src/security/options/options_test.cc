@@ -25,6 +25,8 @@ TEST(SecurityOptions, ClassifiesSettingsWithAnyPrefix) {
   EXPECT_EQ(supports({{"log.dirs", "x"}, {"ssl.provider", " "}}), "");
   EXPECT_EQ(supports({{"listener.name.L.ssl.client.auth", "required"}}), "w");
   EXPECT_EQ(supports({{"ssl.provider", "sunjsse"}}), "n");
+  EXPECT_EQ(supports({{"confluent.security.event.logger.exporter.kafka.topic.replicas", "1"}}), "n");
+  EXPECT_EQ(supports({{"confluent.security.event.logger.enable", "true"}}), "s");
   for (const std::string prefix : {"", "listener.name.l.", "listener.name.l.plain.", "plain."}) {
     for (const char* name : {"ssl.provider", "ssl.unknown", "security.providers", "principal.builder.class",
                              "sasl.login.class", "sasl.server.callback.handler.class", "ssl.keymanager.algorithm"}) {
