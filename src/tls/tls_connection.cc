@@ -24,7 +24,7 @@ constexpr std::size_t kRecordOverhead = 96;       // header, IV, MAC and padding
 constexpr std::size_t kBatchBytes = 7 * kRecordBytes;
 constexpr int kBatchesPerTurn = 4;
 constexpr std::size_t kHandshakeReadBytes = 4U << 10U;
-// The pause after a step of a handshake is as long as the step, within these limits. A client that waits for each
+// The pause after a step of a handshake is half as long as the step, within these limits. A client that waits for each
 // response needs a fixed share of the shard's time, and the duration of a signature depends on the key and the CPU.
 constexpr runtime::Duration kMinPauseBetweenSteps = std::chrono::microseconds(400);
 constexpr runtime::Duration kMaxPauseBetweenSteps = std::chrono::milliseconds(50);  // if the process was suspended
@@ -145,7 +145,7 @@ HandshakePacer::Turn::Turn(Turn&& other) noexcept
 HandshakePacer::Turn::~Turn() {
   if (pacer_ == nullptr) return;
   const runtime::MonotonicTime now = pacer_->clock_->now();
-  pacer_->paused_until_ = now + std::min(now - began_, kMaxPauseBetweenSteps);
+  pacer_->paused_until_ = now + std::min((now - began_) / 2, kMaxPauseBetweenSteps);
 }
 
 Task<HandshakePacer::Turn> HandshakePacer::turn() {
