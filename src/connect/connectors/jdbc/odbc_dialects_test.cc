@@ -33,7 +33,7 @@ std::string written_to(const Dialect& dialect, const std::string& type, SchemaRe
   SinkTable table = SinkTable::of(record, {.table_format = "t", .empty_as_null = empty_as_null}, dialect).value();
   table.set_columns({{.name = "c", .type = type}});
   const auto row = table.row(record);
-  return row ? to_text({{}, row->front()}) : row.error().message;
+  return row ? to_text(SchemaAndValue{{}, row->front()}) : row.error().message;
 }
 
 struct WriteCase {
@@ -241,7 +241,7 @@ class DialectScript {
     text_ += fmt::format("{}\t{}", action, sql);
     for (const Value& value : parameters) {
       const auto* octets = value.as<Value::Octets>();
-      text_ += "\t" + (octets != nullptr ? "bytes:" + octets->bytes : to_text({{}, value}));
+      text_ += "\t" + (octets != nullptr ? "bytes:" + octets->bytes : to_text(SchemaAndValue{{}, value}));
     }
     text_ += '\n';
   }

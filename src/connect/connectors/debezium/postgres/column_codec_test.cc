@@ -34,7 +34,7 @@ std::string read(std::uint32_t type, std::string_view text, std::int32_t modifie
   const auto codec = ColumnCodec::make(type, modifier, types(), modes);
   if (!codec) return "no codec";
   const auto value = codec->read(text);
-  return value ? to_text({{}, *value}) : value.error().message;
+  return value ? to_text(SchemaAndValue{{}, *value}) : value.error().message;
 }
 
 TEST(ColumnCodec, ReadsArraysWithWhatTheyQuote) {
