@@ -33,9 +33,13 @@ install(CODE "execute_process(COMMAND python3 \"${CMAKE_SOURCE_DIR}/packaging/co
                               \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/dohle\" COMMAND_ERROR_IS_FATAL ANY)")
 
 if(DOHLE_TESTS)
-  add_executable(tools_test ${tool_tests} dohle/container_settings.cc dohle/container_settings_test.cc dohle/mirror_progress.cc dohle/mirror_progress_test.cc)
+  # Code under test keeps its flags, so it cannot share the tests' precompiled header.
+  add_library(dohle_main_parts OBJECT dohle/container_settings.cc dohle/mirror_progress.cc)
+  target_link_libraries(dohle_main_parts PRIVATE dohle_tools dohle_connect)
+  dohle_precompile(dohle_main_parts product)
+  add_executable(tools_test ${tool_tests} dohle/container_settings_test.cc dohle/mirror_progress_test.cc)
   target_include_directories(tools_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/tools)
-  target_link_libraries(tools_test PRIVATE dohle_tools dohle_connect GTest::gtest GTest::gmock GTest::gtest_main)
+  target_link_libraries(tools_test PRIVATE dohle_main_parts dohle_tools dohle_connect GTest::gtest GTest::gmock GTest::gtest_main)
   dohle_batch(tools_test TESTS)
   add_dependencies(unit_tests tools_test)
   add_test(NAME tools COMMAND tools_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
