@@ -157,7 +157,8 @@ def describe_machine(results: Iterable[Results], is_complete: bool) -> str:
     machines = sorted({each.machine for each in results})
     if len(machines) != 1:
         raise LayoutError(f'the results are from different machines: {" and ".join(machines)}')
-    dates, commits = (' and '.join(sorted({getattr(each, field) for each in results})) for field in ('date', 'commit'))
+    dates, commits = (', '.join(sorted({getattr(each, field) for each in results})) for field in ('date', 'commit'))
+    dates, commits = (' and '.join(listed.rsplit(', ', 1)) for listed in (dates, commits))
     text = (f'Unless a section says otherwise, the figures were measured on {dates} at commit{"s" * (" and " in commits)} {commits}, on {machines[0]}.\n'
             f'Brokers and clients share this machine, which was idle when each suite started. With all cores busy, it paused a thread for up to '
             f'{max(each.longest_pause_ms for each in results):.0f} ms.')
