@@ -9,6 +9,10 @@ if(DOHLE_TESTS)
   target_link_libraries(dohle_broker_testing PUBLIC dohle_base_testing dohle_sim)
   target_link_libraries(broker_test PRIVATE dohle_tiering_testing)
   target_include_directories(dohle_broker_testing PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  # Unit tests are never optimized themselves, so __OPTIMIZE__ does not tell.
+  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set_source_files_properties(node/request_cost_test.cc PROPERTIES COMPILE_DEFINITIONS DOHLE_BROKER_IS_OPTIMIZED)
+  endif()
 endif()
 dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispatcher.cc groups/streams_topic_creator.cc metrics/metric_table.cc
                         config/a*.cc config/describe.cc config/*_checks.cc config/*_settings.cc config/listeners.cc config/properties.cc config/quorum.cc

@@ -16,7 +16,7 @@ struct Case {
 };
 
 TEST(RequestCost, SmallRequestsAllocateLittle) {
-#ifndef __OPTIMIZE__
+#ifndef DOHLE_BROKER_IS_OPTIMIZED
   GTEST_SKIP() << "coroutines take more from the heap without optimisation";
 #endif
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer counts otherwise";
