@@ -2,6 +2,10 @@
 # The common part of the start scripts: dohle-start.sh NAME COMMAND [-daemon] ARGUMENTS...
 # Runs `dohle COMMAND ARGUMENTS...`. A daemon writes to LOG_DIR/NAME.out.
 here=$(cd "$(dirname "$(readlink -f "$0")")" && pwd)
+if [ $# -lt 2 ]; then
+  echo "dohle-start.sh is only for the start scripts, such as kafka-server-start.sh." >&2
+  exit 1
+fi
 name=$1 command=$2
 shift 2
 for argument in "$@"; do
@@ -12,7 +16,8 @@ done
 shift
 
 case $here in
-  /usr/bin | /usr/local/bin) logs=${LOG_DIR:-/var/log/dohle} ;;
+  # Not a shared directory: root would follow the links that its owner puts there.
+  /usr/bin | /usr/local/bin) logs=${LOG_DIR:-${HOME:-/root}/.local/state/dohle} ;;
   *) logs=${LOG_DIR:-$here/../logs} ;;
 esac
 log=$logs/$name.out

@@ -117,6 +117,18 @@ TEST(ConnectionLimits, ClientsCannotLockOutReplicasOrControllers) {
   EXPECT_FALSE(limits.has_room("EXTERNAL"));  // the total is still above the limit
 }
 
+TEST(ConnectionLimits, ControllerConnectionsLeaveRoomForClients) {
+  ConnectionLimits limits({.max_connections = 1});
+  EXPECT_TRUE(limits.add("CONTROLLER", "a", true));
+  EXPECT_TRUE(limits.has_room("EXTERNAL"));
+}
+
+TEST(ConnectionLimits, OverrideMatchesTheShortFormOfAnAddress) {
+  const ConnectionLimits limits({.max_per_address = 9, .max_per_address_overrides = {{"0:0:0:0:0:0:0:1", 2}}});
+  EXPECT_EQ(limits.limit_of("::1"), 2);
+  EXPECT_EQ(limits.limit_of("::2"), 9);
+}
+
 TEST(ConnectionLimits, ListenerLimitAppliesOnlyToItsListener) {
   ConnectionLimits limits({});
   limits.update({.max_per_listener = {{"A", 1}, {"CONTROLLER", 0}}});

@@ -1,8 +1,5 @@
 #include "config/address_overrides.h"
 
-#include <arpa/inet.h>
-
-#include <array>
 #include <charconv>
 #include <string_view>
 
@@ -11,16 +8,6 @@
 #include <security/ip_address.h>
 
 namespace dohle::broker::config {
-namespace {
-
-std::string shortest_spelling(const security::IpAddress& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  inet_ntop(address.bytes().size() == sizeof(in_addr) ? AF_INET : AF_INET6, address.bytes().data(), text.data(),
-            text.size());
-  return text.data();
-}
-
-}  // namespace
 
 AddressOverrides address_overrides(const std::string& text) {
   AddressOverrides out;
@@ -32,10 +19,10 @@ AddressOverrides address_overrides(const std::string& text) {
     std::string_view host = trim(std::string_view(item).substr(0, colon));
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     if (const auto address = security::IpAddress::parse(host)) {
-      out.limits.insert_or_assign(shortest_spelling(*address), count);
+      out.limits.insert_or_assign(address->to_string(), count);
     } else if (ascii_lower(host) == "localhost") {
       out.limits.emplace("127.0.0.1", count);
-      out.limits.emplace("::1", count);
+      out.limits.emplace("0:0:0:0:0:0:0:1", count);
     } else {
       out.host_names.emplace_back(host);
     }

@@ -9,7 +9,7 @@
 namespace dohle::broker::config {
 
 struct AddressOverrides {
-  // By address, spelled as that of an accepted connection. `localhost` stands for both loopback addresses.
+  // By address, as IpAddress::to_string() writes it. `localhost` stands for both loopback addresses.
   std::map<std::string, std::int32_t> limits;
   // The other hosts that are not addresses. They are not resolved.
   std::vector<std::string> host_names;

@@ -216,9 +216,9 @@ TEST(ServerConfig, ConnectionOverridesMatchEverySpellingOfAnAddress) {
     return connection_limits(good(with({{"max.connections.per.ip.overrides", text}}))).max_per_address_overrides;
   };
   using Limits = std::map<std::string, std::int32_t>;
-  EXPECT_EQ(limits_of("2001:DB8:0:0:0:0:0:1:2, [fe80::1]:3,::ffff:10.0.0.1:4"),
-            (Limits{{"2001:db8::1", 2}, {"fe80::1", 3}, {"10.0.0.1", 4}}));
-  EXPECT_EQ(limits_of("127.0.0.1:1,LocalHost:5"), (Limits{{"127.0.0.1", 1}, {"::1", 5}}));
+  EXPECT_EQ(limits_of("2001:DB8::1:2, [fe80::1]:3,::ffff:10.0.0.1:4"),
+            (Limits{{"2001:db8:0:0:0:0:0:1", 2}, {"fe80:0:0:0:0:0:0:1", 3}, {"10.0.0.1", 4}}));
+  EXPECT_EQ(limits_of("127.0.0.1:1,LocalHost:5"), (Limits{{"127.0.0.1", 1}, {"0:0:0:0:0:0:0:1", 5}}));
 }
 
 TEST(ServerConfig, InterBrokerListenerIsProtectedOnlyBesideAnotherListener) {

@@ -12,7 +12,7 @@ namespace dohle::transport {
 struct ConnectionLimitOptions {
   std::int32_t max_connections = std::numeric_limits<std::int32_t>::max();
   std::int32_t max_per_address = std::numeric_limits<std::int32_t>::max();
-  std::map<std::string, std::int32_t> max_per_address_overrides;
+  std::map<std::string, std::int32_t> max_per_address_overrides;  // by IpAddress::to_string()
   // By listener name. The others have max_connections as their own limit.
   std::map<std::string, std::int32_t> max_per_listener;
   // This listener, like a privileged one, is bound only by its own limit, so that clients cannot lock replicas out.
@@ -34,11 +34,16 @@ class ConnectionLimits {
   [[nodiscard]] std::int32_t limit_of(const std::string& address, bool privileged = false) const;
 
  private:
+  struct ListenerCount {
+    std::int32_t open = 0;
+    bool is_privileged = false;  // its connections do not count toward max_connections of the others
+  };
+
   ConnectionLimitOptions initial_;
   ConnectionLimitOptions options_;
   std::int32_t total_ = 0;
   std::map<std::string, std::int32_t> by_address_;
-  std::map<std::string, std::int32_t> by_listener_;
+  std::map<std::string, ListenerCount> by_listener_;
 };
 
 }  // namespace dohle::transport
