@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 MIB = 1 << 20
 # Above the peak of the largest batch.
 MEMORY_PER_JOB = 1536 * MIB
-FIRST_BUILD_MINUTES_ON_TWO_CORES = 8
+FIRST_BUILD_MINUTES_ON_TWO_CORES = 12
 
 
 def available_memory(root: pathlib.Path = pathlib.Path('/')) -> int:
