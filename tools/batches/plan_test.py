@@ -51,6 +51,12 @@ class Plan(unittest.TestCase):
             self.assertFalse(self.precedes(private(declaration), private(later)), declaration)
         self.assertFalse(self.precedes('static int f(long);', 'int g() { return f(1); }'))
 
+    def test_no_order_resolves_a_redeclaration_or_a_leak(self):
+        for first, second in (('struct Job {};', 'struct Job;'), ('enum { kOne, kTwo };', 'int kTwo;'), ('using a::Code;', 'using b::Code;'),
+                              ('using namespace std;', 'int x;'), ('#define LIMIT 1', 'int x;'), ('bool operator<(E, E);', 'int x;')):
+            self.assertEqual(len(self.units(private(first), private(second))), 2, first)
+            self.assertEqual(len(self.units(private(second), private(first))), 2, first)
+
     def test_private_name_never_meets_a_header_that_its_source_does_not_include(self):
         header = 'namespace dohle { int f(int); }'
         self.assertEqual(len(self.units('#include "shared.h"\n', private('int f(long);'), header=header)), 2)

@@ -17,7 +17,7 @@
 
 namespace dohle::DOHLE_V1::streams {
 
-// What an ExceptionHandler decides. A failed task reports kInvalidRecord, or kMessageTooLarge for a production error.
+// The result of an ExceptionHandler. A failed task reports kInvalidRecord, or kMessageTooLarge for a production error.
 enum class HandlerResponse : std::uint8_t {
   kFail,  // fail the task, which reaches Listeners::on_error
   kSkip,  // log the error, count the record as dropped, and continue
