@@ -5,6 +5,16 @@ PREFIX ?= /usr/local
 export JOBS
 # The Debian packages of a command: $(call install,test lint) installs those of the build and of two more lists.
 install = tools/dev/packages.sh tools/dev/debian-packages.txt $(1:%=tools/dev/debian-packages-%.txt)
+# Most process tests wait more than they compute, so there are more of them at once than cores.
+WORKERS ?= 5
+# $(call pytest,NAME,MARKERS) runs the tests with these markers side by side, and writes NAME.xml.
+pytest = tests/run --verbose --numprocesses $(WORKERS) --junitxml $(BUILD)/reports/$(1).xml -m '$(2)'
+# The same, followed by those that must have the machine to themselves. A third argument goes to pytest.
+pytest_then_alone = $(call pytest,$(1),$(2) and not alone) $(3); status=$$?; [ $$status -le 1 ] && \
+  $(call pytest,$(1)-alone,$(2) and alone) $(3) --numprocesses 0 && exit $$status
+unlimited := --capture no --timeout 0
+# CMake runs again, because a package for the tests may have been installed since.
+build_for_tests = tools/dev/build.py --configure tier_programs
 
 .PHONY: help
 help:
@@ -81,12 +91,14 @@ streams-demo: all
 
 .PHONY: test
 test: test-packages
-	@python3 tools/dev/test.py --suite test
+	@$(build_for_tests)
+	@$(call pytest,test,short and not other_shards)
 
 .PHONY: test-interop
 test-interop: interop-packages
 	@tools/dev/fetch_jars.sh
-	@python3 tools/dev/test.py --suite interop
+	@$(build_for_tests)
+	@$(call pytest_then_alone,interop,interop and not other_shards)
 
 SEEDS ?= 400
 .PHONY: sim
@@ -106,7 +118,8 @@ mutants: packages
 bench: build
 	@$(call install,test servers bench)
 	@$(if $(SUITE)$(RESUME),,rm -rf build/bench)
-	@DOHLE_BENCH_RESUME=$(RESUME) python3 tools/dev/test.py --bench $(SUITE:%=--tier bench/%)
+	@$(build_for_tests)
+	@DOHLE_BENCH=full DOHLE_BENCH_RESUME=$(RESUME) tests/run $(unlimited) -k 'not shards4' $(or $(SUITE:%=tests/bench/%),tests/bench)
 
 .PHONY: bench-report
 bench-report:
@@ -122,17 +135,36 @@ lint: lint-packages
 .PHONY: sanitize
 sanitize:
 	@$(call install,test servers sanitize)
-	@python3 tools/dev/test.py --preset asan --preset tsan
+	@$(call pytest_then_alone,asan,asan and not long,--preset asan --timeout 7200)
+	@$(call pytest,tsan,tsan and not long) --preset tsan --timeout 7200
 
 .PHONY: fuzz
 fuzz:
 	@$(call install,sanitize)
 	@tools/dev/fuzz.py --seconds $(or $(SECONDS),60) $(addprefix --target ,$(TARGET))
 
+# The command of each TIER; docs/TESTING.md describes them.
+long_extra         = $(call pytest_then_alone,extra,long and not other_shards)
+long_shards        = $(call pytest_then_alone,shards,other_shards)
+long_connectors    = $(call pytest,connectors,connectors and other_shards)
+long_sanitizers    = $(MAKE) sanitize
+long_mutants       = $(MAKE) mutants
+long_seeds         = $(MAKE) sim BRIEF=1 SEEDS=$(or $(DOHLE_SEEDS),100000) FIRST=$(or $(DOHLE_FIRST_SEED),1)
+long_fuzz          = $(MAKE) fuzz SECONDS=$(or $(DOHLE_FUZZ_SECONDS),$$((900 * $$(find src apps -name '*_fuzz.cc' | wc -l))))
+long_crash         = DOHLE_CRASH_SECONDS=$(or $(DOHLE_CRASH_SECONDS),3600) $(call for_hours,crash)
+long_librdkafka    = $(call for_hours,compat/librdkafka) --script-argument all
+long_releases      = $(call for_hours,compat/takeover_releases) --script-argument all
+long_upgrade       = $(call for_hours,upgrade) $(FROM:%=--script-argument %)
+long_soak          = $(call for_hours,soak)
+long_arm64         = $(call for_hours,arm64) --no-build
+long_distributions = $(call for_hours,distributions) --no-build
+for_hours = tests/run $(unlimited) -k 'not shards1' tests/$(1)
+
 .PHONY: test-long
-test-long: packages $(if $(filter extra shards connectors crash librdkafka releases,$(TIER)),interop-packages) $(if $(filter soak upgrade,$(TIER)),test-packages)
-	@$(if $(filter fuzz,$(TIER)),$(call install,sanitize))
-	@tools/dev/test_long.py $(TIER)
+test-long: $(if $(filter extra shards connectors crash librdkafka releases,$(TIER)),interop-packages,test-packages)
+	$(if $(long_$(TIER)),,$(error TIER must be one of: $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))))
+	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(build_for_tests))
+	@$(long_$(TIER))
 
 .PHONY: format
 format:

@@ -7,7 +7,7 @@ if(NOT DOHLE_SANITIZE)
   set_tests_properties(object_files PROPERTIES TIMEOUT 300 LABELS unit)
 endif()
 
-# What most tiers run. tools/dev/suites.py names the other targets that a tier needs.
+# What most tiers run. runner/tiers.py names the other targets that a tier needs.
 add_custom_target(tier_programs)
 add_dependencies(tier_programs dohle)
 
@@ -87,5 +87,5 @@ add_test(NAME bench_tables COMMAND ${Python3_EXECUTABLE} -m unittest tests.bench
 set_tests_properties(bench_tables PROPERTIES TIMEOUT 60 LABELS unit)
 add_test(NAME batches COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/batches -p plan_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(batches PROPERTIES TIMEOUT 60 LABELS unit)
-add_test(NAME runner COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/dev -p *_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(runner PROPERTIES TIMEOUT 300 LABELS unit)
+add_test(NAME dev_tools COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tools/dev -p *_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(dev_tools PROPERTIES TIMEOUT 300 LABELS unit)

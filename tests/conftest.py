@@ -1,19 +1,13 @@
-"""Fixtures and reporting for every pytest file under tests/."""
+"""Loads the plug-ins in runner/ and the fixtures in fixtures/. See docs/TESTING.md."""
+from pathlib import Path
+
 import pytest
 
-pytest.register_assert_rewrite('deployment')
+pytest.register_assert_rewrite('deployment', 'fixtures', 'runner')
+pytest_plugins = ['dohle.pytest_plugin', *(f'{package}.{path.stem}' for package in ('runner', 'fixtures')
+                                           for path in sorted(Path(__file__).with_name(package).glob('[!_]*.py')))]
 
-
-@pytest.fixture(scope='session')
-def production():
-    """The shared production deployment. After the last test, it verifies that its traffic has lost nothing."""
-    from deployment import production_deployment  # The tiers that do not use it lack its Python packages.
-
-    with production_deployment() as deployment:
-        yield deployment
-
-
-def pytest_terminal_summary(terminalreporter):
-    """Prints the counts in the form that tools/dev/test.py reads. Expected failures are not counted."""
-    passed, failed, errors, skipped = (len(terminalreporter.stats.get(name, [])) for name in ('passed', 'failed', 'error', 'skipped'))
-    terminalreporter.write_line(f'{passed} passed, {failed + errors} failed, {skipped} skipped')
+# These take hours, and run only when their folder is named.
+collect_ignore = ['arm64', 'distributions', 'soak', 'upgrade']
+# The `run` script of this folder runs them against the installed wheel.
+collect_ignore_glob = ['node/wheel/*.py']

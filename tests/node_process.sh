@@ -12,7 +12,7 @@
 #   case_is NAME COMMAND...           runs a case; says why it failed
 #   count_cases COMMAND...            a program with cases of its own: a line each, `ok NAME`, `FAILED NAME` or `SKIPPED: why`
 #   finish                            the count, and the exit status
-# DOHLE is the binary and DOHLE_SHARDS the number of shards, both set by tools/dev/test.py.
+# DOHLE is the binary and DOHLE_SHARDS the number of shards, both set by tests/run.
 set -uo pipefail
 DOHLE=${DOHLE:?the dohle binary}
 DOHLE_SHARDS=${DOHLE_SHARDS:-1}

@@ -4,8 +4,7 @@ import itertools
 import secrets
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition, admin
-
-from .outcomes import WAIT_S, eventually
+from fixtures import WAIT_S, eventually
 
 
 def results(futures):

@@ -4,8 +4,8 @@ import socket
 
 import dohle
 import requests
+from fixtures import WAIT_S
 
-from .outcomes import WAIT_S
 
 # nginx accepts only this source address, so a request that bypasses the proxy gets 403.
 PROXY_ADDRESS = '127.0.0.2'

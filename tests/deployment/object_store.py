@@ -5,6 +5,8 @@ from pathlib import Path
 from urllib.parse import quote
 from xml.etree import ElementTree
 
+from fixtures import conda
+
 from .network import KEEP_HOST
 
 NO_AWS = Path(__file__).parents[2] / 'tools/dev/no-aws.env'
@@ -18,7 +20,8 @@ class ObjectStore:
         self._sandbox = sandbox = network.sandbox
         self._address = f'127.0.0.1:{sandbox.reserve_port()}'
         self._user, self._secret = 'company', secrets.token_hex(12)
-        self.server = sandbox.spawn('minio', [os.environ['DOHLE_MINIO'], 'server', '--quiet', '--address', self._address, sandbox.directory / 'objects'], env={
+        program = os.environ.get('DOHLE_MINIO') or conda('minio', 'minio-server') / 'bin/minio'
+        self.server = sandbox.spawn('minio', [program, 'server', '--quiet', '--address', self._address, sandbox.directory / 'objects'], env={
             'HOME': str(sandbox.directory), 'MINIO_ROOT_USER': self._user, 'MINIO_ROOT_PASSWORD': self._secret,
             'MINIO_UPDATE': 'off', 'MINIO_BROWSER': 'off', 'MINIO_CI_CD': 'on'})
         self.url = network.publish(f'http://{self._address}', f'{KEEP_HOST} client_max_body_size 0;')

@@ -3,12 +3,12 @@ import contextlib
 import functools
 
 import dohle
+from fixtures import WAIT_S, eventually, require
 
 from . import acls
 from .clients import Clients
 from .network import KEEP_HOST, Api, Network
 from .object_store import ObjectStore
-from .outcomes import WAIT_S, eventually
 from .traffic import Traffic
 
 AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'}
@@ -38,6 +38,7 @@ REST_LOGIN = ('서비스', 'rest-secret')
 @contextlib.contextmanager
 def production_deployment(**options):
     """Runs a deployment, and finally verifies its traffic. `options` replace those of its dohle.Cluster."""
+    require('nginx', 'tinyproxy', 'curl', 'openssl', 'keytool')
     with dohle.Sandbox(WAIT_S) as sandbox:
         network = Network(sandbox)
         store = ObjectStore(network)

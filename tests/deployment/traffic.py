@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from typing import NamedTuple
 
 from confluent_kafka import KafkaException, Producer
+from fixtures import WAIT_S, eventually
 
 from . import acls
-from .outcomes import WAIT_S, eventually
 
 ORDERS = 'shop.orders'  # transactional, and read by GROUP
 CLICKS = 'shop.clicks'  # busy, with a short retention

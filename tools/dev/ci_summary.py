@@ -6,49 +6,41 @@ import pathlib
 import re
 import sys
 
-from results import COUNTS, Tally, failure_excerpt
-
 PHASES = ['packages', 'build', 'test', 'lint', 'interop']
-STEP = re.compile(r'^(\S.*?) +(?:done|\d+ passed, \d+ failed, \d+ skipped) +\(\d+ s, (\d+) s of CPU\)', re.MULTILINE)
-COSTLIEST_STEPS = 25
+COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
+PYTEST_TOTALS = re.compile(r'^(Seconds of CPU: .*)\n(.*)', re.MULTILINE)
+PYTEST_FAILURES = re.compile(r'^=+ (?:ERRORS|FAILURES) =+$.*?^=+ [^\n]* in [\d.]+s', re.MULTILINE | re.DOTALL)
+LAST_LINES = 60
 
 
-def explanation(log: pathlib.Path) -> str:
-    """The test runner ends with its failed tiers and their logs. Other commands get an excerpt of their own output."""
-    lines = log.read_text(errors='replace').splitlines()
-    first = next((at for at, line in enumerate(lines) if line.startswith('FAILED TIER: ')), None)
-    if first is None:
-        return f'FAILED: {log.stem}\n{failure_excerpt(log)}'
-    return '\n'.join(line for line in lines[first:] if not COUNTS.match(line) and not line.startswith('make: '))
-
-
-def costliest(logs: pathlib.Path) -> list[str]:
-    """A line with the builds and tiers that used most CPU: the first candidates when CI takes too long."""
-    steps = [(int(seconds), name) for log in logs.glob('*.log') for name, seconds in STEP.findall(log.read_text(errors='replace'))
-             if not name.startswith('FAILED TIER')]
-    named = '; '.join(f'{name} {seconds}' for seconds, name in sorted(steps, reverse=True)[:COSTLIEST_STEPS])
-    return [f'Most seconds of CPU: {named}'] if steps else []
+def explanation(name: str, output: str) -> list[str]:
+    """pytest's reports of its failures, or else the end of the output."""
+    lines = '\n'.join(PYTEST_FAILURES.findall(output)).splitlines() or output.splitlines()[-LAST_LINES:]
+    return [f'FAILED: {name}', *(line[:300] for line in lines if not COUNTS.match(line))]
 
 
 def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
     """The lines to print, and whether the run has passed."""
     ran = {name: (int(status), int(seconds)) for name, status, seconds in map(str.split, (logs / 'phases').read_text().splitlines())}
-    total, times, explanations = Tally(), [], []
+    passed = failed = skipped = 0
+    costs, times, explanations = [], [], []
     for name in PHASES:
         if name not in ran:
             times.append(f'{name:<10} did not run')
             continue
         status, seconds = ran[name]
-        log = logs / f'{name}.log'
-        counts = COUNTS.findall(log.read_text(errors='replace'))
-        tally = Tally(*map(int, counts[-1])) if counts else Tally()
-        if status != 0:
-            tally.failed = max(tally.failed, 1)
-            explanations.append(explanation(log))
-        total += tally
+        output = (logs / f'{name}.log').read_text(errors='replace')
+        totals = PYTEST_TOTALS.findall(output)
+        counts = COUNTS.findall('\n'.join(line for _, line in totals)) or COUNTS.findall(output)[-1:]
+        passed += sum(int(each[0]) for each in counts)
+        failed += max(sum(int(each[1]) for each in counts), int(status != 0))
+        skipped += sum(int(each[2]) for each in counts)
+        costs += [cost for cost, _ in totals]
         times.append(f'{name:<10} {seconds / 60:5.1f} minutes' + (', beside interop' if name == 'lint' else '') + (', FAILED' if status else ''))
-    lines = [*costliest(logs), str(total), *times, f'{"total":<10} {total_s / 60:5.1f} minutes', *explanations]
-    return lines, total.failed == 0 and len(ran) == len(PHASES)
+        if status != 0:
+            explanations += explanation(name, output)
+    lines = [*costs, f'{passed} passed, {failed} failed, {skipped} skipped', *times, f'{"total":<10} {total_s / 60:5.1f} minutes', *explanations]
+    return lines, failed == 0 and len(ran) == len(PHASES)
 
 
 def main() -> int:

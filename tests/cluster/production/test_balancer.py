@@ -3,7 +3,8 @@ import collections
 import json
 
 import dohle
-from deployment import TIMEOUTS, acls, eventually, expected_failure
+from deployment import TIMEOUTS, acls
+from fixtures import eventually, expected_failure
 
 
 def test_the_balancer_spreads_a_skewed_topic(production):

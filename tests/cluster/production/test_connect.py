@@ -1,8 +1,9 @@
 """Connect, which reaches the registry and the object store through the proxy."""
 import json
 
-from deployment import acls, eventually
+from deployment import acls
 from deployment.network import Api
+from fixtures import eventually
 
 TOPIC = 'reviews'
 

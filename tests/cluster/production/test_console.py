@@ -2,9 +2,10 @@
 import json
 
 import pytest
-from deployment import acls, eventually, expected_failure
+from deployment import acls
 from deployment.network import KEEP_HOST, Api
 from deployment.traffic import CLICKS, GROUP, ORDERS
+from fixtures import eventually, expected_failure
 
 
 @pytest.fixture(scope='module')

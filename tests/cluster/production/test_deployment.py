@@ -4,8 +4,9 @@ import re
 
 import pytest
 from confluent_kafka import OFFSET_BEGINNING, TIMESTAMP_LOG_APPEND_TIME, KafkaException, Producer, TopicPartition
-from deployment import WAIT_S, acls, eventually
+from deployment import acls
 from deployment.network import Api
+from fixtures import WAIT_S, eventually
 
 
 def test_controllers_know_nothing_of_the_brokers_listeners_or_store(production):

@@ -4,7 +4,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from confluent_kafka import Producer
-from deployment import WAIT_S, eventually
+from fixtures import WAIT_S, eventually
 
 
 def produce_until(done, config, topic):

@@ -1,8 +1,9 @@
 """A migration of the shop's live topics to another secured cluster, by the steps of MIRRORING.md."""
 import dohle
 import pytest
-from deployment import AUTHORIZER, TIMEOUTS, WAIT_S, Clients, acls, expected_failure
+from deployment import AUTHORIZER, TIMEOUTS, Clients, acls
 from deployment.traffic import CONSUMER, GROUP, NOTICES, ORDERS, STOCK
+from fixtures import WAIT_S, expected_failure
 
 LAST_WRITE = 'last-write'
 TOPICS = [ORDERS, STOCK, NOTICES, LAST_WRITE]

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import dohle
 import pytest
-from deployment import acls, eventually
+from deployment import acls
+from fixtures import eventually
 
 ROOT = Path(__file__).parents[3]
 INPUT, OUTPUT = 'streams-plaintext-input', 'streams-wordcount-output'

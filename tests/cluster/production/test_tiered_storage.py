@@ -1,7 +1,8 @@
 """Tiered storage, which reaches its store through the proxy."""
 import functools
 
-from deployment import acls, eventually
+from deployment import acls
+from fixtures import eventually
 
 
 def test_segments_are_uploaded_read_and_deleted(production):

@@ -3,8 +3,9 @@ import functools
 import json
 import re
 
-from deployment import acls, eventually
+from deployment import acls
 from deployment.traffic import GROUP, ORDERS
+from fixtures import eventually
 
 
 def test_a_team_manages_its_topic_and_group(production):

@@ -1,7 +1,8 @@
 """The background traffic. The fixture verifies all of its records after the last test."""
 import pytest
-from deployment import acls, eventually
+from deployment import acls
 from deployment.traffic import CLICKS, ORDERS, STOCK
+from fixtures import eventually
 
 
 @pytest.mark.parametrize('topic', [CLICKS, STOCK])

@@ -4,8 +4,8 @@ import subprocess
 
 import pytest
 
-from installation import CHECKOUT
-from sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Step, Waits, documented, run_with_mistake
+from .installation import CHECKOUT
+from .sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Step, Waits, documented, run_with_mistake
 
 STEPS = {
     'dev': Step(DEV.command + ' --override group.streams.initial.rebalance.delay.ms=0 --override transaction.state.log.num.partitions=1'

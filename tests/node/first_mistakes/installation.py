@@ -72,7 +72,7 @@ class Command:
 
 
 class Installation:
-    def __init__(self, home):
+    def __init__(self, home, shards):
         self.home = home
         self.ports = dict(zip((9092, 9093, 19092, 8081, 8083, 9000, 9404), free_ports()))
         self.node_id = random.randrange(10**8, 10**9)
@@ -82,7 +82,7 @@ class Installation:
             (home / name).mkdir()
         for file in (CHECKOUT / 'config').glob('*.properties'):
             self.configure(file.stem, file.read_text().replace('://:', '://127.0.0.1:').replace('=/tmp/', f'={home}/tmp/'))
-        self.configure('server', f'node.id={self.node_id}', f'shards={os.environ.get("DOHLE_SHARDS", 1)}', 'group.initial.rebalance.delay.ms=0',
+        self.configure('server', f'node.id={self.node_id}', f'shards={shards}', 'group.initial.rebalance.delay.ms=0',
                        'offsets.topic.num.partitions=1', 'log.dir.reserve.bytes=0', 'log.dir.journal.bytes=1048576')
         self.environment = {'PATH': os.environ['PATH'], 'DOHLE_BINARY': os.path.abspath(os.environ['DOHLE']), 'TMPDIR': str(home / 'tmp')}
         for server, port in (('CONNECT', 8083), ('SCHEMA_REGISTRY', 8081), ('CONSOLE', 9000)):

@@ -5,7 +5,7 @@ The commands are read from the pages. A mistake must be harmless, unless its seq
 import dataclasses
 import re
 
-from installation import CHECKOUT
+from .installation import CHECKOUT
 
 
 @dataclasses.dataclass

@@ -4,7 +4,7 @@ import socket
 
 import pytest
 
-from installation import FORMAT, START, STOP, accepts
+from .installation import FORMAT, START, STOP, accepts
 
 DAEMONS = {'server': 'kafka-server-start', 'connect-standalone': 'connect-standalone', 'connect-distributed': 'connect-distributed',
            'connect-mirror-maker': 'connect-mirror-maker', 'schema-registry': 'schema-registry-start'}

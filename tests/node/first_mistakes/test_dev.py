@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from installation import FORMAT, START, STOP
+from .installation import FORMAT, START, STOP
 
 
 def listening_hosts(pid):

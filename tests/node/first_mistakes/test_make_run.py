@@ -1,7 +1,7 @@
 """The script of `make run`, with a stand-in for the build."""
 import json
 
-from installation import CHECKOUT, STOP
+from .installation import CHECKOUT, STOP
 
 
 def test_a_later_run_serves_after_earlier_records_have_been_deleted(running):

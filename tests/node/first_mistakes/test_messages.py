@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from installation import FORMAT, START
+from .installation import FORMAT, START
 
 
 @pytest.mark.parametrize('command', ['dev', 'console', 'container', 'doctor', 'mirror', 'balance', 'safe-to-stop', 'restore-records', 'server',

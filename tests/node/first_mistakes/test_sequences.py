@@ -1,7 +1,7 @@
 """The first sequences of the manual, with each mistake at each step."""
 import pytest
 
-from sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Reports, Step, Waits, documented, run_with_mistake
+from .sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Reports, Step, Waits, documented, run_with_mistake
 
 NODE_MISTAKES = {
     'omit format': Fails('start', 'not formatted.*kafka-storage.sh format'),

@@ -1,0 +1,1 @@
+"""A package, so that the deployment stops when its tests have run."""

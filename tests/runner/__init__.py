@@ -1,0 +1,1 @@
+"""pytest plug-ins that select, prepare and report the tests."""

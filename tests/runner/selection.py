@@ -1,0 +1,45 @@
+"""Marks and orders the tests by their tier, and keeps each tier on one xdist worker, so that its tests can share servers."""
+import posixpath
+
+import pytest
+from xdist.scheduler import LoadScopeScheduling
+
+from . import tiers
+
+SUITES = ('short', 'interop', 'long')
+
+
+def pytest_collectstart(collector):
+    if isinstance(collector, pytest.Directory):
+        for mark in tiers.marks_of(tiers.tier_of(collector.path / 'run')):
+            collector.add_marker(mark)
+
+
+def pytest_generate_tests(metafunc):
+    if 'shards' in metafunc.fixturenames:
+        in_ci = metafunc.definition.get_closest_marker('shards', pytest.mark.shards(4)).args
+        metafunc.parametrize('shards', [pytest.param(count, id=f'shards{count}', marks=() if count in in_ci else pytest.mark.other_shards)
+                                        for count in (1, 4)], indirect=True)
+
+
+def pytest_itemcollected(item):
+    """Each test is in one suite: the one that it or its file is marked with, or else that of its tier."""
+    if not any(item.get_closest_marker(suite) for suite in SUITES):
+        item.add_marker(tiers.suite_of(tiers.tier_of(item.path)))
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_collection_modifyitems(config, items):
+    yield
+    if hasattr(config, 'workerinput'):
+        rank = {tier: at for at, tier in enumerate(tiers.LONGEST)}
+        items.sort(key=lambda item: rank.get(tiers.tier_of(item.path), len(rank)))
+
+
+class TierScheduling(LoadScopeScheduling):
+    def _split_scope(self, nodeid):
+        return posixpath.dirname(nodeid.partition('::')[0])
+
+
+def pytest_xdist_make_scheduler(config, log):
+    return TierScheduling(config, log)
