@@ -118,6 +118,7 @@ function(dohle_fuzz_target stem source lib)
     set(arguments "-runs=0 ${corpus}")
   else()
     add_executable(${stem} ${source} $<TARGET_OBJECTS:dohle_fuzz_replay_main>)
+    set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "${DOHLE_SIZE_OPTIONS}")
     set(arguments "${corpus}")
   endif()
   # What the code under test prints is of no interest.

@@ -47,12 +47,16 @@ def installed(alternatives: str) -> str:
     sys.exit(f'{alternatives} is not installed, so its licence is unknown.')
 
 
-def owner(path: str) -> str:
-    # The package database may know a file below /lib or below /usr/lib, which are one directory.
-    real = str(pathlib.Path(path).resolve())
-    if found := dpkg_query('--search', real, real.removeprefix('/usr')):
-        return re.split('[:,]', found)[0]
-    sys.exit(f'No Debian package owns {path}, so its licence is unknown.')
+def owners(paths: list[str]) -> set[str]:
+    """Asks for all paths at once, because each search reads the whole package database."""
+    # The database may know a file below /lib or below /usr/lib, which are one directory.
+    names = {str(pathlib.Path(path).resolve()).removeprefix('/usr'): path for path in paths}
+    found = dpkg_query('--search', *names, *(f'/usr{name}' for name in names))
+    packages = {name.removeprefix('/usr'): package for package, name in re.findall(r'(?m)^([^:, ]+)[:,].*? (/.*)$', found)}
+    for name, path in names.items():
+        if name not in packages:
+            sys.exit(f'No Debian package owns {path}, so its licence is unknown.')
+    return {packages[name] for name in names}
 
 
 def debian_component(package: str) -> Component:
@@ -74,7 +78,7 @@ def npm_components(web: pathlib.Path) -> list[Component]:
 def main() -> None:
     build, *bundled = sys.argv[1:]
     listed = {installed(line) for line in (ROOT / 'tools/dev/debian-packages.txt').read_text().splitlines() if re.fullmatch(r'\S+-dev', line)}
-    debian = {component.name: component for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | set(map(owner, bundled))))}
+    debian = {component.name: component for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | owners(bundled)))}
     components = sorted(debian.values()) + npm_components(pathlib.Path(build, 'src/console/web'))
     print('Third-party components of Dohle. `apt-get source NAME=VERSION` or `npm pack NAME@VERSION` fetches the source of each.\n')
     for component in components:

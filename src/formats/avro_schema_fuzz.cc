@@ -8,6 +8,8 @@
 #include <formats/avro/compatibility.h>
 #include <formats/avro/schema.h>
 
+#include "testing/canonical_form.h"
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dohle::registry;
   const auto document = avro::parse(dohle::as_text({data, size}));
@@ -19,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto again = avro::parse(text);
   DOHLE_CHECK(again && (*again)->to_text() == text);
   // A type without a namespace, used where another of that name has one, cannot be written in Avro.
-  if ((*again)->to_canonical_form() != (*document)->to_canonical_form()) return 0;
+  if (avro::canonical_form(**again) != avro::canonical_form(**document)) return 0;
   const auto found = avro::find_incompatibilities((*document)->root(), (*again)->root());
   DOHLE_CHECK(!found || found->empty());
   return 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <base/percent.h>
+
 #include "text.h"
 
 namespace dohle::http {
@@ -15,8 +17,8 @@ std::optional<std::string> Request::find_query(std::string_view name) const {
     const std::string_view one = left.substr(0, left.find('&'));
     left.remove_prefix(std::min(one.size() + 1, left.size()));
     const std::size_t equals = std::min(one.find('='), one.size());
-    if (decode_percent(one.substr(0, equals), true) != name) continue;
-    return decode_percent(one.substr(std::min(equals + 1, one.size())), true);
+    if (decode_percent(one.substr(0, equals), PercentForm::kQuery) != name) continue;
+    return decode_percent(one.substr(std::min(equals + 1, one.size())), PercentForm::kQuery);
   }
   return std::nullopt;
 }

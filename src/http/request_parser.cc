@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/check.h>
+#include <base/trim.h>
 
 #include "text.h"
 
@@ -26,12 +27,6 @@ bool is_blank(char c) { return c == ' ' || c == '\t'; }
 bool is_field_text(std::string_view text) {
   return std::ranges::all_of(text,
                              [](char c) { return is_blank(c) || is_visible(c) || static_cast<signed char>(c) < 0; });
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
 }
 
 // Digits and nothing else; what is too large for the type is its largest value.
@@ -140,7 +135,7 @@ bool RequestParser::read_field(std::string_view line) {
   const auto colon = line.find(':');
   const auto name = line.substr(0, colon);
   if (colon == std::string_view::npos || !is_token(name)) return refuse(400, "a header is not of the form name: value");
-  const auto value = trimmed(line.substr(colon + 1));
+  const auto value = trimmed(line.substr(colon + 1), " \t");
   if (!is_field_text(value)) return refuse(400, "a header holds a control character");
   if (at_ == At::kTrailer) return true;  // what comes after a body is of no use here
   request_.headers.push_back({std::string(name), std::string(value)});
@@ -163,7 +158,7 @@ bool RequestParser::read_framing(std::string_view name, std::string_view value) 
   if (!is_same_name(name, "Connection")) return true;
   for (std::string_view rest = value; !rest.empty();) {
     const auto comma = std::min(rest.find(','), rest.size());
-    const auto option = trimmed(rest.substr(0, comma));
+    const auto option = trimmed(rest.substr(0, comma), " \t");
     framing_.close = framing_.close || is_same_name(option, "close");
     framing_.keep_alive = framing_.keep_alive || is_same_name(option, "keep-alive");
     rest.remove_prefix(std::min(comma + 1, rest.size()));
@@ -212,7 +207,7 @@ bool RequestParser::read_chunk_size() {
   if (!line) return false;
   const std::string_view text = *line;
   const auto end = std::min(text.find(';'), text.size());  // extensions are of no use here
-  const auto size = number(trimmed(text.substr(0, end)), 16);
+  const auto size = number(trimmed(text.substr(0, end), " \t"), 16);
   if (!size || !is_field_text(text.substr(end))) return refuse(400, "a chunk does not begin with its size");
   if (*size > limits_.body_bytes - request_.body.size()) return refuse(413, "the body is larger than is allowed");
   left_ = *size;

@@ -1,10 +1,9 @@
 #include <utility>
 
+#include <base/percent.h>
 #include <fmt/format.h>
 
 #include <http/server.h>
-
-#include "text.h"
 
 namespace dohle::http {
 

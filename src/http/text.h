@@ -2,8 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <optional>
-#include <string>
 #include <string_view>
 
 namespace dohle::http {
@@ -13,8 +11,5 @@ namespace dohle::http {
 [[nodiscard]] inline bool is_same_name(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, {}, lower, lower);
 }
-
-// With the bytes that %XX stand for; in a query '+' is a space. Nothing for a percent sign without two digits.
-[[nodiscard]] std::optional<std::string> decode_percent(std::string_view text, bool in_query = false);
 
 }  // namespace dohle::http

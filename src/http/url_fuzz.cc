@@ -6,14 +6,13 @@
 
 #include <base/bytes.h>
 #include <base/check.h>
+#include <base/percent.h>
 #include <http/url.h>
-
-#include "text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using dohle::http::UrlForm;
   const std::string_view text = dohle::as_text(dohle::Bytes(data, size));
-  DOHLE_CHECK(dohle::http::decode_percent(dohle::http::encode_percent(text)) == text);
+  DOHLE_CHECK(dohle::decode_percent(dohle::http::encode_percent(text)) == text);
   for (const UrlForm form : {UrlForm::kAbsolute, UrlForm::kSchemeOptional, UrlForm::kListener}) {
     auto url = dohle::http::parse_url(text, form);
     if (!url || url->host.empty()) continue;

@@ -26,6 +26,7 @@ set_source_files_properties(${generated}/rare_apis.cc PROPERTIES COMPILE_OPTIONS
 
 if(DOHLE_TESTS)
   target_sources(dohle_protocol_testing PRIVATE ${codecs})
+  set_source_files_properties(${codecs} PROPERTIES COMPILE_OPTIONS "${DOHLE_SIZE_OPTIONS}")
   foreach(target request_fuzz message_fuzz)
     target_link_libraries(${target} PRIVATE dohle_protocol_testing)
   endforeach()

@@ -30,7 +30,7 @@ void read_all(Bytes bytes) {
     if (!batch || !*batch) return;
     (void)(*batch)->crc_ok();
     (void)for_each(**batch, touch, &decompressor, kLimits);
-    if (!(*batch)->is_v2()) (void)convert_to_v2(**batch, {});
+    if (!(*batch)->is_v2()) (void)legacy_checksums(**batch);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include <records/batch.h>
+#include <records/builder.h>
 #include <records/legacy.h>
 #include <records/reader.h>
 #include <records/validator.h>
@@ -66,9 +67,15 @@ std::vector<std::string> lines(const std::string& name) {
   return out;
 }
 
+Offset first_offset(const BatchView& batch) {
+  if (batch.is_v2() || !batch.is_compressed()) return batch.base_offset();
+  RecordReader reader(batch, nullptr);
+  return reader.next() ? reader.record().offset : Offset(-99);
+}
+
 std::string describe(const BatchView& batch) {
   std::ostringstream out;
-  const Offset base = batch.is_v2() ? batch.base_offset() : legacy_first_offset(batch).value_or(Offset(-99));
+  const Offset base = first_offset(batch);
   out << "batch magic=" << int{batch.magic()} << " base=" << base.value() << " last=" << batch.last_offset().value()
       << " count=" << (batch.record_count() ? std::to_string(*batch.record_count()) : "null")
       << " maxts=" << batch.max_timestamp() << " type=" << static_cast<int>(batch.timestamp_type())
@@ -129,23 +136,6 @@ TEST(Golden, KafkasBatchesReadAsKafkaReadsThem) {
     ++checked;
   }
   EXPECT_EQ(checked, 27U);
-}
-
-TEST(Golden, OldBatchesConvertToV2WithTheSameRecords) {
-  for (const auto& line : lines("read.txt")) {
-    const auto head = words(line);
-    if (head[0] != "bytes" || !head.at(1).starts_with("magic1_GZIP")) continue;
-    const auto bytes = unhex(head.at(2));
-    const auto converted = convert_to_v2(BatchView::parse(bytes).value(), {CompressionType::kZstd, {}});
-    ASSERT_TRUE(converted) << converted.error().message;
-    auto before = read(bytes);
-    auto after = read(converted->bytes());
-    ASSERT_EQ(before.size(), after.size());
-    EXPECT_TRUE(after[0].starts_with("batch magic=2 base=500 last=503 count=4")) << after[0];
-    before.erase(before.begin());
-    after.erase(after.begin());
-    EXPECT_EQ(before, after);
-  }
 }
 
 std::string kafka_error(Errc code) {

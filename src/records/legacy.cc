@@ -1,7 +1,6 @@
 #include <records/legacy.h>
 
 #include <fmt/core.h>
-#include <limits>
 #include <zlib.h>
 
 #include <records/reader.h>
@@ -117,13 +116,6 @@ Result<bool> LegacySet::next(RecordView& out) {
   return true;
 }
 
-Result<Offset> legacy_first_offset(const BatchView& batch, Decompressor* decompressor) {
-  if (batch.is_v2() || !batch.is_compressed()) return batch.base_offset();
-  RecordReader reader(batch, decompressor);
-  DOHLE_TRY(reader.next());
-  return reader.record().offset;
-}
-
 Result<std::vector<MessageChecksum>> legacy_checksums(const BatchView& batch) {
   std::vector<MessageChecksum> out;
   if (!batch.is_compressed()) {
@@ -139,34 +131,6 @@ Result<std::vector<MessageChecksum>> legacy_checksums(const BatchView& batch) {
     const Bytes covered = set.message().subspan(kMessageMagic);
     out.push_back({stored, stored == ::crc32_z(0, covered.data(), covered.size())});
   }
-}
-
-Result<Slice> convert_to_v2(const BatchView& batch, const Compression& compression, Decompressor* decompressor) {
-  DOHLE_ASSIGN(const Offset first, legacy_first_offset(batch, decompressor));
-  BuilderOptions options;
-  options.compression = compression;
-  options.base_offset = first;
-  if (batch.timestamp_type() == TimestampType::kLogAppendTime) {
-    options.timestamp_type = TimestampType::kLogAppendTime;
-    options.log_append_time_ms = batch.max_timestamp();
-  }
-  BatchBuilder builder(options);
-  std::optional<Offset> previous;
-  DOHLE_TRY(for_each(
-      batch,
-      [&](const RecordView& record) -> Result<> {
-        if (previous ? record.offset <= *previous : record.offset < first) {
-          return fail(Errc::kInvalidRecord, "offsets inside a message set do not increase");
-        }
-        if (record.offset - first > std::numeric_limits<std::int32_t>::max()) {
-          return fail(Errc::kInvalidRecord, "offsets inside a message set are too far apart");
-        }
-        previous = record.offset;
-        builder.append_at(record.offset, record.timestamp_ms, record.key, record.value, record.headers);
-        return {};
-      },
-      decompressor));
-  return builder.build();
 }
 
 }  // namespace dohle::records

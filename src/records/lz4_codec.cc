@@ -8,11 +8,12 @@
 #include <fmt/core.h>
 #include <lz4.h>
 #include <lz4hc.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include <base/check.h>
 
 #include "codec_engine.h"
-#include "xxh32.h"
 
 namespace dohle::records {
 
@@ -42,6 +43,8 @@ std::uint32_t load_le32(const std::uint8_t* at) {
 void append_le32(std::vector<std::uint8_t>& out, std::uint32_t value) {
   for (int shift = 0; shift < 32; shift += 8) out.push_back(static_cast<std::uint8_t>(value >> shift));
 }
+
+std::uint32_t xxh32(Bytes data) { return XXH32(data.data(), data.size(), 0); }
 
 std::uint8_t header_checksum(Bytes descriptor) { return static_cast<std::uint8_t>(xxh32(descriptor) >> 8); }
 

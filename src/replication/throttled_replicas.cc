@@ -5,6 +5,7 @@
 #include <string>
 
 #include <base/ascii.h>
+#include <base/trim.h>
 
 namespace dohle::replication {
 namespace {
@@ -15,12 +16,6 @@ using metadata::ConfigResourceType;
 std::string_view value_of(const ConfigMap& configs, std::string_view name) {
   const auto at = configs.find(name);
   return at == configs.end() ? std::string_view() : std::string_view(at->second);
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t";
-  const auto first = text.find_first_not_of(kBlank);
-  return first == text.npos ? std::string_view() : text.substr(first, text.find_last_not_of(kBlank) - first + 1);
 }
 
 }  // namespace
@@ -36,7 +31,7 @@ void ThrottledReplicas::set(ByTopic& topics, const TopicId& topic, std::string_v
   Partitions out;
   while (!value.empty()) {
     const auto comma = std::min(value.find(','), value.size());
-    const std::string_view one = trimmed(value.substr(0, comma));
+    const std::string_view one = trimmed(value.substr(0, comma), " \t");
     value.remove_prefix(std::min(comma + 1, value.size()));
     out.all = out.all || one == "*";
     const auto colon = std::min(one.find(':'), one.size());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/hex.h>
 #include <fmt/format.h>
 
 namespace dohle::serde {
@@ -29,7 +30,7 @@ std::string id_prefix(std::int32_t id) {
 
 std::string SchemaTag::text() const {
   if (!is_guid()) return std::to_string(number());
-  std::string out = fmt::format("{:02x}", fmt::join(as_bytes(id).subspan(1), ""));
+  std::string out = hex_encode(id.substr(1));
   for (const std::size_t at : {20U, 16U, 12U, 8U}) out.insert(at, "-");
   return out;
 }

@@ -52,10 +52,6 @@ Checked<PartitionFilter> PartitionFilter::of(std::string_view topic, std::string
   return out;
 }
 
-bool PartitionFilter::allows_topic(std::string_view topic) const {
-  return std::ranges::any_of(rules_, [&](const Rule& rule) { return rule.topic.matches(topic); });
-}
-
 bool PartitionFilter::allows(std::string_view topic, std::int32_t partition) const {
   return std::ranges::any_of(rules_,
                              [&](const Rule& rule) { return rule.topic.matches(topic) && rule.allows(partition); });

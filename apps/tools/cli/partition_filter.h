@@ -17,7 +17,6 @@ class PartitionFilter {
   // A pattern for the topic, and indexes; none: all.
   [[nodiscard]] static Checked<PartitionFilter> of(std::string_view topic, std::string_view partitions);
 
-  [[nodiscard]] bool allows_topic(std::string_view topic) const;
   [[nodiscard]] bool allows(std::string_view topic, std::int32_t partition) const;
 
  private:

@@ -20,6 +20,7 @@
 #include <protocol/messages/describe_client_quotas_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
 #include <protocol/messages/describe_user_scram_credentials_response.h>
+#include <security/acl.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
@@ -32,39 +33,31 @@ namespace {
 using client::Answer;
 using Names = std::span<const std::string_view>;
 
-// By their numbers on the wire. Those without a name are only for filters, and would match more than one ACL.
+// By their numbers on the wire.
 constexpr std::int8_t kAny = 1;
-constexpr std::array<std::string_view, 8> kResourceTypes{
-    "", "", "TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"};
-constexpr std::array<std::string_view, 5> kPatternTypes{"", "", "", "LITERAL", "PREFIXED"};
-constexpr std::array<std::string_view, 16> kOperations{"",
-                                                       "",
-                                                       "ALL",
-                                                       "READ",
-                                                       "WRITE",
-                                                       "CREATE",
-                                                       "DELETE",
-                                                       "ALTER",
-                                                       "DESCRIBE",
-                                                       "CLUSTER_ACTION",
-                                                       "DESCRIBE_CONFIGS",
-                                                       "ALTER_CONFIGS",
-                                                       "IDEMPOTENT_WRITE",
-                                                       "CREATE_TOKENS",
-                                                       "DESCRIBE_TOKENS",
-                                                       "TWO_PHASE_COMMIT"};
-constexpr std::array<std::string_view, 4> kPermissions{"", "", "DENY", "ALLOW"};
 constexpr std::array<std::string_view, 3> kMechanisms{"", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 
 std::string_view name_in(Names names, std::int8_t number) {
   return number > 0 && number < std::ssize(names) ? names.begin()[number] : "UNKNOWN";
 }
 
+auto invalid_name(std::string_view name) {
+  return bad_request(fmt::format("'{}' is not a valid type, operation, permission or mechanism.", name));
+}
+
 Answer<std::int8_t> number_in(Names names, std::string_view name) {
   const auto found = std::ranges::find(names, name);
-  if (name.empty() || found == names.end())
-    return bad_request(fmt::format("'{}' is not a valid type, operation, permission or mechanism.", name));
+  if (name.empty() || found == names.end()) return invalid_name(name);
   return static_cast<std::int8_t>(found - names.begin());
+}
+
+// Rejects the names that are only for filters, and would match more than one ACL.
+template <typename Enum>
+Answer<std::int8_t> acl_number(std::string_view name) {
+  for (std::int8_t number = kAny + 1; acl_name(Enum{number}) != "UNKNOWN"; ++number) {
+    if (acl_name(Enum{number}) == name && name != "MATCH") return number;
+  }
+  return invalid_name(name);
 }
 
 Reply list_acls(Call& call) {
@@ -77,13 +70,13 @@ Reply list_acls(Call& call) {
   Rows rows;
   for (const auto& resource : reply->resources) {
     for (const auto& acl : resource.acls) {
-      rows.add(object({{"resourceType", name_in(kResourceTypes, resource.resource_type)},
+      rows.add(object({{"resourceType", acl_name(security::AclResource{resource.resource_type})},
                        {"resourceName", resource.resource_name.get()},
-                       {"patternType", name_in(kPatternTypes, resource.pattern_type)},
+                       {"patternType", acl_name(security::AclPattern{resource.pattern_type})},
                        {"principal", acl.principal.get()},
                        {"host", acl.host.get()},
-                       {"operation", name_in(kOperations, acl.operation)},
-                       {"permission", name_in(kPermissions, acl.permission_type)}}));
+                       {"operation", acl_name(security::AclOperation{acl.operation})},
+                       {"permission", acl_name(security::AclPermission{acl.permission_type})}}));
     }
   }
   co_return Body(rows.finish("acls", object({{"enabled", is_enabled}})));
@@ -96,13 +89,13 @@ Answer<protocol::CreateAclsRequest> read_acls(Call& call) {
   protocol::CreateAclsRequest request;
   for (const Json& row : rows) {
     auto& acl = request.creations.emplace_back();
-    DOHLE_ASSIGN(acl.resource_type, number_in(kResourceTypes, row.text_of("resourceType")));
+    DOHLE_ASSIGN(acl.resource_type, acl_number<security::AclResource>(row.text_of("resourceType")));
     DOHLE_ASSIGN(acl.resource_name, read_name(row, "resourceName"));
-    DOHLE_ASSIGN(acl.resource_pattern_type, number_in(kPatternTypes, row.text_of("patternType")));
+    DOHLE_ASSIGN(acl.resource_pattern_type, acl_number<security::AclPattern>(row.text_of("patternType")));
     DOHLE_ASSIGN(acl.principal, read_name(row, "principal"));
     DOHLE_ASSIGN(acl.host, read_name(row, "host"));
-    DOHLE_ASSIGN(acl.operation, number_in(kOperations, row.text_of("operation")));
-    DOHLE_ASSIGN(acl.permission_type, number_in(kPermissions, row.text_of("permission")));
+    DOHLE_ASSIGN(acl.operation, acl_number<security::AclOperation>(row.text_of("operation")));
+    DOHLE_ASSIGN(acl.permission_type, acl_number<security::AclPermission>(row.text_of("permission")));
   }
   return request;
 }

@@ -8,6 +8,7 @@
 
 #include "core/operation_error.h"
 #include "group/record_bytes.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -30,16 +31,6 @@ ByteVector offset_key(std::string_view group_id, std::string_view topic, std::in
   return encode_key(key);
 }
 
-std::optional<Text> view_of(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return Text::view(*text);
-}
-
-std::optional<std::string> own(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return text->str();
-}
-
 ByteVector own(const Blob& blob) {
   const Bytes bytes = blob.get();
   return {bytes.begin(), bytes.end()};
@@ -51,8 +42,8 @@ CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& as
   protocol::GroupMetadataValue value;
   if (group.protocol_type()) value.protocol_type = Text::view(*group.protocol_type());
   value.generation = group.generation();
-  value.protocol = view_of(group.protocol_name());
-  value.leader = view_of(group.leader());
+  value.protocol = optional_text(group.protocol_name());
+  value.leader = optional_text(group.leader());
   value.current_state_timestamp = group.state_since_ms().value_or(-1);
   for (const auto& [id, member] : group.members()) {
     DOHLE_CHECK(group.protocol_name());
@@ -60,7 +51,7 @@ CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& as
     DOHLE_CHECK(subscription != nullptr);
     auto& out = value.members.emplace_back();
     out.member_id = Text::view(id);
-    out.group_instance_id = view_of(member.instance_id);
+    out.group_instance_id = optional_text(member.instance_id);
     out.client_id = Text::view(member.client_id);
     out.client_host = Text::view(member.client_host);
     out.rebalance_timeout = member.rebalance_timeout_ms;
@@ -103,7 +94,7 @@ Result<std::unique_ptr<ClassicGroup>> decode_group(std::string_view group_id, By
   const std::string type = value.protocol_type.str();
   auto group = std::make_unique<ClassicGroup>(
       std::string(group_id), !value.members.empty(), value.generation,
-      type.empty() ? std::nullopt : std::optional(type), own(value.protocol), own(value.leader),
+      type.empty() ? std::nullopt : std::optional(type), optional_string(value.protocol), optional_string(value.leader),
       value.current_state_timestamp == -1 ? std::nullopt : std::optional(value.current_state_timestamp));
   for (const auto& in : value.members) {
     if (!value.protocol) {
@@ -111,7 +102,7 @@ Result<std::unique_ptr<ClassicGroup>> decode_group(std::string_view group_id, By
     }
     ClassicMember member{
         .id = in.member_id.str(),
-        .instance_id = own(in.group_instance_id),
+        .instance_id = optional_string(in.group_instance_id),
         .client_id = in.client_id.str(),
         .client_host = in.client_host.str(),
         .rebalance_timeout_ms = in.rebalance_timeout == -1 ? in.session_timeout : in.rebalance_timeout,

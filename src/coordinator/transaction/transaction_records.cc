@@ -5,7 +5,8 @@
 #include <base/reader.h>
 #include <protocol/messages/transaction_log_key.h>
 #include <protocol/messages/transaction_log_value.h>
-#include <protocol/writer.h>
+
+#include "group/record_bytes.h"
 
 namespace dohle::coordinator {
 
@@ -14,18 +15,10 @@ using protocol::TransactionLogValue;
 
 namespace {
 
-std::vector<std::uint8_t> to_vector(const protocol::Writer& writer) {
-  const Bytes bytes = writer.bytes();
-  return {bytes.begin(), bytes.end()};
-}
-
-std::vector<std::uint8_t> encode_key(std::string_view transactional_id) {
+std::vector<std::uint8_t> key_of_transaction(std::string_view transactional_id) {
   TransactionLogKey key;
   key.transactional_id = Text::view(transactional_id);
-  protocol::Writer writer;
-  writer.write<std::int16_t>(TransactionLogKey::kType);
-  key.encode(writer, 0);
-  return to_vector(writer);
+  return encode_key(key);
 }
 
 }  // namespace
@@ -54,14 +47,11 @@ CoordinatorRecord transaction_record(std::string_view transactional_id, const Tr
     }
   }
   const auto version = static_cast<std::int16_t>(cluster_version >= 1 ? 1 : 0);
-  protocol::Writer writer;
-  writer.write<std::int16_t>(version);
-  value.encode(writer, version);
-  return {.key = encode_key(transactional_id), .value = to_vector(writer)};
+  return {.key = key_of_transaction(transactional_id), .value = encode_value(value, version)};
 }
 
 CoordinatorRecord transaction_tombstone(std::string_view transactional_id) {
-  return {.key = encode_key(transactional_id), .value = std::nullopt};
+  return {.key = key_of_transaction(transactional_id), .value = std::nullopt};
 }
 
 Result<Transaction> decode_transaction(Bytes bytes) {

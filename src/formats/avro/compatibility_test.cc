@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "testing/canonical_form.h"
+
 namespace dohle::registry::avro {
 namespace {
 
@@ -47,7 +49,7 @@ TEST(AvroCompatibility, AgreesWithAvrosOwnLibrary) {
   ASSERT_GE(all.size(), 200U);
   for (const Golden& one : all) {
     EXPECT_EQ(compare(one.reader, one.writer).empty() ? "yes" : "no", one.answer) << one.reader << "\n" << one.writer;
-    EXPECT_EQ((*parse(one.reader))->to_canonical_form(), one.canonical);
+    EXPECT_EQ(canonical_form(**parse(one.reader)), one.canonical);
   }
 }
 

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <vector>
 
+#include <base/percent.h>
+
 namespace dohle::registry::json_schema {
 namespace {
 
@@ -31,26 +33,11 @@ std::string tidied(std::string_view path) {
   return out;
 }
 
-std::string decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned value = 0;
-    if (text[at] == '%' && at + 2 < text.size() &&
-        std::from_chars(text.data() + at + 1, text.data() + at + 3, value, 16).ptr == text.data() + at + 3) {
-      out += static_cast<char>(value);
-      at += 2;
-    } else {
-      out += text[at];
-    }
-  }
-  return out;
-}
-
 const Json* follow(const Json* json, std::string_view pointer) {
   while (json != nullptr && !pointer.empty()) {
     pointer.remove_prefix(1);  // a slash
     const auto end = std::min(pointer.find('/'), pointer.size());
-    std::string name = decoded(pointer.substr(0, end));
+    std::string name = decode_percent(pointer.substr(0, end), PercentForm::kLenient).value_or("");
     pointer.remove_prefix(end);
     for (std::size_t at = name.find('~'); at != std::string::npos && at + 1 < name.size();
          at = name.find('~', at + 1)) {

@@ -21,6 +21,7 @@
 #include <runtime/memory/memory_shards.h>
 #include <storage/log_manager.h>
 #include <testing/fake_config_validator.h>
+#include <testing/in_process_channel.h>
 
 namespace dohle::metadata {
 
@@ -177,7 +178,7 @@ class MetadataWorld {
                                               [this](Error error) { faults.push_back(std::move(error)); });
     controller =
         std::make_unique<Controller>(config, Controller::Surroundings{shards.at(0), *raft, *loader, validator});
-    channel = make_in_process_channel(shards.at(0), *controller);
+    channel = std::make_unique<InProcessChannel>(shards.at(0), *controller);
     raft->register_listener(*loader);
     raft->start();
     co_return Result<>{};

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include <base/percent.h>
 #include <fmt/format.h>
 
 #include "aws/xml.h"
@@ -78,22 +79,6 @@ Cause cause_of(int status, std::string_view code) {
   return {Errc::kInvalidRequest, "the server rejects the request"};
 }
 
-// As in an HTML form: '+' is a space.
-std::optional<std::string> url_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out += text[at] == '+' ? ' ' : text[at];
-      continue;
-    }
-    const auto byte = at + 2 < text.size() ? parse_unsigned(text.substr(at + 1, 2), 16) : std::nullopt;
-    if (!byte) return std::nullopt;
-    out += static_cast<char>(*byte);
-    at += 2;
-  }
-  return out;
-}
-
 }  // namespace
 
 std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body, std::string_view name) {
@@ -137,7 +122,7 @@ Result<ListPage> parse_listing(std::string_view xml, std::string_view name) {
   const bool is_encoded = xml_text(result.child("EncodingType")) == "url";
   for (const pugi::xml_node entry : result.children("Contents")) {
     std::optional<std::string> key = xml_text(entry.child("Key"));
-    if (is_encoded) key = url_decoded(*key);
+    if (is_encoded) key = decode_percent(*key, PercentForm::kQuery);
     const auto size = parse_unsigned(xml_text(entry.child("Size")));
     const auto modified_ms = parse_time_ms(xml_text(entry.child("LastModified")));
     if (!key || key->empty() || !size || !modified_ms) return invalid;

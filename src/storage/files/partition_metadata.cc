@@ -1,21 +1,11 @@
 #include "files/partition_metadata.h"
 
+#include <base/trim.h>
 #include <fmt/format.h>
 
 #include "files/log_files.h"
 
 namespace dohle::storage {
-
-namespace {
-
-std::string_view trimmed(std::string_view text) {
-  const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\r'; };
-  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
-  return text;
-}
-
-}  // namespace
 
 Result<TopicId> parse_partition_metadata(std::string_view text) {
   std::optional<TopicId> id;

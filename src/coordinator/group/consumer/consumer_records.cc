@@ -15,6 +15,7 @@
 #include <protocol/messages/consumer_group_target_assignment_metadata_value.h>
 
 #include "group/record_bytes.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -28,11 +29,6 @@ ByteVector key_of_pattern(std::string_view group, std::string_view pattern) {
   key.group_id = Text::view(group);
   key.regular_expression = Text::view(pattern);
   return encode_key(key);
-}
-
-std::optional<Text> view_of(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return Text::view(*text);
 }
 
 std::vector<CurrentAssignment::TopicPartitions> rows_of(const PartitionEpochs& partitions) {
@@ -53,14 +49,14 @@ std::vector<CurrentAssignment::TopicPartitions> rows_of(const PartitionEpochs& p
 
 CoordinatorRecord member_record(std::string_view group, const ConsumerMember& member) {
   protocol::ConsumerGroupMemberMetadataValue value;
-  value.instance_id = view_of(member.instance_id);
-  value.rack_id = view_of(member.rack_id);
+  value.instance_id = optional_text(member.instance_id);
+  value.rack_id = optional_text(member.rack_id);
   value.client_id = Text::view(member.client_id);
   value.client_host = Text::view(member.client_host);
   for (const auto& topic : member.topics) value.subscribed_topic_names.push_back(Text::view(topic));
   value.subscribed_topic_regex = Text::view(member.pattern);
   value.rebalance_timeout_ms = member.rebalance_timeout_ms;
-  value.server_assignor = view_of(member.assignor);
+  value.server_assignor = optional_text(member.assignor);
   value.classic_member_metadata.reset();
   if (member.classic) {
     auto& classic = value.classic_member_metadata.emplace();

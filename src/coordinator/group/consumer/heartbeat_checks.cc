@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "group/consumer/consumer_groups.h"
 #include "group/request_text.h"
@@ -8,16 +9,6 @@
 namespace dohle::coordinator {
 
 using protocol::ErrorCode;
-
-namespace {
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string out;
-  for (const auto& name : names) out.append(out.empty() ? "" : ", ").append(name);
-  return out;
-}
-
-}  // namespace
 
 GroupResult<> check_heartbeat(const protocol::ConsumerGroupHeartbeatRequest& request, std::int16_t api_version,
                               const std::vector<std::string>& assignors) {
@@ -46,7 +37,7 @@ GroupResult<> check_heartbeat(const protocol::ConsumerGroupHeartbeatRequest& req
   if (request.server_assignor && std::ranges::find(assignors, request.server_assignor->get()) == assignors.end()) {
     return refuse(ErrorCode::kUnsupportedAssignor,
                   fmt::format("ServerAssignor {} is not supported. Supported assignors: {}.",
-                              request.server_assignor->get(), joined(assignors)));
+                              request.server_assignor->get(), fmt::join(assignors, ", ")));
   }
   return {};
 }

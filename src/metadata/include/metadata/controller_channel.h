@@ -160,7 +160,4 @@ class ControllerChannel {
 
 class Controller;
 
-// To the controller of this very process, which lives on `shard` and must outlive the channel's calls.
-[[nodiscard]] std::unique_ptr<ControllerChannel> make_in_process_channel(runtime::Shard& shard, Controller& controller);
-
 }  // namespace dohle::metadata

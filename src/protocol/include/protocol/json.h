@@ -17,8 +17,6 @@ namespace dohle::protocol {
 
 // Of bytes that `encode` made: a tagged field that holds its default would be shown.
 [[nodiscard]] Result<Json> json_of_bytes(const MessageSchema& schema, Bytes bytes, std::int16_t version);
-// Fields that the version has must be there, tagged ones excepted.
-[[nodiscard]] Result<Slice> bytes_of_json(const MessageSchema& schema, const Json& json, std::int16_t version);
 
 // What a writer holds, in one piece.
 [[nodiscard]] Slice joined(Writer writer);

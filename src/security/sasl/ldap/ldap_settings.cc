@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/percent.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 #include <http/url.h>
@@ -58,19 +58,6 @@ std::string escaped_ldap_value(std::string_view value, bool is_account_name = fa
   return out;
 }
 
-std::string decoded_url_path(std::string_view path) {
-  std::string out;
-  for (std::size_t i = 0; i < path.size(); ++i) {
-    auto byte = static_cast<std::uint8_t>(path[i]);
-    if (byte == '%' && i + 2 < path.size()) {
-      const char* const end = &path[i + 2] + 1;
-      if (std::from_chars(&path[i + 1], end, byte, 16).ptr == end) i += 2;
-    }
-    out += static_cast<char>(byte);
-  }
-  return out;
-}
-
 Result<LdapServer> parse_ldap_url(std::string_view text, bool uses_ssl, bool uses_start_tls) {
   const std::string scheme = ascii_lower(consume_until(text, ':').value_or(""));
   const bool has_scheme = (scheme == "ldap" || scheme == "ldaps") && consume_prefix(text, "//");
@@ -80,8 +67,9 @@ Result<LdapServer> parse_ldap_url(std::string_view text, bool uses_ssl, bool use
     return invalid_ldap(
         fmt::format("{} must have URLs such as ldaps://host:636, separated by spaces", kLdapUrlSetting));
   }
-  LdapServer server{url->endpoint(), uses_start_tls ? LdapTransport::kStartTls : LdapTransport::kPlaintext,
-                    decoded_url_path(text.substr(std::min(authority.size() + 1, text.size())))};
+  LdapServer server{
+      url->endpoint(), uses_start_tls ? LdapTransport::kStartTls : LdapTransport::kPlaintext,
+      decode_percent(text.substr(std::min(authority.size() + 1, text.size())), PercentForm::kLenient).value_or("")};
   if (uses_ssl || scheme == "ldaps") server.transport = LdapTransport::kLdaps;
   const bool has_port = authority.contains(':') && !authority.ends_with(']') && !authority.ends_with(':');
   if (!has_port) server.endpoint.port = server.transport == LdapTransport::kLdaps ? 636 : 389;

@@ -86,8 +86,6 @@ class Document {
   [[nodiscard]] std::string to_normalized_text() const { return write(true, false); }
   // With the types of references written out where they are used first.
   [[nodiscard]] std::string to_resolved_text() const { return write(false, true); }
-  // The specification's Parsing Canonical Form: what matters to a reader of data, and nothing else.
-  [[nodiscard]] std::string to_canonical_form() const;
 
  private:
   friend class Parser;

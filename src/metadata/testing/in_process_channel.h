@@ -1,11 +1,13 @@
-#include <metadata/controller_channel.h>
+// A channel to the controller of this process, without a quorum.
+#pragma once
 
 #include <controller/core/controller_messages.h>
 #include <metadata/controller.h>
+#include <metadata/controller_channel.h>
 
 namespace dohle::metadata {
-namespace {
 
+// `controller` lives on `shard` and must outlive the channel's calls.
 class InProcessChannel final : public ControllerChannel {
  public:
   InProcessChannel(runtime::Shard& shard, Controller& controller) : shard_(shard), controller_(controller) {}
@@ -25,11 +27,5 @@ class InProcessChannel final : public ControllerChannel {
   runtime::Shard& shard_;
   Controller& controller_;
 };
-
-}  // namespace
-
-std::unique_ptr<ControllerChannel> make_in_process_channel(runtime::Shard& shard, Controller& controller) {
-  return std::make_unique<InProcessChannel>(shard, controller);
-}
 
 }  // namespace dohle::metadata
