@@ -6,6 +6,7 @@
 #pragma once
 
 #include <concepts>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,14 +21,23 @@
 namespace dohle::DOHLE_V1::streams {
 namespace detail {
 
-// Lets one thread at a time use `codec`.
-[[nodiscard]] CodecPtr synchronized_codec(CodecPtr codec);
+using ObjectEncoder = std::function<std::string(std::string_view topic, const void* object)>;
+using RecordDecoder = std::function<void(const ConsumerRecord& record, bool is_key, Box& out)>;
+// Lets one thread at a time use the functions.
+[[nodiscard]] CodecPtr registry_codec(ObjectEncoder encode, RecordDecoder decode);
+
+template <typename T>
+[[nodiscard]] T value_or_fail(Result<T> result) {
+  if (!result) fail_serde(result.error());
+  return std::move(*result);
+}
 
 }  // namespace detail
 
 // Returns a serde that writes records with `schema`, and reads those of any schema; Avro records of another version are
 // resolved to `schema`. `settings` and errors are those of SchemaRegistry::open(). Set `is_key` for a key serde, so
 // that it uses the key's subject. For a store, the subject is derived from its changelog.
+// An input record may have its schema id in the header __key_schema_id or __value_schema_id, which is then removed.
 //
 // `payload` converts T to what SchemaRegistry takes: JSON for Avro and JSON Schema, a serialized message for Protobuf.
 // The default serves std::string and structs with json_fields(). The JSON is in JsonForm::kPlain if T has
@@ -47,18 +57,15 @@ template <typename T>
   const auto registry = std::make_shared<SchemaRegistry>(std::move(*opened));
   const auto own = std::make_shared<const Schema>(std::move(schema));
   const JsonForm form = detail::HasJsonFields<T> ? JsonForm::kPlain : JsonForm::kExact;
-  const Serde<T> serde(
-      [=](std::string_view topic, const T& object) -> Result<std::string> {
-        const Result<std::string> text = payload.serialize(topic, object);
-        if (!text) return text.error();
-        return registry->serialize(topic, *own, *text, is_key, form);
+  return Serde<T>(detail::registry_codec(
+      [=](std::string_view topic, const void* object) {
+        const std::string text = detail::value_or_fail(payload.serialize(topic, *static_cast<const T*>(object)));
+        return detail::value_or_fail(registry->serialize(topic, *own, text, is_key, form));
       },
-      [=](std::string_view topic, Bytes bytes) -> Result<T> {
-        const Result<std::string> text = registry->deserialize(bytes, *own, form);
-        if (!text) return text.error();
-        return payload.deserialize(topic, *text);
-      });
-  return Serde<T>(detail::synchronized_codec(serde.type().codec));
+      [=](const ConsumerRecord& record, bool reads_key, detail::Box& out) {
+        const std::string text = detail::value_or_fail(registry->deserialize_record(record, reads_key, *own, form));
+        out.emplace<T>(detail::value_or_fail(payload.deserialize(record.topic, text)));
+      }));
 }
 
 // Protobuf's binary encoding, for a class that protoc has generated: use it without a registry, or as the `payload` of

@@ -11,6 +11,7 @@
 
 #include "state/suppression_buffer.h"
 #include "task/commit_metadata.h"
+#include "task/registry_codec.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -108,7 +109,14 @@ Result<> Task::restore(StateStore& store, std::span<const ConsumerRecord> record
   return run([&] {
     for (const ConsumerRecord& record : records) {
       try {
-        if (!record.key.is_null()) store.restore(record);
+        std::string key;
+        std::string value;
+        ConsumerRecord stored = record;
+        if (!store.definition().source_topic.empty()) {
+          stored.key = self_contained(store.key_codec(), record, true, key);
+          stored.value = self_contained(store.value_codec(), record, false, value);
+        }
+        if (!record.key.is_null()) store.restore(stored);
       } catch (const std::exception& failure) {
         throw TaskFailure{{ErrorCode::kInvalidRecord,
                            fmt::format("The record at topic {}, partition {}, offset {} does not fit store {}; the "
@@ -236,11 +244,15 @@ void Task::read_head(Input& input) {
   const ConsumerRecord& record = input.batches.front().records.front();
   const SourceDefinition& source = plan_->graph.nodes()[input.source].source;
   input.timestamp_ms = kNoTimeMs;
+  const auto read = [&](const Codec& codec, bool is_key, Box& out) {
+    if (!record.headers.empty() && read_with_schema_header(codec, record, is_key, out)) return;
+    deserialize(codec, *input.topic, is_key ? record.key : record.value, out);
+  };
   const char* part = "key";
   try {
-    deserialize(*source.key.codec, *input.topic, record.key, input.key);
+    read(*source.key.codec, true, input.key);
     part = "value";
-    deserialize(*source.value.codec, *input.topic, record.value, input.value);
+    read(*source.value.codec, false, input.value);
     part = "timestamp";
     if (source.timestamp_extractor) {
       input.timestamp_ms = source.timestamp_extractor(
@@ -300,14 +312,17 @@ void Task::process_head(Input& input) {
     } else if (input.timestamp_ms < 0) {
       context_.drop(DropReason::kNegativeTimestamp, plan_->graph.nodes()[input.source].name);
     } else {
+      const SourceDefinition& source = plan_->graph.nodes()[input.source].source;
       // The task's clock is old when a record arrives after a pause.
-      if (input.default_timestamp == DefaultTimestamp::kWallClock &&
-          !plan_->graph.nodes()[input.source].source.timestamp_extractor) {
+      if (input.default_timestamp == DefaultTimestamp::kWallClock && !source.timestamp_extractor) {
         input.timestamp_ms = context_.now_ms;
       }
       input.partition_time_ms = std::max(input.partition_time_ms, input.timestamp_ms);
       context_.stream_time_ms = std::max(context_.stream_time_ms, input.timestamp_ms);
-      input.node->forward({input.key.get(), input.value.get(), input.timestamp_ms, record.headers});
+      std::vector<Header> buffer;
+      auto headers = record.headers;
+      if (!headers.empty()) headers = forwarded_headers(*source.key.codec, *source.value.codec, record, buffer);
+      input.node->forward({input.key.get(), input.value.get(), input.timestamp_ms, headers});
     }
   }
   input.next_offset = std::max(input.next_offset, add_ms(record.offset, 1));

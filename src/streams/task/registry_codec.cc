@@ -1,0 +1,75 @@
+#include "task/registry_codec.h"
+
+#include <algorithm>
+#include <exception>
+#include <string_view>
+#include <utility>
+
+#include <dohle/streams/registry_serde.h>
+#include <runtime/live/monitor.h>
+
+namespace dohle::v1::streams::detail {
+namespace {
+
+class RegistryCodec final : public Codec {
+ public:
+  RegistryCodec(ObjectEncoder encode, RecordDecoder decode) : encode_(std::move(encode)), decode_(std::move(decode)) {}
+  void append(std::string_view topic, const void* object, std::string& out) const override {
+    const auto hold = monitor_.enter();
+    out += encode_(topic, object);
+  }
+  void read(std::string_view topic, std::string_view bytes, Box& out) const override {
+    read_record({.topic = topic, .value = Bytes(bytes)}, false, out);
+  }
+  void read_record(const ConsumerRecord& record, bool is_key, Box& out) const {
+    const auto hold = monitor_.enter();
+    decode_(record, is_key, out);
+  }
+
+ private:
+  ObjectEncoder encode_;
+  RecordDecoder decode_;
+  mutable runtime::Monitor monitor_;
+};
+
+bool is_schema_header(const Codec& codec, const Header& header, bool is_key) {
+  return header.key == (is_key ? "__key_schema_id" : "__value_schema_id") && typeid(codec) == typeid(RegistryCodec);
+}
+
+}  // namespace
+
+CodecPtr registry_codec(ObjectEncoder encode, RecordDecoder decode) {
+  return share(new RegistryCodec(std::move(encode), std::move(decode)));
+}
+
+bool read_with_schema_header(const Codec& codec, const ConsumerRecord& record, bool is_key, Box& out) {
+  const auto is_needed = [&](const Header& header) { return is_schema_header(codec, header, is_key); };
+  if ((is_key ? record.key : record.value).is_null() || std::ranges::none_of(record.headers, is_needed)) return false;
+  static_cast<const RegistryCodec&>(codec).read_record(record, is_key, out);
+  return true;
+}
+
+Bytes self_contained(const Codec& codec, const ConsumerRecord& record, bool is_key, std::string& buffer) {
+  const Bytes original = is_key ? record.key : record.value;
+  try {
+    Box object;
+    if (!read_with_schema_header(codec, record, is_key, object)) return original;
+    codec.append(record.topic, object.get(), buffer);
+    return buffer;
+  } catch (const std::exception&) {
+    return original;  // like any other invalid record, it fails when it is read
+  }
+}
+
+std::span<const Header> forwarded_headers(const Codec& key, const Codec& value, const ConsumerRecord& record,
+                                          std::vector<Header>& buffer) {
+  const auto is_used = [&](const Header& header) {
+    return is_schema_header(key, header, true) || is_schema_header(value, header, false);
+  };
+  if (std::ranges::none_of(record.headers, is_used)) return record.headers;
+  buffer.assign(record.headers.begin(), record.headers.end());
+  std::erase_if(buffer, is_used);
+  return buffer;
+}
+
+}  // namespace dohle::v1::streams::detail
