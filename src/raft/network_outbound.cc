@@ -59,6 +59,7 @@ class Connections final : public NetworkOutbound {
     const auto at = peers_.find(to);
     return at != peers_.end() && at->second->is_gone();
   }
+  const transport::ClientTraffic* traffic() const override { return traffic_.get(); }
 
   runtime::Task<void> close() override {
     closed_ = true;
@@ -92,6 +93,7 @@ class Connections final : public NetworkOutbound {
 
   runtime::Shard& shard_;
   transport::ClientOptions options_;
+  std::shared_ptr<const transport::ClientTraffic> traffic_ = transport::watch_traffic(options_.client_id);
   runtime::Duration request_timeout_;
   std::map<runtime::Endpoint, std::shared_ptr<transport::Peer>> peers_;
   runtime::Gate gate_;

@@ -122,12 +122,15 @@ runtime::Task<Result<>> RaftNodeImpl::recover() {
   }
   load_joined();
   DOHLE_CO_ASSIGN(auto saved, state_file_.read());
+  if (saved && saved->voted) statistics_.vote = saved->voted->id;
   co_await load_catch_up(saved.has_value());
   core_.initialize(std::move(saved), now());
   co_return Result<>();
 }
 
 void RaftNodeImpl::start() {
+  if (around_.outbound != nullptr) statistics_.traffic = around_.outbound->traffic();
+  measure_latencies();
   log::info("raft", "node {} takes part as {} in epoch {}: {} voters, kraft.version {}, log from {} to {}",
             core_.self().to_string(), core_.is_voter() ? "voter" : "observer", core_.epoch().value(), voters().size(),
             kraft_version(), log_start().value(), log_end().value());
@@ -195,6 +198,7 @@ runtime::Task<bool> RaftNodeImpl::save_and_lead() {
       continue;
     }
     if (auto state = core_.take_unsaved()) {
+      statistics_.vote = core_.is_leader() ? config_.node_id : state->voted ? state->voted->id : -1;
       log::info("raft", "epoch {}: {}, leader {}", state->epoch.value(), core_.role_name(), state->leader.value_or(-1));
       if (auto saved = co_await save_state(std::move(*state)); !saved) {
         fail_stop(saved.error());
@@ -301,7 +305,11 @@ void RaftNodeImpl::flush_appends() {
   for (std::size_t i = 0; i < groups.size(); ++i) {
     const Slice batch = data_batch(groups[i].base, led_, wall_ms(), groups[i].records);
     const auto appended = log_->append_as_leader(batch, led_);
-    if (appended) continue;
+    if (appended) {
+      statistics_.appended_records.record(static_cast<double>(groups[i].records.size()), now());
+      append_times_.emplace(groups[i].base, around_.shard.clock().now());
+      continue;
+    }
     if (appended.error().code != Errc::kNoSpace) return fail_stop(appended.error());
     queue_.put_back(std::move(groups), i);
     if (can_leave_to_others(appended.error())) {
@@ -372,6 +380,7 @@ void RaftNodeImpl::publish() {
     }
     wake_fetches();
   }
+  measure_latencies();
   start_delivery();
   if (core_.is_done_leading()) {
     log::info("raft", "this node is no longer a voter and resigns epoch {}", core_.epoch().value());
@@ -379,7 +388,20 @@ void RaftNodeImpl::publish() {
   }
 }
 
+void RaftNodeImpl::measure_latencies() {
+  for (auto at = append_times_.begin(); at != append_times_.end() && at->first < published_; at = append_times_.erase(at)) {
+    const std::chrono::duration<double, std::milli> latency = around_.shard.clock().now() - at->second;
+    statistics_.commit_latency_ms.record(latency.count(), now());
+  }
+  if (!leader_and_epoch().leader) {
+    leaderless_since_ = leaderless_since_.value_or(now());
+  } else if (const auto since = std::exchange(leaderless_since_, std::nullopt)) {
+    statistics_.election_latency_ms.record(static_cast<double>(now() - *since), now());
+  }
+}
+
 void RaftNodeImpl::end_epoch_waiters() {
+  append_times_.clear();
   epoch_with_waiters_ = LeaderEpoch(-1);
   queue_.begin(Offset(0));
   for (auto& [offset, waiter] : std::exchange(commit_waiters_, {})) {

@@ -54,6 +54,7 @@ class RaftNodeImpl final : public RaftNode {
     health_source_ = problems;
   }
   [[nodiscard]] std::vector<protocol::HealthReport> health_reports() const override;
+  [[nodiscard]] RaftStatistics statistics() const override { return statistics_; }
   [[nodiscard]] bool is_leader() const override { return core_.is_leader() && led_ == core_.epoch(); }
   [[nodiscard]] std::optional<runtime::Endpoint> leader_address() const override;
   [[nodiscard]] std::string trouble() const override { return withholds_vote() ? abstention() : trouble_.sentence(); }
@@ -114,6 +115,7 @@ class RaftNodeImpl final : public RaftNode {
   void start_commit();
   runtime::Task<void> commit_loop();
   void publish();
+  void measure_latencies();
   void end_epoch_waiters();
   void arm_timer(TimeMs wake);
   runtime::Task<void> clean_loop();
@@ -251,6 +253,9 @@ class RaftNodeImpl final : public RaftNode {
   std::string logged_unusable_records_;
   std::optional<ElectionState> unsaved_state_;
   QuorumTrouble trouble_;
+  RaftStatistics statistics_;
+  std::map<Offset, runtime::MonotonicTime> append_times_;  // of the leader's uncommitted batches
+  std::optional<TimeMs> leaderless_since_;
   std::vector<NodeId> counted_voters_;  // by the last leader whose epoch began in the log
   std::string told_refusal_;
   std::map<NodeId, runtime::Endpoint> next_address_;  // to call, after another one failed

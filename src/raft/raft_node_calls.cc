@@ -265,6 +265,7 @@ runtime::Task<Result<>> RaftNodeImpl::append_as_follower(Bytes records, Offset h
     DOHLE_CO_TRY(log_->append_as_follower(Slice::copy_of(records), core_.epoch(), bypasses_disk()));
     if (log_->has_unwritten()) become_passive();
     const Offset end = log_->end().offset;
+    statistics_.fetched_records.record(static_cast<double>(end.value() - before.value()), now());
     if (end > before) {
       // Without a pause in between: a voter set is in force as soon as it is in the log.
       DOHLE_CO_TRY(note_control_batches(records, end));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <chrono>
 #include <ranges>
 #include <utility>
 
@@ -170,8 +171,14 @@ Task<http::Response> change(Service* service, const http::Request* request, Writ
 }
 
 Task<http::Response> counted(Service* service, Task<http::Response> pending) {
+  const runtime::MonotonicTime start = service->cluster().now();
   http::Response response = co_await std::move(pending);
-  service->count_response(response.status);
+  const runtime::MonotonicTime now = service->cluster().now();
+  RestTraffic& traffic = service->traffic();
+  ++traffic.responses[response.status];
+  traffic.requests.record(1, now.ms());
+  traffic.errors.record(response.status >= 400 ? 1 : 0, now.ms());
+  traffic.latency_ms.record(std::chrono::duration<double, std::milli>(now - start).count(), now.ms());
   co_return response;
 }
 

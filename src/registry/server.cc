@@ -98,6 +98,7 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
     const auto port = listener->listen(endpoint, url.is_https);
     if (!port) co_return cannot_listen(endpoint, port.error());
     impl_->ports.push_back(*port);
+    impl_->service->traffic().listeners.push_back(listener.get());
     impl_->listeners.push_back(std::move(listener));
   }
   co_return Result<>{};

@@ -6,7 +6,9 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
+#include <base/recent_values.h>
 #include <client/cluster.h>
 #include <registry/registry_config.h>
 #include <runtime/sync.h>
@@ -17,6 +19,15 @@
 #include "topic_log.h"
 
 namespace dohle::registry {
+
+struct RestTraffic {
+  // By HTTP status. A series that appeared with its first error would hide that error from rate().
+  std::map<int, std::uint64_t> responses{{200, 0}, {500, 0}};
+  WindowedStat requests;
+  WindowedStat errors;
+  RecentValues latency_ms;
+  std::vector<const http::Server*> listeners;
+};
 
 class Service {
  public:
@@ -40,8 +51,7 @@ class Service {
   // Whether the last refresh reached the end of the topic.
   [[nodiscard]] bool is_current() const { return is_current_; }
 
-  void count_response(int status) { ++response_counts_[status]; }
-  [[nodiscard]] const std::map<int, std::uint64_t>& response_counts() const { return response_counts_; }
+  [[nodiscard]] RestTraffic& traffic() { return traffic_; }
 
   [[nodiscard]] const RegistryConfig& config() const { return config_; }
   [[nodiscard]] client::Cluster& cluster() { return cluster_; }
@@ -51,8 +61,7 @@ class Service {
   const RegistryConfig& config_;
   std::int64_t refresh_not_before_ms_ = 0;
   bool is_current_ = true;
-  // By HTTP status. A series that appeared with its first error would hide that error from rate().
-  std::map<int, std::uint64_t> response_counts_{{200, 0}, {500, 0}};
+  RestTraffic traffic_;
   Catalog catalog_;
   TopicLog log_;
   runtime::Mutex writing_;

@@ -11,6 +11,7 @@
 #include <protocol/messages/sasl_authenticate_request.h>
 #include <protocol/messages/sasl_handshake_request.h>
 #include <tls/tls_connection.h>
+#include <transport/client_traffic.h>
 
 #include "frame_input.h"
 #include "sasl_login.h"
@@ -28,7 +29,9 @@ class ClientConnection::Core : public std::enable_shared_from_this<Core> {
         connection_(std::move(connection)),
         options_(std::move(options)),
         scratch_(kScratchBytes),
-        input_(*connection_, scratch_, options_.max_response_bytes) {}
+        input_(*connection_, scratch_, options_.max_response_bytes) {
+    if (traffic_) ++traffic_->connections;
+  }
 
   void start() { spawn(read(gate_.enter())); }
   // In place of start(): the TLS handshake, if `encrypted` is not null, and the SASL exchange.
@@ -76,6 +79,7 @@ class ClientConnection::Core : public std::enable_shared_from_this<Core> {
   std::string host_;  // as it was configured or advertised
   std::unique_ptr<runtime::Connection> connection_;
   ClientOptions options_;
+  std::shared_ptr<ClientTraffic> traffic_ = watched_traffic(options_.client_id);  // may be null
   ReadScratch scratch_;
   FrameInput input_;
   std::int32_t next_correlation_id_ = 0;
@@ -98,6 +102,7 @@ Task<Result<Slice>> ClientConnection::Core::exchange(Outgoing request, runtime::
   if (!request.unsupported_field.empty()) {
     co_return fail(Errc::kUnsupported, fmt::format("version {} has no {}", request.version, request.unsupported_field));
   }
+  if (traffic_) ++traffic_->requests;
   runtime::Promise<Result<Slice>> promise;
   auto answer = promise.future();
   const auto timer = shard_->executor().start_timer(
@@ -120,6 +125,7 @@ Task<Result<>> ClientConnection::Core::send_only(Outgoing request) {
   if (!request.unsupported_field.empty()) {
     co_return fail(Errc::kUnsupported, fmt::format("version {} has no {}", request.version, request.unsupported_field));
   }
+  if (traffic_) ++traffic_->requests;
   if (must_hold(request)) {
     std::ranges::move(request.frame, std::back_inserter(held_->frames));
     co_return co_await held_->sent_waiters.emplace_back().future();
@@ -131,6 +137,7 @@ Task<Result<>> ClientConnection::Core::send_only(Outgoing request) {
 }
 
 void ClientConnection::Core::enqueue(runtime::Fragments frame) {
+  if (traffic_) traffic_->outgoing_bytes += runtime::size_of(frame);
   std::ranges::move(frame, std::back_inserter(outgoing_));
   if (!std::exchange(sending_, true)) spawn(send(gate_.enter()));
 }
@@ -152,6 +159,10 @@ Task<void> ClientConnection::Core::send(runtime::Gate::Pass pass) {
 Result<> ClientConnection::Core::take_answer(const Slice& frame) {
   if (pending_.size() == (held_ ? held_->pending : 0)) return fail(Errc::kMalformed, "a response without a request");
   has_response_ = true;
+  if (traffic_) {
+    ++traffic_->responses;
+    traffic_->incoming_bytes += sizeof(std::int32_t) + frame.size();
+  }
   Reader reader(frame.bytes());
   auto header = protocol::ResponseHeader::decode(reader, pending_.front().api_key, pending_.front().version);
   if (!header) return fail(std::move(header).error());
@@ -206,6 +217,8 @@ void ClientConnection::Core::time_out(std::int32_t correlation_id, runtime::Dura
 void ClientConnection::Core::end(Error error) {
   if (error_) return;
   error_ = std::move(error);
+  if (traffic_) --traffic_->connections;
+  if (traffic_ && is_authentication_failure(error_->code)) ++traffic_->failed_authentications;
   const auto self = shared_from_this();
   connection_->close();
   for (auto& pending : std::exchange(pending_, {})) {
@@ -233,6 +246,7 @@ Task<Result<>> ClientConnection::Core::start_secured(tls::TlsConnection* encrypt
   auto secured = co_await secure(encrypted);
   shard_->executor().cancel_timer(timer);
   if (cancel != nullptr) cancel->remove(handle);
+  if (secured && traffic_) ++traffic_->authentications;
   if (secured) co_return secured;
   Error error = std::move(secured).error();
   if (error.code == Errc::kClosed && error_) error = *error_;

@@ -42,12 +42,15 @@ Result<std::uint16_t> Server::listen(const ListenerOptions& listener) {
 
 Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
+  ListenerCounts& counts = listener_counts_[accepting->options.name];
   for (;;) {
     auto peer = co_await accepting->listener->accept();
     while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_) {
       warn_of_limit(accepting->options.name);
       room_.reset();
+      const auto blocked_at = shards_->at(0).clock().now();
       co_await room_.wait();
+      counts.blocked += shards_->at(0).clock().now() - blocked_at;
     }
     const bool may_evict = peer && options_.is_short_of_descriptors && limits_.total() > kMinConnectionsKept;
     if (may_evict && options_.is_short_of_descriptors()) {
@@ -86,6 +89,7 @@ void Server::hand_over(const ListenerOptions& listener, std::unique_ptr<runtime:
               limits_.limit_of(address, listener.privileged));
     return;
   }
+  ++listener_counts_[listener.name].opened;
   const std::size_t id = next_shard_++ % parts_.size();
   auto serve = [part = parts_[id].get(), &listener, peer = std::move(peer), number = next_connection_++]() mutable {
     part->serve(listener, std::move(peer), number);
@@ -119,6 +123,7 @@ void Server::evict_connections() {
 
 void Server::connection_ended(const std::string& listener, const std::string& address) {
   limits_.remove(listener, address);
+  ++listener_counts_[listener].closed;
   room_.set();
 }
 

@@ -149,6 +149,9 @@ Result<> ServerConnection::start(Slice frame) {
   last_started_ = answers_.begin();
   counted_waiting_ = false;
   ++running_;
+  const bool is_timed = server_->options().times_requests && !timed_ &&
+                        server_->sampler().should_time({header->api_key, is_replica || privileged_}, received_at_);
+  if (is_timed) [[unlikely]] timed_ = TimedRequest{last_started_, header->api_key, received_at_, server_->now()};
   const Charge charge = *std::exchange(charge_, std::nullopt);
   auto request = std::make_unique<Request>(ServerConnectionRef(this),
                                            Request::Admitted{.number = last_started_,
@@ -157,6 +160,7 @@ Result<> ServerConnection::start(Slice frame) {
                                                              .received_at = received_at_},
                                            std::move(frame), std::move(*header), body);
   spawn(server_->sink().handle(std::move(request)));
+  if (is_timed && timed_) [[unlikely]] timed_->suspended = server_->now();
   return {};
 }
 
@@ -246,6 +250,7 @@ void ServerConnection::enqueued(std::uint64_t number) {
 
 void ServerConnection::complete(std::uint64_t number, runtime::Fragments answer, runtime::Duration throttle) {
   --running_;
+  if (timed_ && timed_->number == number) [[unlikely]] timed_->completed = server_->now();
   answers_.complete(number, std::move(answer));
   if (throttle > runtime::Duration{0}) {
     const auto until = server_->now() + throttle;
@@ -281,12 +286,24 @@ Task<void> ServerConnection::send_rest(runtime::Fragments rest) {
 
 void ServerConnection::answers_sent(const Result<>& sent, runtime::MonotonicTime now) {
   if (sent) last_active_ = now;
+  if (timed_ && timed_->number + answers_.open() <= last_started_) [[unlikely]] {
+    if (!is_closed_) server_->sampler().record(*timed_, is_replica || privileged_, sending_since_, server_->now());
+    timed_.reset();
+  }
   if (!sent) close(sent.error().code == Errc::kClosed ? std::string_view() : sent.error().message);
   if (closes_when_sent_ && answers_.open() == 0) close();
   sending_count_ = 0;
   changed_.pass();
   sending_ = answers_.ready();
   if (sending_) server_->send_soon(*this);
+}
+
+void ServerConnection::add_counts(ServerCounts& counts) const {
+  // A client may choose any length.
+  const auto label = [](const std::string& text) { return text.empty() ? "unknown" : text.substr(0, 100); };
+  ++counts.clients[{listener_, label(client_software_name), label(client_software_version)}];
+  counts.queued_requests += frame_ || waiting_for_memory_ ? 1 : 0;
+  counts.queued_responses += answers_.open() - running_ + sending_count_;
 }
 
 // A frame that others wait for has to come with so many bytes in each contended_timeout.

@@ -63,6 +63,7 @@ class ServerConnection final : public ConnectionContext,
     runtime::MonotonicTime last_active;
   };
   [[nodiscard]] Usage usage() const { return {is_closed_, last_started_ > 0, running_ > 0, last_active_}; }
+  void add_counts(ServerCounts& counts) const;
   [[nodiscard]] ShardServer& server() { return *server_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
 
@@ -124,6 +125,7 @@ class ServerConnection final : public ConnectionContext,
   std::optional<runtime::MonotonicTime> muted_until_;
   runtime::MonotonicTime received_at_;  // the last bytes
   runtime::MonotonicTime last_active_;
+  std::optional<TimedRequest> timed_;  // one at a time
 };
 
 }  // namespace dohle::transport

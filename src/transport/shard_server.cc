@@ -172,6 +172,8 @@ ServerCounts ShardServer::counts() const {
                    .waits_for_buffers = waits_for_buffers_,
                    .authentications = authentications_};
   for (const auto& pool : admission_) out.frame_bytes += pool.used_bytes();
+  for (const auto& [number, connection] : connections_) connection->add_counts(out);
+  out.request_times = sampler_.times();
   return out;
 }
 

@@ -17,6 +17,7 @@
 
 #include "admission.h"
 #include "frame_input.h"
+#include "request_sampler.h"
 
 namespace dohle::transport {
 
@@ -69,6 +70,7 @@ class ShardServer {
   // A warning about a peer that has not authenticated, and so could flood the log: only some per second are written.
   void log_failure(std::string_view sentence);
 
+  [[nodiscard]] RequestSampler& sampler() { return sampler_; }
   [[nodiscard]] ServerCounts counts() const;
   [[nodiscard]] runtime::Shard& shard() { return *shard_; }
   [[nodiscard]] RequestSink& sink() { return *sink_; }
@@ -112,6 +114,7 @@ class ShardServer {
   std::vector<ServerConnectionRef> sending_;  // empty but in send_in_turn()
   runtime::TimerId watch_timer_ = runtime::kNoTimer;
   bool stopping_ = false;
+  RequestSampler sampler_;
   runtime::Gate gate_;  // connections and requests
 };
 

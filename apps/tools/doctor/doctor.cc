@@ -23,7 +23,9 @@ constexpr std::string_view kUsage =
     "usage: dohle doctor DIR...\n"
     "       dohle doctor --config server.properties [--override property=value]... [--certificate FILE]...\n"
     "       dohle doctor --bootstrap-server HOST:PORT [--command-config FILE] [--topic NAME] [--group NAME]\n"
-    "       dohle doctor --bootstrap-server HOST:PORT [--command-config FILE] [--topic NAME] --tiered-storage\n\n"
+    "       dohle doctor --bootstrap-server HOST:PORT [--command-config FILE] [--topic NAME] --tiered-storage\n"
+    "       dohle doctor --queries FILE... [--naming strimzi|confluent|none]\n"
+    "       dohle doctor --list-metrics\n\n"
     "Reports the contents and owner of one node's log directories, whether all records can be read, and whether\n"
     "`dohle server` can start on them. Exits with 0 if so, otherwise 1. Pass all of log.dirs, and metadata.log.dir.\n"
     "It reads everything, and writes nothing. Stop the node first.\n\n"
@@ -31,7 +33,9 @@ constexpr std::string_view kUsage =
     "work, have no effect or stop the start, and the certificates that OpenSSL rejects. --certificate adds a client's\n"
     "PEM file.\n\n"
     "With --bootstrap-server it reports why a client with those settings cannot connect, or lacks an ACL.\n"
-    "With --tiered-storage it reports the sizes, upload lag and problems of the tiered topics instead.\n";
+    "With --tiered-storage it reports the sizes, upload lag and problems of the tiered topics instead.\n\n"
+    "With --queries it reads Prometheus' rule files and Grafana's dashboards, and names the queries that would find\n"
+    "nothing with that metrics.naming; then it exits with 1. A .json, .yaml, .yml or .rules file implies the option.\n";
 
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <broker/config/value.h>
+#include <security/ip_address.h>
 
 namespace dohle::broker::config {
 namespace {
@@ -17,54 +18,13 @@ bool host_character(unsigned char c) {
   return std::isalnum(c) != 0 || c == '-' || c == '%' || c == '.' || c == '_' || c == ':';
 }
 
-bool is_ipv4(std::string_view text) {
-  int parts = 0;
-  while (true) {
-    const auto dot = text.find('.');
-    const auto part = text.substr(0, dot);
-    int value = 0;
-    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), value);
-    if (part.empty() || part.size() > 3 || error != std::errc{} || end != part.data() + part.size()) return false;
-    if (value < 0 || value > 255 || (part.size() > 1 && part.front() == '0')) return false;
-    ++parts;
-    if (dot == std::string_view::npos) return parts == 4;
-    text.remove_prefix(dot + 1);
-  }
-}
-
-// Groups of hexadecimal digits, one "::" at most, perhaps an IPv4 address at the end.
-bool is_ipv6(std::string_view text) {
-  text = text.substr(0, text.find('%'));
-  if (text.find(':') == std::string_view::npos) return false;
-  const auto gap = text.find("::");
-  if (gap != std::string_view::npos && text.find("::", gap + 1) != std::string_view::npos) return false;
-  int groups = 0;
-  std::size_t at = 0;
-  while (at <= text.size()) {
-    const auto end = std::min(text.find(':', at), text.size());
-    const auto group = text.substr(at, end - at);
-    if (group.find('.') != std::string_view::npos) {
-      if (end != text.size() || !is_ipv4(group)) return false;
-      groups += 2;
-    } else if (!group.empty()) {
-      if (group.size() > 4 || !std::ranges::all_of(group, [](unsigned char c) { return std::isxdigit(c) != 0; }))
-        return false;
-      ++groups;
-    } else if (gap == std::string_view::npos || (at != gap && at != gap + 1 && at != gap + 2)) {
-      return false;
-    }
-    at = end + 1;
-  }
-  return gap == std::string_view::npos ? groups == 8 : groups < 8;
-}
-
-bool is_address(const Endpoint& e) { return e.host && (is_ipv4(*e.host) || is_ipv6(*e.host)); }
+bool is_address(const Endpoint& e) { return e.host && security::IpAddress::parse(*e.host); }
 
 // Endpoints that share a port: allowed only for exactly one IPv4 and one IPv6 address.
 bool may_share(const std::vector<const Endpoint*>& same_port) {
   if (same_port.size() == 1) return true;
   if (same_port.size() != 2 || !is_address(*same_port[0]) || !is_address(*same_port[1])) return false;
-  return is_ipv4(*same_port[0]->host) != is_ipv4(*same_port[1]->host);
+  return same_port[0]->host->contains(':') != same_port[1]->host->contains(':');
 }
 
 std::unexpected<Error> bad(std::string_view key, std::string_view item, std::string_view why) {

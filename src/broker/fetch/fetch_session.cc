@@ -183,6 +183,7 @@ bool FetchSessions::make_room(std::size_t targets, bool from_follower, runtime::
                           now - oldest->second.created > kMinEvictionAge && targets > oldest->second.order.size());
   if (!stale && !outranked) return false;
   end(oldest);
+  ++evictions_;
   return true;
 }
 

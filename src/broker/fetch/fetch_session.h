@@ -133,6 +133,7 @@ class FetchSessions {
   [[nodiscard]] std::optional<FetchPlan> renew(const SeenSession& seen) const;
 
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+  [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
 
  private:
   using Key = std::tuple<TopicId, std::string, std::int32_t>;
@@ -182,6 +183,7 @@ class FetchSessions {
   [[nodiscard]] FetchPlan plan_of(std::int32_t id, const Session& session, std::int32_t now) const;
   void rest(std::int32_t id, Session& session, std::vector<RestingPartition> at_end);
 
+  std::uint64_t evictions_ = 0;
   std::size_t slots_;
   std::size_t shard_;
   std::size_t shards_;

@@ -301,7 +301,10 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
   auto outcomes = co_await pending;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Row& row = appends.rows[i];
-    if (outcomes[i].error == ErrorCode::kNotLeaderOrFollower) add_current_leader(ctx, row, out);
+    if (const ErrorCode error = outcomes[i].error; error != ErrorCode::kNone) [[unlikely]] {
+      if (error == ErrorCode::kNotLeaderOrFollower) add_current_leader(ctx, row, out);
+      ctx.here.metrics().partition_failed(appends.items[i].id.topic, error, &TopicTraffic::failed_appends);
+    }
     fill(out.responses[row.topic].partition_responses[row.partition], std::move(outcomes[i]));
   }
   count_errors(ctx, out);

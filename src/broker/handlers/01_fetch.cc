@@ -377,14 +377,18 @@ void count_throttled(RequestContext& ctx, const Resolved& resolved, const FetchR
 
 // For the metrics.
 void count_bytes(RequestContext& ctx, const Resolved& resolved, const FetchRound& round, bool for_follower) {
+  ctx.request.connection().is_replica = for_follower;
+  ctx.here.metrics().served_fetch(for_follower);
   if (for_follower) {
     count_throttled(ctx, resolved, round);
     ctx.here.traffic().bytes_out += round.bytes;
     return;
   }
   for (std::size_t i = 0; i < resolved.items.size(); ++i) {
-    const auto bytes = round.outcomes[i].bytes;
-    if (bytes > 0) ctx.here.metrics().fetched(resolved.items[i].id.topic, bytes);
+    const TopicId& topic = resolved.items[i].id.topic;
+    const ErrorCode error = round.outcomes[i].error;
+    ctx.here.metrics().fetched(topic, round.outcomes[i].bytes);
+    if (error != ErrorCode::kNone) ctx.here.metrics().partition_failed(topic, error, &TopicTraffic::failed_reads);
   }
 }
 

@@ -1,4 +1,4 @@
-// Every metric a node tells. docs/MONITORING.md is this table for people; a test holds the two together.
+// Every metric that a node exports. docs/METRICS.md is generated from this table.
 #pragma once
 
 #include <cstddef>
@@ -6,25 +6,58 @@
 #include <span>
 #include <string_view>
 
-#include <base/prometheus.h>
+#include <base/metric_page.h>
 
 namespace dohle::broker {
 
-enum class Metric : std::uint8_t {
+enum class Metric : std::uint16_t {
   kMessagesIn,
   kBytesIn,
   kBytesOut,
+  kTopicProduces,
+  kTopicFailedProduces,
+  kTopicFetches,
+  kTopicFailedFetches,
   kReplicationBytesIn,
   kReplicationBytesOut,
   kRequests,
+  kFetchRequests,
   kRequestErrors,
   kRequestSeconds,
   kRequestDuration,
+  kRequestQueueTime,
+  kLocalTime,
+  kRemoteTime,
+  kResponseQueueTime,
+  kResponseSendTime,
+  kTotalTime,
+  kRequestQueue,
+  kResponseQueue,
+  kIdleRatio,
+  kFetchSessions,
+  kFetchSessionEvictions,
+  kBrokerState,
+  kDiskReadBytes,
+  kDiskWriteBytes,
   kLogSize,
   kLogStart,
   kLogEnd,
   kLogSegments,
+  kPartitionReplicas,
+  kPartitionIsr,
+  kPartitionUnderReplicated,
+  kPartitionUnderMinIsr,
+  kPartitionAtMinIsr,
   kHighWatermark,
+  kOldestOffset,
+  kListedLeader,
+  kListedPreferred,
+  kListedReplicas,
+  kListedIsr,
+  kListedUnderReplicated,
+  kListedPartitions,
+  kListedBrokers,
+  kBrokerInfo,
   kCleanerBufferUse,
   kCleanerRecopy,
   kCleanerTime,
@@ -36,8 +69,15 @@ enum class Metric : std::uint8_t {
   kUncleanableBytes,
   kGroupOffset,
   kGroupLag,
+  kGroupLagSum,
   kGroups,
   kClassicGroups,
+  kAllClassicGroups,
+  kEmptyGroups,
+  kPreparingGroups,
+  kCompletingGroups,
+  kStableGroups,
+  kDeadGroups,
   kConsumerGroups,
   kConsumerRebalances,
   kShareGroups,
@@ -126,6 +166,10 @@ enum class Metric : std::uint8_t {
   kElections,
   kEligibleElections,
   kUncleanElections,
+  kMetadataErrors,
+  kAppliedOffset,
+  kAppliedLag,
+  kControllerProcessing,
   kBalancerState,
   kBalancerPlannedMoves,
   kBalancerRunningMoves,
@@ -139,6 +183,18 @@ enum class Metric : std::uint8_t {
   kQuorumHighWatermark,
   kQuorumLogEnd,
   kQuorumVoters,
+  kQuorumRole,
+  kQuorumVote,
+  kQuorumAppendRate,
+  kQuorumFetchRate,
+  kQuorumCommitAverage,
+  kQuorumCommitMax,
+  kQuorumElectionAverage,
+  kQuorumElectionMax,
+  kQuorumRequests,
+  kQuorumResponses,
+  kQuorumBytesOut,
+  kQuorumBytesIn,
   kOfflineDirectories,
   kDirectoryOffline,
   kDirectoryFull,
@@ -164,6 +220,13 @@ enum class Metric : std::uint8_t {
   kConnections,
   kEvictedConnections,
   kMovedConnections,
+  kListenerConnections,
+  kOpenedConnections,
+  kOpenedConnectionRate,
+  kClosedConnections,
+  kClosedConnectionRate,
+  kClientSoftware,
+  kAcceptorBlocked,
   kAuthentications,
   kAuthenticationsWithoutReauthentication,
   kFailedAuthentications,
@@ -185,12 +248,6 @@ enum class Metric : std::uint8_t {
   kShardMessages,
   kShardWakeups,
   kBuildInfo,
-  kProcessCpu,
-  kProcessResident,
-  kProcessVirtual,
-  kProcessOpenFiles,
-  kProcessMaxFiles,
-  kProcessStart,
   kEnd,
 };
 inline constexpr std::size_t kMetricCount = static_cast<std::size_t>(Metric::kEnd);
@@ -199,12 +256,14 @@ struct MetricRow {
   Metric metric;
   std::string_view name;
   prometheus::Type kind;
-  std::string_view labels;  // their names, separated by commas; for people
-  std::string_view help;    // one sentence
+  std::string_view labels;
+  std::string_view help;  // one sentence
+  std::string_view mbeans = {};
+
+  [[nodiscard]] prometheus::Definition definition() const { return {name, kind, labels, help, mbeans}; }
 };
 
 // In the order of Metric, which is the order of the text.
 [[nodiscard]] std::span<const MetricRow> metric_table();
-[[nodiscard]] const MetricRow& row_of(Metric metric);
 
 }  // namespace dohle::broker

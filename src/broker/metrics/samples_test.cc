@@ -12,9 +12,7 @@ namespace {
 class SamplesTest : public testing::Test {
  protected:
   static std::string text_of(const Samples& samples) {
-    std::string out;
-    for (const auto& part : samples.text()) out += as_text(part.bytes());
-    return out;
+    return samples.page().text();
   }
   runtime::MemoryShards shards{1};
   runtime::MemoryShards::Scope scope = shards.enter(0);

@@ -20,6 +20,10 @@ struct TopicTraffic {
   std::uint64_t messages_in = 0;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
+  std::uint64_t appends = 0;  // that succeeded
+  std::uint64_t failed_appends = 0;
+  std::uint64_t reads = 0;  // including those that failed
+  std::uint64_t failed_reads = 0;
 };
 
 struct ApiTraffic {
@@ -38,12 +42,27 @@ class ShardMetrics {
     for (TopicTraffic* const traffic : {&one, &all_}) {
       traffic->messages_in += static_cast<std::uint64_t>(records);
       traffic->bytes_in += bytes;
+      ++traffic->appends;
     }
   }
   void fetched(const TopicId& topic, std::uint64_t bytes) {
-    of(topic).bytes_out += bytes;
-    all_.bytes_out += bytes;
+    for (TopicTraffic* const traffic : {&of(topic), &all_}) {
+      traffic->bytes_out += bytes;
+      ++traffic->reads;
+    }
   }
+  // As in Kafka, errors that are part of normal operation do not count.
+  void partition_failed(const TopicId& topic, protocol::ErrorCode error, std::uint64_t TopicTraffic::* counter) {
+    using enum protocol::ErrorCode;
+    for (const auto normal : {kNotLeaderOrFollower, kUnknownTopicOrPartition, kUnknownTopicId, kFencedLeaderEpoch,
+                              kUnknownLeaderEpoch, kOffsetOutOfRange}) {
+      if (error == normal) return;
+    }
+    ++(of(topic).*counter);
+    ++(all_.*counter);
+  }
+  void served_fetch(bool for_follower) { ++(for_follower ? follower_fetches_ : consumer_fetches_); }
+  [[nodiscard]] std::uint64_t fetches(bool of_followers) const { return of_followers ? follower_fetches_ : consumer_fetches_; }
   // `handler` is the index of its row in handler_table().
   void served(std::size_t handler, runtime::Duration time) {
     ++apis_[handler].requests;
@@ -79,6 +98,8 @@ class ShardMetrics {
   TopicId last_id_;
   TopicTraffic* last_ = nullptr;
   TopicTraffic all_;
+  std::uint64_t consumer_fetches_ = 0;
+  std::uint64_t follower_fetches_ = 0;
   std::vector<ApiTraffic> apis_;
 };
 

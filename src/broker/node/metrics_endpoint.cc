@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <base/prometheus.h>
+#include <runtime/process_metrics.h>
 
 #include "telemetry/client_telemetry.h"
 
@@ -33,7 +34,9 @@ http::Routes MetricsEndpoint::routes(NodeHealth& health) {
 runtime::Task<http::Response> MetricsEndpoint::answer(MetricsEndpoint* self) {
   const auto hold = co_await self->one_at_a_time_.lock();
   http::Response out{.content_type = prometheus::kContentType};
-  out.body = (co_await scrape(self->sources_)).text();
+  prometheus::Page page = (co_await scrape(self->sources_)).page(self->sources_.naming);
+  if (self->sources_.process_usage) runtime::add_process_metrics(self->sources_.process_usage(), page);
+  for (const std::string& family : page.families()) out.body.push_back(Slice::copy_of(as_bytes(family)));
   const auto now = self->sources_.shards.at(0).clock().now();
   const std::string of_clients = co_await self->sources_.broker.telemetry()->text(now);
   if (!of_clients.empty()) out.body.push_back(Slice::copy_of(as_bytes(of_clients)));

@@ -234,6 +234,7 @@ Result<> NodeOfRoles::open_listeners() {
     }
   }
   auto server_options = config::server_options(config_);
+  server_options.times_requests = config_.metrics_listener().has_value();
   if (memory_) {
     server_options.request_bytes = std::min(server_options.request_bytes, memory_->request_bytes);
     server_options.privileged_bytes = memory_->privileged_bytes;
@@ -312,17 +313,12 @@ Result<> NodeOfRoles::open_metrics() {
   telemetry_ = std::make_unique<ClientTelemetry>(config_.values().get_int("telemetry.max.bytes"));
   quorum_->metadata(0).add_listener(telemetry_.get());
   broker_->broker().set_telemetry(telemetry_.get());
-  const auto is_active_controller = [this] {
-    return quorum_->controller() != nullptr && quorum_->controller()->is_active();
-  };
-  const auto balancer = [this] {
-    return quorum_->controller() == nullptr ? nullptr : quorum_->controller()->balancer_totals();
-  };
+  const auto naming = prometheus::parse_naming(config_.values().get_string("metrics.naming"));
   metrics_ = std::make_unique<MetricsEndpoint>(ScrapeSources{.shards = shards_,
                                                              .broker = broker_->broker(),
                                                              .services = broker_->services(),
                                                              .raft = quorum_->raft(),
-                                                             .is_active_controller = is_active_controller,
+                                                             .controller = [this] { return quorum_->controller(); },
                                                              .elections = *elections_,
                                                              .logs = *logs_,
                                                              .server = *server_,
@@ -331,7 +327,8 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
                                                              .process_usage = options_.process_usage,
                                                              .shard_traffic = options_.shard_traffic,
-                                                             .balancer = balancer,
+                                                             .kernel_counters = options_.kernel_counters,
+                                                             .naming = naming.value(),
                                                              .version = options_.version},
                                                *health_, secured);
   const runtime::Endpoint bind{listener->host, static_cast<std::uint16_t>(listener->port)};

@@ -68,7 +68,8 @@ runtime::Task<Result<std::unique_ptr<QuorumPart>>> QuorumPart::open(runtime::Sha
   part->fault_ = fault;
   part->self_ = {server.node_id(), logs.metadata_directory().id()};
   part->outbound_ =
-      raft::make_network_outbound(shard, client_id, milliseconds(raft.request_timeout_ms), security.to_controllers());
+      raft::make_network_outbound(shard, fmt::format("raft-{}", server.node_id()),
+                                  milliseconds(raft.request_timeout_ms), security.to_controllers());
   DOHLE_CO_ASSIGN(part->raft_, co_await raft::RaftNode::open(std::move(raft), {.shard = shard,
                                                                                .directory = logs.metadata_directory(),
                                                                                .logs = logs.on(0),

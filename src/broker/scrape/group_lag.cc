@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +26,7 @@ using runtime::Task;
 struct Reader {
   TopicIdPartition partition;
   CommittedPosition position;
+  std::optional<std::int64_t> leader_end = {};  // the high watermark, if this node has no in-sync replica
 };
 
 // What a scrape may take of a shard to look for the times of records. Groups whose turn does not come are older than
@@ -60,17 +62,21 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
   for (std::size_t i = 0; i < readers.size(); ++i) {
     if (i % kItemsPerTurn == kItemsPerTurn - 1) co_await runtime::yield();
     const std::size_t index = (first + i) % readers.size();
-    const auto& [id, position] = readers[index];
+    const auto& [id, position, leader_end] = readers[index];
     const std::string labels = label_text({{"consumergroup", position.group},
                                            {"topic", position.partition.topic},
                                            {"partition", std::to_string(position.partition.partition)}});
     out.put(Metric::kGroupOffset, labels, position.offset);
     const auto replica = current_replica(*shard, id);
-    if (!replica) continue;
-    const std::int64_t lag = std::max<std::int64_t>(replica->high_watermark().value() - position.offset, 0);
+    if (!replica && !leader_end) continue;
+    const std::int64_t end = replica ? replica->high_watermark().value() : *leader_end;
+    const std::int64_t lag = std::max<std::int64_t>(end - position.offset, 0);
     out.put(Metric::kGroupLag, labels, lag);
+    out.add(Metric::kGroupLagSum, label_text({{"consumergroup", position.group}, {"topic", position.partition.topic}}),
+            static_cast<double>(lag));
     const auto drains_in = memory->seconds_to_drain(labels, lag, static_cast<double>(began.ms()) / 1000);
     if (drains_in) out.put_real(Metric::kGroupDrain, labels, *drains_in);
+    if (!replica) continue;
     if (lag == 0) {
       out.put(Metric::kGroupAge, labels, 0);
       continue;
@@ -96,6 +102,7 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
 Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGroups>& groups,
                                 std::vector<LagMemory>& memories) {
   std::vector<std::vector<Reader>> by_shard(broker.shard_count());
+  std::set<TopicIdPartition> elsewhere;
   memories.resize(broker.shard_count());
   for (std::size_t i = 0; i < broker.shard_count(); ++i) {
     BrokerShard& shard = broker.at(i);
@@ -106,12 +113,19 @@ Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGro
       const auto* topic = image->topics().find(position.partition.topic);
       if (topic == nullptr) continue;
       const TopicIdPartition id{topic->id, position.partition.partition};
+      const auto* registration = image->topics().find(id);
+      if (registration != nullptr && !registration->is_in_sync(broker.id().value())) elsewhere.insert(id);
       by_shard[broker.shard_of(id)].push_back({id, std::move(position)});
     }
   }
+  const auto ends = co_await groups.at(0).end_offsets().look_up(std::vector(elsewhere.begin(), elsewhere.end()),
+                                                                std::chrono::seconds(1));
   Samples out;
   for (std::size_t i = 0; i < by_shard.size(); ++i) {
     if (by_shard[i].empty()) continue;
+    for (Reader& reader : by_shard[i]) {
+      if (const auto end = ends.find(reader.partition); end != ends.end() && end->second) reader.leader_end = *end->second;
+    }
     BrokerShard& shard = broker.at(i);
     out.merge(co_await runtime::submit_to(shard.shard(),
                                           [&shard, memory = &memories[i], mine = std::move(by_shard[i])]() mutable {

@@ -7,9 +7,10 @@
 #include <string>
 #include <vector>
 
-#include <placement/status.h>
+#include <metadata/controller.h>
 #include <protocol/health_report.h>
 #include <raft/driver.h>
+#include <runtime/kernel_counters.h>
 #include <runtime/process_usage.h>
 #include <runtime/shard_traffic.h>
 #include <runtime/shard.h>
@@ -31,7 +32,7 @@ struct ScrapeSources {
   Broker& broker;
   ServiceTable& services;
   const raft::RaftNode& raft;
-  std::function<bool()> is_active_controller;
+  std::function<const metadata::Controller*()> controller;  // returns null without that role
   const ElectionCounts& elections;
   storage::LogManager& logs;
   transport::Server& server;
@@ -40,10 +41,12 @@ struct ScrapeSources {
   std::uint64_t buffer_bytes = 0;
   std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
   std::function<runtime::ShardTraffic()> shard_traffic;  // may be empty
-  std::function<const placement::Totals*()> balancer;    // may be empty, or return null
+  std::function<runtime::KernelCounters()> kernel_counters;  // may be empty
+  prometheus::Naming naming = prometheus::Naming::kNone;
   std::string version;                                   // of the program
   // From one scrape to the next; only one runs at a time.
   std::shared_ptr<std::vector<LagMemory>> lags = std::make_shared<std::vector<LagMemory>>();
+  std::shared_ptr<CounterRates> rates = std::make_shared<CounterRates>(shards.at(0).clock().now().ms());
 };
 
 [[nodiscard]] runtime::Task<Samples> scrape(const ScrapeSources& sources);

@@ -3,12 +3,14 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <protocol/api_table.h>
 #include <replication/replicator.h>
 #include <runtime/sync.h>
 
 #include "dispatch/handler_table.h"
+#include "fetch/fetch_session.h"
 #include "groups/shard_groups.h"
 #include "remote/shard_tiering.h"
 #include "shard/broker.h"
@@ -24,6 +26,8 @@ constexpr std::size_t kItemsPerTurn = 256;
 
 void add_requests(const ShardMetrics& metrics, Samples& out) {
   const auto handlers = handler_table();
+  out.add(Metric::kFetchRequests, label_text({{"request", "FetchConsumer"}}), static_cast<double>(metrics.fetches(false)));
+  out.add(Metric::kFetchRequests, label_text({{"request", "FetchFollower"}}), static_cast<double>(metrics.fetches(true)));
   for (std::size_t i = 0; i < handlers.size(); ++i) {
     const ApiTraffic& traffic = metrics.apis()[i];
     const std::string_view api = protocol::find_api(handlers[i].api_key)->name;
@@ -42,6 +46,10 @@ void add_traffic(const TopicTraffic& traffic, const std::string& labels, Samples
   out.add(Metric::kMessagesIn, labels, static_cast<double>(traffic.messages_in));
   out.add(Metric::kBytesIn, labels, static_cast<double>(traffic.bytes_in));
   out.add(Metric::kBytesOut, labels, static_cast<double>(traffic.bytes_out));
+  out.add(Metric::kTopicProduces, labels, static_cast<double>(traffic.appends + traffic.failed_appends));
+  out.add(Metric::kTopicFailedProduces, labels, static_cast<double>(traffic.failed_appends));
+  out.add(Metric::kTopicFetches, labels, static_cast<double>(traffic.reads));
+  out.add(Metric::kTopicFailedFetches, labels, static_cast<double>(traffic.failed_reads));
 }
 
 std::string max_lag_labels() { return label_text({{"clientId", "Replica"}}); }
@@ -75,6 +83,13 @@ void add_partition(replication::Partition& partition, const metadata::MetadataIm
   const std::size_t needed = partition.in_sync().needed(log.config().min_insync_replicas);
   out.add(Metric::kUnderMinIsr, leads && in_sync < needed ? 1 : 0);
   out.add(Metric::kAtMinIsr, leads && in_sync == needed ? 1 : 0);
+  if (!leads || registration == nullptr) return;
+  out.put(Metric::kOldestOffset, labels, log.log_start().value());
+  out.put(Metric::kPartitionReplicas, labels, std::ssize(registration->replicas));
+  out.put(Metric::kPartitionIsr, labels, static_cast<std::int64_t>(in_sync));
+  out.put(Metric::kPartitionUnderReplicated, labels, is_short ? 1 : 0);
+  out.put(Metric::kPartitionUnderMinIsr, labels, in_sync < needed ? 1 : 0);
+  out.put(Metric::kPartitionAtMinIsr, labels, in_sync == needed ? 1 : 0);
 }
 
 void add_replication(BrokerShard& shard, const replication::Replicator& replicator, Samples& out) {
@@ -119,6 +134,13 @@ void add_groups(ShardGroups& groups, Samples& out) {
     out.add(Metric::kGroups, label_text({{"protocol", protocol}}), all);
   };
   add(Metric::kClassicGroups, "classic", counts.classic);
+  for (const auto& [state, metric] : {std::pair("Empty", Metric::kEmptyGroups), {"Stable", Metric::kStableGroups},
+                                      {"PreparingRebalance", Metric::kPreparingGroups}, {"Dead", Metric::kDeadGroups},
+                                      {"CompletingRebalance", Metric::kCompletingGroups}}) {
+    const auto count = static_cast<double>(counts.classic.contains(state) ? counts.classic.at(state) : 0);
+    out.add(metric, count);
+    out.add(Metric::kAllClassicGroups, count);
+  }
   add(Metric::kConsumerGroups, "consumer", counts.consumer);
   out.add(Metric::kConsumerRebalances, static_cast<double>(counts.consumer_rebalances));
   add(Metric::kShareGroups, "share", counts.share);
@@ -143,6 +165,9 @@ runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services)
   const ShardMetrics& metrics = shard.metrics();
   const metadata::ImageRef image = shard.image();
   add_requests(metrics, out);
+  const FetchSessions& sessions = services.get<FetchSessions>(shard.index());
+  out.add(Metric::kFetchSessions, static_cast<double>(sessions.size()));
+  out.add(Metric::kFetchSessionEvictions, static_cast<double>(sessions.evictions()));
   add_traffic(metrics.all(), {}, out);
   co_await add_topics(metrics, image, out);
   add_replication(shard, services.get<replication::Replicator>(shard.index()), out);

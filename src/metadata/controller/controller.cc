@@ -61,6 +61,7 @@ void Controller::claim(LeaderEpoch epoch) {
   log::info(kModule, "This node is the active controller of epoch {}, from offset {} on.", epoch.value(),
             term_->next_write_offset.value());
   if (ApiError error = write_activation_records(); error.failed()) {
+    ++statistics_.errors;
     log::error(kModule, "The controller of epoch {} cannot start: {}", epoch.value(), error.message.value_or(""));
     renounce();
     raft_.resign(epoch);
@@ -123,6 +124,7 @@ ApiError Controller::append_batch(std::vector<EncodedRecord> batch) {
   MetadataDelta delta(term_->image);
   for (const EncodedRecord& record : batch) {
     if (const auto replayed = delta.replay(record); !replayed) {
+      ++statistics_.errors;
       log::error(kModule, "The controller generated a record that cannot be replayed: {}", replayed.error().message);
       return ErrorCode::kUnknownServerError;
     }
@@ -185,8 +187,15 @@ runtime::Task<void> Controller::run_periodic([[maybe_unused]] runtime::Gate::Pas
                                              runtime::Duration interval, void (Controller::*task)()) {
   while (co_await runtime::sleep_for(interval, &term->stop)) {
     if (term_ != term) co_return;
+    const runtime::MonotonicTime start = shard_.clock().now();
     (this->*task)();
+    note_processed(start);
   }
+}
+
+void Controller::note_processed(runtime::MonotonicTime start) {
+  const runtime::MonotonicTime now = shard_.clock().now();
+  statistics_.processing_ms.record(std::chrono::duration<double, std::milli>(now - start).count(), now.ms());
 }
 
 void Controller::write_no_op() {

@@ -75,11 +75,13 @@ runtime::Task<std::expected<T, ApiError>> Controller::write(Decide decide, Appen
   const auto pass = gate_.enter();
   const std::shared_ptr<Term> term = term_;
   if (term == nullptr) co_return std::unexpected(ApiError(protocol::ErrorCode::kNotController));
+  const runtime::MonotonicTime start = shard_.clock().now();
   Decided<T> decided = decide(*term);
   if (!decided) co_return std::unexpected(std::move(decided).error());
   const auto last = append(decided->records.take(), decided->atomic);
   if (!last) co_return std::unexpected(last.error());
   appended(*term, std::as_const(decided->response), *last);
+  note_processed(start);
   if (ApiError error = co_await settle(term, *last); error.failed()) co_return std::unexpected(std::move(error));
   co_return std::move(decided->response);
 }

@@ -1,5 +1,6 @@
 #include <runtime/process_usage.h>
 
+#include <runtime/kernel_counters.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -72,6 +73,19 @@ ProcessUsage process_usage() {
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) out.max_files = limit.rlim_cur;
   out.start_seconds = start_seconds;
   return out;
+}
+
+KernelCounters kernel_counters() {
+  constexpr double kBlockBytes = 512;
+  rusage thread{};
+  rusage process{};
+  ::getrusage(RUSAGE_THREAD, &thread);
+  ::getrusage(RUSAGE_SELF, &process);
+  double running_ns = 0;
+  double runnable_ns = 0;  // stays 0 on a kernel without scheduler statistics
+  std::ifstream("/proc/thread-self/schedstat") >> running_ns >> runnable_ns;
+  return {seconds_of(thread.ru_utime) + seconds_of(thread.ru_stime) + runnable_ns / 1e9,
+          static_cast<double>(process.ru_inblock) * kBlockBytes, static_cast<double>(process.ru_oublock) * kBlockBytes};
 }
 
 }  // namespace dohle::runtime

@@ -4,7 +4,7 @@ import sys
 
 NAME = r'[a-zA-Z_:][a-zA-Z0-9_:]*'
 LABEL = r'[a-zA-Z_][a-zA-Z0-9_]*="(?:[^"\\\n]|\\["\\n])*"'
-SAMPLE = re.compile(rf'({NAME})(?:\{{({LABEL}(?:,{LABEL})*)\}})? ([+]Inf|-?[0-9.]+(?:e[+-]?[0-9]+)?)')
+SAMPLE = re.compile(rf'({NAME})(?:\{{({LABEL}(?:,{LABEL})*)\}})? (NaN|[+]Inf|-?[0-9.]+(?:e[+-]?[0-9]+)?)')
 
 
 def check(text):

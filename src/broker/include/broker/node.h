@@ -13,6 +13,7 @@
 #include <broker/config/server_config.h>
 #include <metadata/stop_safety.h>
 #include <objects/object_store.h>
+#include <runtime/kernel_counters.h>
 #include <runtime/process_usage.h>
 #include <runtime/shard_traffic.h>
 #include <runtime/shard.h>
@@ -33,6 +34,7 @@ struct NodeOptions {
   runtime::StopSource* unwanted = nullptr;
   std::function<runtime::ProcessUsage()> process_usage;  // for the metrics; on shard 0
   std::function<runtime::ShardTraffic()> shard_traffic;  // likewise
+  std::function<runtime::KernelCounters()> kernel_counters;  // for the metrics; on any shard
   // On shard 0. True: it was shown, and needs no line in the log.
   std::function<bool(const storage::LoadProgress&)> on_load_progress;
   // From any thread. While true, the node closes connections and files. May be empty.

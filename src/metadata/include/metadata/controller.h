@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include <base/recent_values.h>
 #include <metadata/config_validator.h>
 #include <metadata/controller_channel.h>
 #include <metadata/delegation_tokens.h>
@@ -52,6 +53,11 @@ struct ControllerConfig {
   ConfigMap balancer_settings{};  // the static balancer.*
 };
 
+struct ControllerStatistics {
+  RecentValues processing_ms;  // of writes and periodic tasks, without the wait for the commit
+  std::uint64_t errors = 0;    // failed activations, and generated records that could not be replayed
+};
+
 class MutationAllowance;
 struct ReplicaLogQuery;
 
@@ -73,6 +79,7 @@ class Controller final : public LeadershipListener {
   [[nodiscard]] bool is_active() const { return term_ != nullptr; }
   // Null on standby, and without a recent observation. Valid until the next wait.
   [[nodiscard]] const placement::Totals* balancer_totals() const;
+  [[nodiscard]] const ControllerStatistics& statistics() const { return statistics_; }
   // Checks against the committed ACLs, from the moment this node has loaded them.
   [[nodiscard]] security::Authorizer& authorizer() { return authorizer_; }
   // Stops periodic work and waits for open requests; call after RaftNode::shutdown has let them go. The last call.
@@ -112,6 +119,7 @@ class Controller final : public LeadershipListener {
                                             std::int16_t strict_from);
   void claim(LeaderEpoch epoch);
   void renounce();
+  void note_processed(runtime::MonotonicTime start);
   [[nodiscard]] ApiError write_activation_records();
   [[nodiscard]] std::expected<Offset, ApiError> append(std::vector<EncodedRecord> records, bool atomic);
   [[nodiscard]] ApiError append_batch(std::vector<EncodedRecord> batch);
@@ -148,6 +156,7 @@ class Controller final : public LeadershipListener {
   security::Authorizer authorizer_;
   std::unique_ptr<Managers> managers_;
   std::shared_ptr<Term> term_;  // null on standby
+  ControllerStatistics statistics_;
   runtime::Gate gate_;
 };
 

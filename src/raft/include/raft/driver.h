@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <base/ids.h>
+#include <base/recent_values.h>
 #include <base/result.h>
 #include <protocol/health_report.h>
 #include <raft/listener.h>
@@ -19,6 +20,7 @@
 #include <raft/voter_set.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
+#include <transport/client_traffic.h>
 
 namespace dohle::protocol {
 struct FetchRequest;
@@ -74,6 +76,15 @@ struct RaftConfig {
 struct RequestContext {
   std::int16_t version = 0;
   std::string listener;  // the name of the listener it came in by
+};
+
+struct RaftStatistics {
+  std::int32_t vote = -1;  // the node that this one has voted for in its epoch
+  WindowedStat appended_records;
+  WindowedStat fetched_records;
+  WindowedStat commit_latency_ms;
+  WindowedStat election_latency_ms;
+  const transport::ClientTraffic* traffic = nullptr;  // see Outbound::traffic()
 };
 
 class RaftNode {
@@ -144,6 +155,7 @@ class RaftNode {
   virtual void set_health_source(const std::function<std::vector<protocol::HealthProblem>()>& /*problems*/) {}
   // On the leader: its own report, and the last one of each node that has fetched recently.
   [[nodiscard]] virtual std::vector<protocol::HealthReport> health_reports() const { return {}; }
+  [[nodiscard]] virtual RaftStatistics statistics() const { return {}; }
   [[nodiscard]] virtual std::optional<Offset> high_watermark() const = 0;
   [[nodiscard]] virtual Offset log_start() const = 0;
   [[nodiscard]] virtual Offset log_end() const = 0;

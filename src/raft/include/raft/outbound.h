@@ -23,6 +23,7 @@
 #include <protocol/messages/vote_response.h>
 #include <runtime/network.h>
 #include <runtime/task.h>
+#include <transport/client_traffic.h>
 
 namespace dohle::raft {
 
@@ -63,6 +64,8 @@ class Outbound {
   // The process that answered at this address has ended: its connection closed, and new ones are refused. Silence is no
   // such evidence. Asked after a call that failed.
   [[nodiscard]] virtual bool is_gone(const runtime::Endpoint& /*to*/) const { return false; }
+  // Of all calls; null without a network.
+  [[nodiscard]] virtual const transport::ClientTraffic* traffic() const { return nullptr; }
 };
 
 }  // namespace dohle::raft

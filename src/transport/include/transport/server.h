@@ -1,6 +1,7 @@
 // Server: listens, accepts, spreads connections over the shards, and turns their bytes into Requests.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -9,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include <base/recent_values.h>
 #include <base/result.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
@@ -49,6 +51,7 @@ struct ServerOptions {
   // Of all buffers of all shards, answers included; full: no new request is begun. 0: no limit.
   std::uint64_t buffer_bytes = 0;
   ConnectionLimitOptions limits;
+  bool times_requests = false;  // fills ServerCounts::request_times
   // On shard 0, after each accept. While it is true, idle connections are closed to make room. May be empty.
   std::function<bool()> is_short_of_descriptors;
   // On shard 0, for each new connection from an address: zero lets it in. Else it is closed without a word once that
@@ -76,6 +79,28 @@ struct AuthenticationCounts {
   std::uint64_t expired = 0;  // connections closed because they were used after the end of their session
 };
 
+struct RequestKind {
+  std::int16_t api_key = 0;
+  bool is_replica = false;  // of a follower's connection, or on a privileged listener
+  friend auto operator<=>(const RequestKind&, const RequestKind&) = default;
+};
+
+// The phases of sampled requests, in milliseconds.
+struct RequestTimes {
+  RecentValues queue;           // from the last byte until the handler starts
+  RecentValues local;           // until the handler first waits
+  RecentValues remote;          // until it responds
+  RecentValues response_queue;  // until the response is written
+  RecentValues send;            // until the socket has taken all of it
+  RecentValues total;
+};
+
+struct ListenerCounts {
+  std::uint64_t opened = 0;  // connections
+  std::uint64_t closed = 0;
+  runtime::Duration blocked{0};  // by max.connections
+};
+
 // Of one shard.
 struct ServerCounts {
   std::uint64_t connections = 0;
@@ -85,6 +110,11 @@ struct ServerCounts {
   std::uint64_t waits_for_memory = 0;   // frames that waited for it so far
   std::uint64_t waits_for_buffers = 0;  // requests that waited until others' answers had been taken
   std::map<std::string, AuthenticationCounts> authentications;  // by listener
+  std::uint64_t queued_requests = 0;                            // received, and not started
+  std::uint64_t queued_responses = 0;                           // complete, and not sent
+  // Connections by listener, and the name and version of the client's software.
+  std::map<std::array<std::string, 3>, std::uint64_t> clients = {};
+  std::map<RequestKind, RequestTimes> request_times = {};
 };
 
 class ShardServer;
@@ -109,6 +139,7 @@ class Server {
   void evict_connections();
   [[nodiscard]] std::optional<runtime::MonotonicTime> last_eviction() const { return evicted_at_; }
   [[nodiscard]] std::int32_t connections() const { return limits_.total(); }
+  [[nodiscard]] const std::map<std::string, ListenerCounts>& listener_counts() const { return listener_counts_; }
   // On that shard.
   [[nodiscard]] ServerCounts counts_on(std::size_t shard) const;
 
@@ -128,6 +159,7 @@ class Server {
   runtime::Shards* shards_;
   ServerOptions options_;
   ConnectionLimits limits_;
+  std::map<std::string, ListenerCounts> listener_counts_;
   runtime::Event room_;  // set when a listener that waits for room may have some
   bool stopping_ = false;
   std::size_t next_shard_ = 0;
