@@ -1,11 +1,13 @@
 // connect-standalone.sh and connect-distributed.sh.
 #include "dohle/connect.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
 #include <base/log.h>
 #include <base/properties.h>
+#include <base/property_lists.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <connect/worker.h>
@@ -29,6 +31,20 @@ constexpr const char* kDistributedUsage =
     "the file: CONNECT_BOOTSTRAP_SERVERS is bootstrap.servers. LOG_LEVEL (info, debug, warn, ...) and LOG_FORMAT\n"
     "(text, json) configure logging.\n";
 
+// Resolves the references to built-in config providers. The worker resolves those to Java classes.
+Result<PropertyMap> resolve_built_in_variables(PropertyMap settings) {
+  const std::vector<std::string> java = connect::java_config_providers(settings);
+  if (java.empty()) return resolve_variables(std::move(settings));
+  const std::string all = settings["config.providers"];
+  for (const std::string& name : list_items(all)) {
+    if (std::ranges::find(java, name) != java.end()) continue;
+    settings["config.providers"] = name;
+    DOHLE_ASSIGN(settings, resolve_variables(std::move(settings)));
+  }
+  settings["config.providers"] = all;
+  return settings;
+}
+
 }  // namespace
 
 Result<PropertyMap> read_properties(const std::string& path) {
@@ -49,10 +65,11 @@ connect::ConfigLookup make_lookup(const PropertyMap& worker) {
     if (key.starts_with("config.providers")) providers.emplace(key, value);
   }
   if (providers.empty()) return {};
+  if (const auto path = worker.find("plugin.path"); path != worker.end()) providers.insert(*path);
   return [providers](const std::string& key, const std::string& reference) -> Result<std::string> {
     PropertyMap one = providers;
     one[key] = reference;
-    DOHLE_ASSIGN(one, resolve_variables(std::move(one)));
+    DOHLE_ASSIGN(one, resolve_built_in_variables(std::move(one)));
     return one[key];
   };
 }
@@ -90,7 +107,7 @@ int run(const Arguments& arguments, bool is_distributed, const char* usage) {
 }  // namespace
 
 Result<connect::WorkerOptions> read_worker(PropertyMap settings, bool is_distributed) {
-  DOHLE_ASSIGN(settings, resolve_variables(with_variables(std::move(settings), "CONNECT_")));
+  DOHLE_ASSIGN(settings, resolve_built_in_variables(with_variables(std::move(settings), "CONNECT_")));
   connect::WorkerOptions out{.settings = with_trimmed_values(std::move(settings)), .is_distributed = is_distributed};
   out.look_up = make_lookup(out.settings);
   security::restrict_strimzi_logins(out.settings);

@@ -3,7 +3,15 @@ find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 find_path(LIBMARIADB_HEADERS mysql.h PATH_SUFFIXES mariadb REQUIRED)
 find_path(SQLITE_HEADERS sqlite3.h REQUIRED)
 find_path(ODBC_HEADERS sqlext.h REQUIRED)
-dohle_module(NAME connect DEPS base runtime http objects records security client mirror formats serde registry LIBS fmt::fmt absl::time OpenSSL::Crypto ${CMAKE_DL_LIBS})
+# The Java sources are embedded as text, and compiled when a worker starts a JVM.
+file(GLOB java_host CONFIGURE_DEPENDS java/host/*)
+set(java_host_source ${CMAKE_CURRENT_BINARY_DIR}/java_host_files.cc)
+add_custom_command(
+  OUTPUT ${java_host_source}
+  COMMAND ${CMAKE_COMMAND} -DHOST=${CMAKE_CURRENT_SOURCE_DIR}/java/host -DOUTPUT=${java_host_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/java/embed_host.cmake
+  DEPENDS java/embed_host.cmake ${java_host} VERBATIM)
+dohle_module(NAME connect DEPS base runtime http objects records security client mirror formats serde registry LIBS fmt::fmt absl::time OpenSSL::Crypto ${CMAKE_DL_LIBS}
+             SOURCES ${java_host_source})
 target_include_directories(dohle_connect PRIVATE ${PROJECT_SOURCE_DIR}/include)
 target_include_directories(dohle_connect SYSTEM PRIVATE ${LIBPQ_HEADERS} ${LIBMARIADB_HEADERS} ${ODBC_HEADERS})
 # The client's public names lie in dohle::v1 here, beside the modules' own.
@@ -34,4 +42,6 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         connectors/mirror/mirror_clients.cc connectors/mysql/captured_table.cc connectors/mysql/exact_labels.cc
                         connectors/mysql/replication_filter.cc connectors/mysql/resume_position.cc connectors/mysql/ddl/table_definition.cc
                         plugins/converter_keys.cc plugins/*_plugins.cc runtime/abandoned_threads.cc runtime/task_health.cc runtime/task_reports.cc
-                        schema_registry/*_schemas.cc)
+                        connectors/*/*_identity.cc connectors/debezium/postgres/wal_identity.cc
+                        runtime/sensor_table.cc runtime/worker_sensors.cc
+                        schema_registry/*_schemas.cc java/java_host.cc java/launch.cc runtime/java_*.cc worker/java_support.cc)

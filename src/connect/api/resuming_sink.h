@@ -2,6 +2,7 @@
 // committed offset. The runtime calls it on the task's thread; no call blocks.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -12,7 +13,10 @@ namespace dohle::connect {
 class ResumingSink : public SinkTask {
  public:
   // Precedes the first put() of a partition after each assignment. `metadata` was committed last, and is untrusted.
-  virtual void resume(const SinkPartition& partition, std::string_view metadata) = 0;
+  // The connector wrote nothing of this topic before `since_ms`, which is 0 if unknown.
+  virtual void resume(const SinkPartition& partition, std::string_view metadata, std::int64_t since_ms) = 0;
+  // Makes the partition's buffered records due, because retention may soon delete them.
+  virtual void make_due(const SinkPartition& partition) = 0;
   // For a partition with buffered records. It is committed with their first offset before the next flush_due().
   [[nodiscard]] virtual std::string commit_metadata(const SinkPartition& partition) const = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
@@ -12,46 +13,67 @@
 namespace dohle::connect {
 namespace {
 
-bool is_secret(const ConfigKeys& keys, std::string_view name) {
-  const auto key = std::ranges::find(keys, name, &ConfigKey::name);
-  if (key != keys.end()) return key->type == KeyType::kPassword;
+constexpr std::size_t kNowhere = std::string_view::npos;
+
+// Of a setting, a URL's parameter, an HTTP header or a JSON member.
+bool is_secret_name(std::string_view name) {
   // basic.auth.user.info is NAME:PASSWORD for a Schema Registry.
-  constexpr std::array<std::string_view, 9> kEnds{"password",         "secret",       "token",
-                                                  "sasl.jaas.config", "keystore.key", "credentials",
-                                                  "auth.user.info",   "api.key",      "access.key"};
-  const std::string text = ascii_lower(name);
+  constexpr auto kEnds = std::to_array<std::string_view>(
+      {"password", "passwd", "pwd", "passphrase", "secret", "token", "jaasconfig", "credential", "credentials",
+       "credentialsjson", "userinfo", "authorization", "signature", "keyfile", "apikey", "accesskey", "secretkey",
+       "privatekey", "keystorekey", "accountkey", "customerkey", "encryptionkey", "licensekey", "saskey", "sharedkey",
+       "masterkey", "signingkey", "secretkeyid"});
+  std::string text = "." + ascii_lower(name);
+  if (text == ".sig" || text.ends_with(".pass") || text.ends_with("_pass")) return true;
+  std::erase_if(text, [](char c) { return c < 'a' || c > 'z'; });
   return std::ranges::any_of(kEnds, [&](std::string_view end) { return text.ends_with(end); });
 }
 
-// Where a parameter's value ends. SQL Server's may be in braces, with }} for a brace.
-std::size_t end_of_parameter(std::string_view url, std::size_t at) {
-  if (!url.starts_with("jdbc:sqlserver:")) return std::min(url.find_first_of("&;", at), url.size());
-  if (url.substr(std::min(url.find_first_not_of(' ', at), url.size())).starts_with('{')) {
-    while ((at = url.find('}', at)) != std::string_view::npos && url.substr(at).starts_with("}}")) at += 2;
+// Where the value at `at` ends. `lead` is the character before its name. In doubt, the rest of the text belongs to it.
+std::size_t end_of_secret(std::string_view text, std::size_t at, char lead) {
+  if (lead == '?' || lead == '&') return text.find('&', at);
+  if (text[at] == '"' || text[at] == '\'') {
+    for (const char quote = text[at++]; at < text.size() && text[at] != quote;) at += text[at] == '\\' ? 2 : 1;
+    if (lead == '"') return at + 1;
+  } else if (text[at] == '{') {  // with }} for a brace
+    while ((at = text.find('}', at)) != kNowhere && text.substr(at).starts_with("}}")) at += 2;
   }
-  return std::min(url.find(';', at), url.size());
+  return lead == ';' ? text.find(';', at) : kNowhere;
 }
 
-// jdbc:postgresql://host/base?user=x&password=y, jdbc:oracle:thin:name/password@host and https://name:password@host, or a list of such.
-std::string without_password_in_url(std::string url) {
-  constexpr std::string_view kParameter = "password=";
-  for (std::size_t at = ascii_lower(url).find(kParameter); at != std::string::npos;
-       at = ascii_lower(url).find(kParameter, at)) {
-    at += kParameter.size();
-    url.replace(at, end_of_parameter(url, at) - at, kHidden);
+// ?password=x, ;PWD={x}, "api_key": "x", and with `has_headers` also Authorization: x.
+void hide_named_secrets(std::string& text, bool has_headers) {
+  const auto is_of_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.'; };
+  for (std::size_t at = text.find_first_of("=:", 1); at != kNowhere; at = text.find_first_of("=:", at + 1)) {
+    const std::size_t end = text.find_last_not_of(" \"", at - 1) + 1;
+    std::size_t begin = end;
+    while (begin > 0 && is_of_name(text[begin - 1])) --begin;
+    const std::size_t value = text.find_first_not_of(' ', at + 1);
+    if (value == kNowhere || (text[at] == ':' && !has_headers && text[end] != '"')) continue;
+    if (!is_secret_name(std::string_view(text).substr(begin, end - begin))) continue;
+    text.replace(value, end_of_secret(text, value, begin > 0 ? text[begin - 1] : ' ') - value, kHidden);
   }
+}
+
+// jdbc:oracle:thin:name/password@host and https://name:password@host, or a list of such.
+void hide_logins(std::string& url) {
   if (const std::size_t slash = url.find('/'); url.starts_with("jdbc:oracle:") && slash < url.find('@')) {
     const std::size_t end = url.find('@', url[slash + 1] == '"' ? url.find('"', slash + 2) : slash);
     url.replace(slash + 1, std::min(end, url.size()) - slash - 1, kHidden);
   }
-  for (std::size_t at = url.find("://"); at != std::string::npos; at = url.find("://", at)) {
+  for (std::size_t at = url.find("://"); at != kNowhere; at = url.find("://", at)) {
     at += std::string_view("://").size();
+    const std::string_view rest = std::string_view(url).substr(at, url.find("://", at) - at);
+    const std::size_t colon = rest.find_first_of(":/?;[");
+    const std::size_t first = rest.find('@', colon);
+    if (first == kNowhere || rest[colon] != ':') continue;
+    // After a port, the @ belongs to a path or a parameter.
+    const std::size_t after_digits = rest.find_first_not_of("0123456789", colon + 1);
+    const bool has_port = after_digits > colon + 2 && std::string_view("/?;,").contains(rest[after_digits]);
+    if (has_port && rest.find_first_of("/?;") < first) continue;
     // The last @ before a path: a password may hold one too.
-    const std::size_t end = url.rfind('@', url.find_first_of("/?,", at));
-    const std::size_t colon = url.find(':', at);
-    if (end != std::string::npos && colon < end) url.replace(colon + 1, end - colon - 1, kHidden);
+    url.replace(at + colon + 1, rest.rfind('@', rest.find_first_of("/?", first)) - colon - 1, kHidden);
   }
-  return url;
 }
 
 }  // namespace
@@ -95,8 +117,14 @@ ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
 
 std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value) {
   if (is_reference(value)) return value;
-  if (is_secret(keys, key)) return std::string(kHidden);
-  return key.ends_with("url") ? without_password_in_url(value) : value;
+  const auto known = std::ranges::find(keys, key, &ConfigKey::name);
+  if (known == keys.end() ? is_secret_name(key) : known->type == KeyType::kPassword) return std::string(kHidden);
+  // In SQL, "token = 1" is a condition.
+  if (key.contains("query") || key.contains("statement")) return value;
+  std::string out = value;
+  hide_logins(out);
+  hide_named_secrets(out, key.contains("header") && !key.starts_with("transforms."));
+  return out;
 }
 
 PropertyMap shown(const ConfigKeys& keys, const PropertyMap& values) {

@@ -26,8 +26,10 @@ ResolvedConfig::ResolvedConfig(const PropertyMap& settings, const ConfigLookup& 
     auto resolved = look_up ? resolve(key, value, look_up) : value;
     if (!resolved) errors_.push_back({key, resolved.error().message});
     // Addresses may hold a password, and errors quote them.
-    for (const std::string& address : list_items(value)) {
-      std::string harmless = address.contains("://") ? shown({}, key, address) : address;
+    std::vector<std::string> addresses = list_items(value);
+    addresses.insert(addresses.begin(), value);
+    for (const std::string& address : addresses) {
+      std::string harmless = address.contains("://") || address.starts_with("jdbc:") ? shown({}, key, address) : address;
       if (harmless != address) found_.emplace_back(address, std::move(harmless));
     }
     const std::string_view text = resolved ? *resolved : value;

@@ -19,6 +19,11 @@ constexpr std::string_view kShutdownTimeoutKey = "task.shutdown.graceful.timeout
 ConfigKeys worker_keys(bool is_distributed) {
   ConfigKeys out{{.name = "bootstrap.servers"}, {.name = "key.converter"}, {.name = "value.converter"}};
   out.push_back({.name = kShutdownTimeoutKey, .type = kInt, .otherwise = "5000", .min = 0});
+  out.push_back({.name = "metrics.naming", .otherwise = "strimzi", .allowed = {"strimzi", "confluent", "none"}});
+  for (const char* key : {"java.home", "java.libs", "java.options", "plugin.discovery"}) {
+    out.push_back({.name = key, .otherwise = ""});
+  }
+  out.push_back({.name = "java.timeout.ms", .type = kInt, .otherwise = "30000", .min = 2000});
   if (!is_distributed) {
     out.push_back({.name = "offset.storage.file.filename"});
     return out;
@@ -81,6 +86,7 @@ std::vector<std::string> worker_settings_without_effect(const PropertyMap& setti
   std::vector<std::string> out;
   for (const auto& [key, value] : settings) {
     if (key.starts_with("audit.log.")) continue;
+    if (key.starts_with("offset.flush.") && settings.contains("plugin.path")) continue;  // for Java tasks
     const bool has_effect = std::ranges::find(known, key, &ConfigKey::name) != known.end() ||
                             std::ranges::find(kOthers, key) != kOthers.end() || http::is_rest_setting(key) ||
                             (key.starts_with("header.converter.") && settings.contains("header.converter")) ||

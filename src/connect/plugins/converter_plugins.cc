@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "data/json_converter.h"
+#include "java/java_stage.h"
 #include "schema_registry/converters.h"
 
 namespace dohle::connect {
@@ -142,11 +143,14 @@ Result<std::unique_ptr<Converter>> make_converter(std::string_view class_name, c
     return known.class_name == class_name || known.class_name.substr(known.class_name.rfind('.') + 1) == class_name;
   });
   if (at != kConverters.end()) return at->make(settings, is_key);
+  auto java = JavaStage::open("converter", class_name, settings, is_key);
+  if (java || java.error().code != Errc::kNotFound) return java;
   std::string names;
   for (const Known& known : kConverters) {
     names += (names.empty() ? "" : ", ") + std::string(known.class_name.substr(known.class_name.rfind('.') + 1));
   }
-  return fail(Errc::kInvalidConfig, fmt::format("unknown converter {}; supported are {}", class_name, names));
+  return fail(Errc::kInvalidConfig, fmt::format("unknown converter {}; supported are {}. {}", class_name, names,
+                                                java.error().message));
 }
 
 const std::vector<std::string_view>& converter_classes() {

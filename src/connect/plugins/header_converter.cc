@@ -3,6 +3,8 @@
 #include <connect/plugins.h>
 
 #include "data/text_values.h"
+#include "java/java_stage.h"
+#include "plugins/converter_keys.h"
 
 namespace dohle::connect {
 namespace {
@@ -23,6 +25,10 @@ class SimpleHeaderConverter final : public Converter {
 Result<std::unique_ptr<Converter>> make_header_converter(std::string_view class_name, const PropertyMap& settings) {
   const std::string_view last = kSimpleHeaderConverter.substr(kSimpleHeaderConverter.rfind('.') + 1);
   if (class_name == kSimpleHeaderConverter || class_name == last) return std::make_unique<SimpleHeaderConverter>();
+  if (converter_keys(class_name) == nullptr) {
+    auto java = JavaStage::open("header_converter", class_name, settings);
+    if (java || java.error().code != Errc::kNotFound) return java;
+  }
   return make_converter(class_name, settings);
 }
 

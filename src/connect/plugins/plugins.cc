@@ -16,12 +16,14 @@
 #include "connectors/s3/s3_sink.h"
 
 namespace dohle::connect {
-namespace {
-
-using enum KeyType;
 
 ConfigKeys task_keys() {
+  using enum KeyType;
   return {
+      {.name = "connector.runtime",
+       .otherwise = "auto",
+       .about = "java: the class comes from a jar of plugin.path, even if one of that name is built in.",
+       .allowed = {"auto", "java"}},
       {.name = "task.restart.max",
        .type = kInt,
        .otherwise = "10",
@@ -39,6 +41,10 @@ ConfigKeys task_keys() {
        .min = 1},
   };
 }
+
+namespace {
+
+using enum KeyType;
 
 // Of all connectors; a connector.client.config.override, converter settings and topic.creation.* have prefixes.
 ConfigKeys common_keys() {

@@ -7,6 +7,8 @@
 #include <connect/plugins.h>
 #include <fmt/format.h>
 
+#include "java/java_stage.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -37,7 +39,7 @@ template <typename P>
 struct Named {
   std::string prefix;  // "transforms.a."
   PropertyMap settings;
-  const P* plugin;  // null: there is no such class
+  const P* plugin;  // null: the class is not built in
 };
 
 template <typename P>
@@ -52,25 +54,29 @@ std::vector<Named<P>> named(const PropertyMap& connector, std::string_view list,
   return out;
 }
 
+template <typename P>
+auto instantiate(const Named<P>& one) -> decltype(one.plugin->make(Config())) {
+  if (one.plugin != nullptr) return one.plugin->make(Config(one.plugin->keys(), one.settings));
+  const bool is_transform = std::is_same_v<P, TransformPlugin>;
+  return JavaStage::open(is_transform ? "transformation" : "predicate", text_of(one.settings, "type"), one.settings);
+}
+
 // What is wrong with one, its own look at its settings included.
 template <typename P>
 void check_named(const Named<P>& one, ConfigErrors& out) {
   const std::string type = one.prefix + "type";
-  if (one.plugin == nullptr) {
-    const std::string_view value = text_of(one.settings, "type");
-    out.push_back({type, value.empty() ? type + " is missing"
-                                       : fmt::format("{} is '{}'; GET /connector-plugins?connectorsOnly=false lists "
-                                                     "the available classes",
-                                                     type, value)});
-    return;
-  }
-  const ConfigKeys& keys = one.plugin->keys();
+  const std::string_view value = text_of(one.settings, "type");
+  if (value.empty()) return out.push_back({type, type + " is missing"});
+  const ConfigKeys keys = one.plugin == nullptr ? ConfigKeys() : one.plugin->keys();
   const std::size_t before = out.size();
   for (ConfigError& error : check(keys, one.settings)) {
     out.push_back({one.prefix + error.key, one.prefix + std::move(error.why)});
   }
   if (out.size() != before) return;
-  if (const auto made = one.plugin->make(Config(keys, one.settings)); !made) {
+  if (const auto made = instantiate(one); !made && made.error().code == Errc::kNotFound) {
+    out.push_back({type, fmt::format("{} is '{}'; GET /connector-plugins?connectorsOnly=false lists the available "
+                                     "classes. {}", type, value, made.error().message)});
+  } else if (!made) {
     out.push_back({type, fmt::format("{}: {}", type, made.error().message)});
   }
 }
@@ -101,6 +107,10 @@ template <typename P>
 void add_keys(const Named<P>& one, std::vector<ConfigKey> common, std::vector<TransformKey>& out) {
   if (one.plugin != nullptr) std::ranges::copy(one.plugin->keys(), std::back_inserter(common));
   for (const ConfigKey& key : common) out.push_back({one.prefix + std::string(key.name), key});
+  // A Java class gets all its settings.
+  for (const auto& [name, value] : one.settings) {
+    if (one.plugin == nullptr && !defines_key(common, name)) out.push_back({one.prefix + name, {.name = "", .otherwise = ""}});
+  }
 }
 
 }  // namespace
@@ -140,12 +150,13 @@ Result<TransformChain> TransformChain::make(const PropertyMap& connector) {
   }
   TransformChain out;
   for (const auto& one : named(connector, "transforms", transform_plugins())) {
-    Stage stage{.plugin = one.plugin, .transform = {}, .predicate = {}};
-    DOHLE_ASSIGN(stage.transform, one.plugin->make(Config(one.plugin->keys(), one.settings)));
+    const std::string_view name = one.plugin == nullptr ? text_of(one.settings, "type") : one.plugin->class_name;
+    Stage stage{.class_name = std::string(name), .transform = {}, .predicate = {}};
+    DOHLE_ASSIGN(stage.transform, instantiate(one));
     const std::string prefix = fmt::format("predicates.{}.", text_of(one.settings, "predicate"));
     for (const auto& predicate : named(connector, "predicates", predicate_plugins())) {
       if (predicate.prefix != prefix) continue;
-      DOHLE_ASSIGN(stage.predicate, predicate.plugin->make(Config(predicate.plugin->keys(), predicate.settings)));
+      DOHLE_ASSIGN(stage.predicate, instantiate(predicate));
     }
     stage.negate = Config({kNegate}, one.settings).flag("negate");
     out.stages_.push_back(std::move(stage));
@@ -157,7 +168,7 @@ Result<std::optional<Record>> TransformChain::apply(Record record, std::string_v
   for (Stage& stage : stages_) {
     const Result<bool> applies = stage.predicate ? stage.predicate->test(record) : !stage.negate;
     if (applies && *applies == stage.negate) continue;
-    at = stage.plugin->class_name;
+    at = stage.class_name;
     if (!applies) return fail(applies.error().code, fmt::format("predicate of {}: {}", at, applies.error().message));
     auto changed = stage.transform->apply(std::move(record));
     if (!changed) return fail(changed.error().code, fmt::format("{}: {}", at, changed.error().message));

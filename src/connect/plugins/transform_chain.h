@@ -22,7 +22,7 @@ class TransformChain {
 
  private:
   struct Stage {
-    const TransformPlugin* plugin;
+    std::string class_name;
     std::unique_ptr<Transform> transform;
     std::unique_ptr<Predicate> predicate;  // null: for all records
     bool negate = false;

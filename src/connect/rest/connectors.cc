@@ -11,20 +11,21 @@
 #include <http/url.h>
 
 #include "plugins/validation.h"
+#include "rest/java_requests.h"
 #include "rest/rest_face.h"
 
 namespace dohle::connect {
 namespace {
 
 const ConfigKeys& keys_of(const PropertyMap& config) {
-  static const ConfigKeys kNone;
   const Plugin* plugin = plugin_of(config);
-  return plugin == nullptr ? kNone : all_keys(*plugin);
+  return plugin == nullptr ? java_password_keys(config) : all_keys(*plugin);
 }
 
-Value config_json(const PropertyMap& config) {
+// `config` is that of `connector`, or of one of its tasks.
+Value config_json(const ConnectorState& connector, const PropertyMap& config) {
   Value::Map out;
-  for (const auto& [key, value] : shown(keys_of(config), config)) out.push_back({key, value});
+  for (const auto& [key, value] : shown(keys_of(connector.config), config)) out.push_back({key, value});
   return out;
 }
 
@@ -34,7 +35,7 @@ Value info(const std::string& name, const ConnectorState& connector) {
     tasks.emplace_back(object({{"connector", name}, {"task", task}}));
   }
   return object({{"name", name},
-                 {"config", config_json(connector.config)},
+                 {"config", config_json(connector, connector.config)},
                  {"tasks", std::move(tasks)},
                  {"type", type_of(connector.config)}});
 }
@@ -136,11 +137,13 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
     return refusal(400, fmt::format("The settings name another connector, {}, than {}", named.first->second, name));
   }
   const Plugin* plugin = herder_.options().find_plugin(config["connector.class"]);
-  if (plugin == nullptr || !allows(*plugin)) {
+  const bool is_java = runs_in_java(config, plugin);
+  if (is_java ? config["connector.class"].empty() : !allows(*plugin)) {
     return refusal(400, fmt::format("connector.class is '{}'; GET /connector-plugins lists the available classes",
                                     config["connector.class"]));
   }
-  const auto errors = check(*plugin, config);
+  const auto check_in_jvm = [config, look_up = herder_.options().look_up] { return check_java_connector(config, look_up); };
+  const auto errors = is_java ? validator_.run(check_in_jvm) : check(*plugin, config);
   if (!errors) return not_validated(errors.error());
   if (!errors->empty()) {
     return refusal(400, fmt::format("Connector configuration is invalid: {}", sentence(*errors)));
@@ -149,7 +152,7 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
   const ConnectorLocks::Hold lock(locks_, name);
   before = find(name);
   if (!precondition(before ? &*before : nullptr)) return std::nullopt;
-  for (const std::string& key : without_effect(*plugin, config))
+  for (const std::string& key : is_java ? std::vector<std::string>() : without_effect(*plugin, config))
     log::warn("connect", "{}: {} has no effect", name, key);
   if (const auto stored = herder_.put_config(name, config, target); !stored)
     return refusal(500, stored.error().message);
@@ -210,7 +213,7 @@ Reply RestFace::remove(const http::Request& request) {
 
 Reply RestFace::show_config(const http::Request& request) {
   const auto connector = find(name_of(request));
-  return connector ? Reply{.body = config_json(connector->config)} : no_connector(name_of(request));
+  return connector ? Reply{.body = config_json(*connector, connector->config)} : no_connector(name_of(request));
 }
 
 Reply RestFace::put_config(const http::Request& request) {
@@ -252,7 +255,7 @@ Reply RestFace::show_tasks(const http::Request& request) {
   Value::List out;
   for (std::size_t task = 0; task < connector->tasks.size(); ++task) {
     out.emplace_back(object({{"id", object({{"connector", name_of(request)}, {"task", task}})},
-                             {"config", config_json(connector->tasks[task])}}));
+                             {"config", config_json(*connector, connector->tasks[task])}}));
   }
   return {.body = std::move(out)};
 }

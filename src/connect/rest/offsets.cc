@@ -6,8 +6,11 @@
 #include <base/ascii.h>
 #include <base/text_encoding.h>
 
+#include "api/source_identity.h"
+#include "rest/java_requests.h"
 #include "rest/rest_face.h"
 #include "rest/source_offsets.h"
+#include "runtime/sink_positions.h"
 
 namespace dohle::connect {
 namespace {
@@ -54,6 +57,18 @@ Result<> once_group_is_empty(const Call& call) {
   }
 }
 
+// Lets a sink continue with the topics that `altered` names, or with all if it is empty, as they are now.
+Result<> acknowledge_topics(Herder& herder, const std::string& connector, const OffsetList& altered) {
+  OffsetList entries;
+  herder.look([&](const Herder::View& view) { entries = view.offsets.all(connector); });
+  const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
+  std::erase_if(entries, [&](const auto& entry) {
+    return topic_of(entry).empty() || (!altered.empty() && std::ranges::count(altered, topic_of(entry), topic_of) == 0);
+  });
+  for (auto& [partition, entry] : entries) entry = acknowledged_entry(entry);
+  return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
+}
+
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
@@ -73,6 +88,10 @@ Result<OffsetList> read_offsets(const std::string& body) {
                   "each of \"offsets\" must have an object \"partition\", and an object or null as \"offset\"");
     }
     out.emplace_back(*partition, offset == nullptr ? Value() : *offset);
+    // The operator declares that this position is valid in the source as it is now.
+    if (auto* members = out.back().second.as<Value::Map>()) {
+      std::erase_if(*members, [](const Value::Entry& member) { return member.key == Value(kSourceIdentity); });
+    }
   }
   return out;
 }
@@ -126,6 +145,7 @@ Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source)
 Reply RestFace::show_offsets(const http::Request& request) {
   const auto connector = find(name_of(request));
   if (!connector) return no_connector(name_of(request));
+  if (is_java_connector(connector->config)) return list_java_offsets(connector->config, herder_.options().look_up);
   const auto offsets = offsets_of(name_of(request), type_of(connector->config) == "source");
   if (!offsets) return refusal(500, offsets.error().message);
   Value::List out;
@@ -172,8 +192,12 @@ Reply RestFace::alter_offsets(const http::Request& request) {
   const auto checked = check_source_offsets(plugin == nullptr ? "" : plugin->class_name, *offsets);
   if (!checked) return refusal(400, checked.error().message);
   if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
-  const auto done =
+  if (is_java_connector(connector->config)) {
+    return modify_java_offsets(connector->config, herder_.options().look_up, *parse_json(plain_text(request.body)));
+  }
+  auto done =
       is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
+  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), *offsets);
   if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
   return {.body = object({{"message", "The offsets of the connector have been altered"}})};
 }
@@ -186,11 +210,13 @@ Reply RestFace::delete_offsets(const http::Request& request) {
     return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
   const bool is_source = type_of(connector->config) == "source";
   if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
+  if (is_java_connector(connector->config)) return modify_java_offsets(connector->config, herder_.options().look_up, {});
   auto offsets = offsets_of(name_of(request), is_source);
   if (!offsets) return refusal(500, offsets.error().message);
   for (auto& [partition, offset] : *offsets) offset = Value();
-  const auto done =
+  auto done =
       is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
+  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), {});
   if (!done) return refusal(500, done.error().message);
   return {.body = object({{"message", "The offsets of the connector have been deleted"}})};
 }

@@ -9,6 +9,7 @@
 #include "plugins/converter_keys.h"
 #include "plugins/header_converter.h"
 #include "plugins/transform_chain.h"
+#include "rest/java_requests.h"
 #include "rest/rest_face.h"
 
 namespace dohle::connect {
@@ -103,6 +104,7 @@ Reply RestFace::list_plugins(const http::Request& request) {
     for (const PredicatePlugin& plugin : predicate_plugins()) add(plugin.class_name, "predicate");
     for (const TransformPlugin& plugin : transform_plugins()) add(plugin.class_name, "transformation");
   }
+  append_java_plugins(out, request.find_query("connectorsOnly") != "false");
   return {.body = std::move(out)};
 }
 
@@ -116,7 +118,7 @@ Reply RestFace::plugin_keys(const http::Request& request) {
                     : predicate != nullptr               ? predicate->keys
                                                          : nullptr;
   const ConfigKeys* settings = keys == nullptr ? converter_keys(name) : &keys();
-  if (settings == nullptr) return refusal(404, "There is no plug-in " + name);
+  if (settings == nullptr) return java_plugin_keys(name);
   Value::List out;
   for (const ConfigKey& key : *settings) out.push_back(definition(key, key.name, out.size() + 1));
   return {.body = std::move(out)};
@@ -125,10 +127,11 @@ Reply RestFace::plugin_keys(const http::Request& request) {
 Reply RestFace::validate_config(const http::Request& request) {
   const std::string& name = request.parameters.at("plugin");
   const Plugin* plugin = find_plugin(name);
-  if (plugin == nullptr || !allows(*plugin)) return refusal(404, "There is no plug-in " + name);
   const auto json = parse_json(plain_text(request.body));
   const auto config = json ? properties_of(*json) : Result<PropertyMap>(std::unexpected(json.error()));
   if (!config) return refusal(400, "The body cannot be read: " + config.error().message);
+  if (runs_in_java(*config, plugin)) return java_validation(name, *config, herder_.options().look_up);
+  if (!allows(*plugin)) return refusal(404, "There is no plug-in " + name);
   if (const auto named = config->find("connector.class");
       named != config->end() && find_plugin(named->second) != plugin) {
     return refusal(400, fmt::format("connector.class is '{}', and the request is about {}", named->second, name));

@@ -7,9 +7,10 @@
 
 #include <connect/plugins.h>
 
+#include "java/java_host.h"
 #include "plugins/validation.h"
 
-#include "runtime/task_reports.h"
+#include "rest/metrics.h"
 
 namespace dohle::connect {
 namespace {
@@ -71,7 +72,8 @@ runtime::Task<http::Response> RestFace::health(const http::Request& request) {
   }
   const Action check_kafka = [&](const http::Request& /*request*/) {
     const auto checked = herder_.check_health(std::chrono::seconds(10));
-    if (!checked) return say(500, "unhealthy", "Kafka is not responding: " + checked.error().message);
+    if (!checked && checked.error().code == Errc::kWouldBlock) return say(503, "starting", checked.error().message);
+    if (!checked) return say(500, "unhealthy", checked.error().message);
     return say(200, "healthy", "The worker has started and accepts requests.");
   };
   co_return response_of(co_await run_on_own_thread(check_kafka, request));
@@ -108,15 +110,15 @@ http::Routes RestFace::routes(Part part) {
 
 void RestFace::add_connectors(http::Routes& routes) {
   const std::string one = "/connectors/{connector}";
-  add(routes, "GET", "/connectors", &RestFace::list);
+  add_slow(routes, "GET", "/connectors", &RestFace::list);
   add_slow(routes, "POST", "/connectors", &RestFace::create);
-  add(routes, "GET", one, &RestFace::show);
+  add_slow(routes, "GET", one, &RestFace::show);
   add_slow(routes, "DELETE", one, &RestFace::remove);
-  add(routes, "GET", one + "/config", &RestFace::show_config);
+  add_slow(routes, "GET", one + "/config", &RestFace::show_config);
   add_slow(routes, "PUT", one + "/config", &RestFace::put_config);
   add_slow(routes, "PATCH", one + "/config", &RestFace::patch_config);
   add(routes, "GET", one + "/status", &RestFace::show_status);
-  add(routes, "GET", one + "/tasks", &RestFace::show_tasks);
+  add_slow(routes, "GET", one + "/tasks", &RestFace::show_tasks);
   add(routes, "GET", one + "/tasks/{task}/status", &RestFace::show_task_status);
   add_slow(routes, "POST", one + "/tasks/{task}/restart", &RestFace::restart_task);
   add_slow(routes, "POST", one + "/restart", &RestFace::restart);
@@ -134,8 +136,8 @@ void RestFace::add_plugins(http::Routes& routes) {
   add_slow(routes, "GET", "/", &RestFace::root);
   routes.add("GET", "/health", [this](const http::Request& request) { return health(request); });
   routes.add("GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
-  add(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
-  add(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
+  add_slow(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
+  add_slow(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
   add_slow(routes, "PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);
 }
 
@@ -172,7 +174,7 @@ const Plugin* plugin_of(const PropertyMap& config) {
 
 std::string_view type_of(const PropertyMap& config) {
   const Plugin* plugin = plugin_of(config);
-  if (plugin == nullptr) return "unknown";
+  if (plugin == nullptr) return java_host().connector_type(config);
   return plugin->is_source ? "source" : "sink";
 }
 

@@ -128,6 +128,10 @@ class FakeKafka final : public TaskClients {
       return kafka::Offsets{{partitions.front(), {.offset = kafka_.committed, .metadata = kafka_.metadata}}};
     }
     void seek(const kafka::TopicPartition& /*partition*/, std::int64_t offset) override { position_ = offset; }
+    Result<TopicIdentity> identify(const std::string& topic, runtime::Cancellation& /*interruption*/) override {
+      return TopicIdentity{"cluster", topic};
+    }
+    void update_retentions(const std::vector<kafka::TopicPartition>& /*partitions*/, Retentions& /*known*/) override {}
     ConsumerLag lag(bool /*confirm*/) override {
       return {.partitions = {{"in", 0}},
               .records = std::ssize(kafka_.input) - position_,

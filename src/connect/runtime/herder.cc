@@ -6,9 +6,11 @@
 #include <utility>
 
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <connect/plugins.h>
 
 #include "config/worker_settings.h"
+#include "java/java_host.h"
 #include "runtime/abandoned_threads.h"
 #include "runtime/source_transactions.h"
 
@@ -34,7 +36,7 @@ constexpr runtime::Duration kBetweenProgress = std::chrono::seconds(5);
 bool is_source(const PropertyMap& connector) {
   const auto name = connector.find("connector.class");
   const Plugin* plugin = name == connector.end() ? nullptr : find_plugin(name->second);
-  return plugin != nullptr && plugin->is_source;
+  return plugin == nullptr ? java_host().connector_type(connector) == "source" : plugin->is_source;
 }
 
 }  // namespace
@@ -82,7 +84,10 @@ Herder::Herder(HerderOptions options)
               },
           .catch_up_offsets = [this](std::chrono::milliseconds at_most) { return offsets_log_->catch_up(at_most); },
           .make_thread = options_.make_thread,
-          .find_plugin = options_.find_plugin} {}
+          .find_plugin = options_.find_plugin,
+          .count_start = [this](bool has_started) {
+            sensors_.sensors().record(has_started ? Sensor::kTaskStarts : Sensor::kTaskStartFailures, 1);
+          }} {}
 
 Herder::~Herder() = default;
 
@@ -144,7 +149,7 @@ void Herder::work() {
     step();
     const bool is_stopping_tasks = !stopping_tasks().empty();
     const auto hold = monitor_.enter();
-    if (stopping_ && runs_.empty()) return;
+    if (stopping_ && runs_.empty() && java_connectors_.empty()) return;
     if (!changed_) static_cast<void>(monitor_.wait(is_stopping_tasks ? kWhileStopping : kAtLeast));
     changed_ = false;
   }
@@ -157,6 +162,7 @@ void Herder::step() {
     const auto hold = monitor_.enter();
     leads = work_.leads && !stopping_;
   }
+  update_java_connectors();
   if (leads) write_tasks();
   {
     const auto hold = monitor_.enter();
@@ -165,6 +171,26 @@ void Herder::step() {
   end_tasks(wanted);
   start_tasks(wanted);
   write_statuses();
+}
+
+bool Herder::is_java(const ConnectorState& connector) const {
+  return runs_in_java(connector.config, options_.find_plugin(setting_text(connector.config, "connector.class")));
+}
+
+PropertyMap Herder::run_config(const ConnectorState& connector, std::int32_t task) const {
+  const PropertyMap& stored = connector.tasks[static_cast<std::size_t>(task)];
+  return is_java(connector) ? java_run_config(connector.config, stored) : stored;
+}
+
+void Herder::update_java_connectors() {
+  java_host().stop_idle_jvm();
+  std::map<std::string, PropertyMap> wanted;
+  const auto hold = monitor_.enter();
+  for (const auto& [name, connector] : configs_.connectors()) {
+    const bool runs_here = work_.leads && !stopping_ && connector.target == TargetState::kStarted;
+    if (runs_here && is_java(connector)) wanted.emplace(name, connector.config);
+  }
+  java_connectors_.update(wanted);
 }
 
 void Herder::write_tasks() {
@@ -177,7 +203,9 @@ void Herder::write_tasks() {
     const auto hold = monitor_.enter();
     const bool exactly_once = has_exactly_once_sources(options_.worker);
     for (const auto& [name, connector] : configs_.connectors()) {
-      auto tasks = task_configs(connector, options_);
+      auto tasks = is_java(connector) && connector.target != TargetState::kStopped
+                       ? java_connectors_.tasks(name, connector.config).value_or(connector.tasks)
+                       : task_configs(connector, options_);
       if (tasks == connector.tasks) continue;
       const bool has_transactions = exactly_once && is_source(connector.config);
       others.emplace(name, Change{std::move(tasks), has_transactions ? connector.tasks.size() : 0});
@@ -240,7 +268,7 @@ void Herder::take_ended(const std::map<TaskId, std::size_t>& wanted, std::vector
     // The connector may have changed since `wanted` was computed.
     const ConnectorState* connector = configs_.find(at->first.connector);
     const bool stays = plan != wanted.end() && connector != nullptr && connector->tasks.size() == run.tasks() &&
-                       run.config() == connector->tasks[static_cast<std::size_t>(at->first.task)];
+                       run.config() == run_config(*connector, at->first.task);
     if (!stays) run.interrupt();
     if (run.has_ended() || run.is_abandoned()) {
       others_may_go_on = others_may_go_on || (!stopping_ && !is_mine(at->first));
@@ -263,7 +291,7 @@ void Herder::start_tasks(const std::map<TaskId, std::size_t>& wanted) {
       if (runs_.contains(id) || connector == nullptr || static_cast<std::size_t>(id.task) >= connector->tasks.size()) {
         continue;
       }
-      config = connector->tasks[static_cast<std::size_t>(id.task)];
+      config = run_config(*connector, id.task);
       const Status* last = statuses_.find(id);
       if (last != nullptr && (last->state == "FAILED" || last->state == "RESTARTING")) failure = last->trace;
     }
@@ -287,7 +315,10 @@ std::map<TaskId, std::optional<Status>> Herder::wanted_statuses() const {
   for (const auto& [name, connector] : configs_.connectors()) {
     const std::string state =
         connector.target == TargetState::kStarted ? "RUNNING" : std::string(to_string(connector.target));
-    if (work_.leads) out.emplace(TaskId{name, StatusState::kConnector}, Status{state, {}, options_.worker_id});
+    Status own{state, {}, {}};
+    if (connector.target == TargetState::kStarted && is_java(connector)) own = java_connectors_.status(name);
+    own.worker_id = options_.worker_id;
+    if (work_.leads) out.emplace(TaskId{name, StatusState::kConnector}, std::move(own));
     for (std::size_t task = 0; connector.target == TargetState::kPaused && task < connector.tasks.size(); ++task) {
       const TaskId id{name, static_cast<std::int32_t>(task)};
       if (is_mine(id)) out.insert_or_assign(id, Status{"PAUSED", {}, options_.worker_id});
@@ -307,7 +338,11 @@ void Herder::write_statuses() {
     const auto now = options_.clock.now();
     const bool tells_progress = now - last_progress_ >= kBetweenProgress;
     if (tells_progress) last_progress_ = now;
-    for (const auto& [id, status] : wanted_statuses()) {
+    const auto statuses = wanted_statuses();
+    sensors_.observe(statuses, [this](const std::string& name) {
+      return options_.find_plugin(setting_text(configs_.find(name)->config, "connector.class")) != nullptr;
+    });
+    for (const auto& [id, status] : statuses) {
       const Status* known = statuses_.find(id);
       const auto has_same_progress = [&] {
         return known->progress == status->progress &&
@@ -371,6 +406,7 @@ Result<> Herder::restart(const RestartRequest& request) {
 
 // Under the lock. What is interrupted and still wanted is started again.
 void Herder::apply_restart(const RestartRequest& request) {
+  java_connectors_.restart(request);
   for (const auto& [id, run] : runs_) {
     const bool is_meant =
         id.connector == request.connector && (request.task ? id.task == *request.task : request.include_tasks);
@@ -402,6 +438,16 @@ Result<> Herder::put_logger(const LoggerChange& change) {
   return configs_log_->write({ConfigState::logger_record(change)});
 }
 
-Result<> Herder::check_health(std::chrono::milliseconds at_most) { return configs_log_->catch_up(at_most); }
+Result<> Herder::check_health(std::chrono::milliseconds at_most) {
+  const Result<> read = configs_log_->catch_up(at_most);
+  if (!read) return fail(Errc::kTimedOut, "Kafka is not responding: " + read.error().message);
+  const auto hold = monitor_.enter();
+  return membership_;
+}
+
+void Herder::set_membership(Result<> membership) {
+  const auto hold = monitor_.enter();
+  membership_ = std::move(membership);
+}
 
 }  // namespace dohle::connect

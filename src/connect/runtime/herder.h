@@ -17,8 +17,10 @@
 
 #include <connect/plugins.h>
 
+#include "runtime/java_connectors.h"
 #include "runtime/logger_levels.h"
 #include "runtime/task_run.h"
+#include "runtime/worker_sensors.h"
 #include "state/config_state.h"
 #include "state/offset_state.h"
 #include "state/state_log.h"
@@ -61,6 +63,8 @@ class Herder {
   // Waits until all tasks have ended or been abandoned.
   void stop();
   void set_work(Work work);
+  // An error says why the worker is not in its group, and so gets no tasks; kWouldBlock while it first joins.
+  void set_membership(Result<> membership);
   // Called on some thread when there are other tasks than before, or one that others are to run has ended here.
   void on_new_tasks(std::function<void()> callback) { new_tasks_ = std::move(callback); }
 
@@ -82,9 +86,12 @@ class Herder {
   [[nodiscard]] Result<> remove(const std::string& connector);
   [[nodiscard]] Result<> restart(const RestartRequest& request);
   [[nodiscard]] Result<> put_offsets(const std::string& connector, const std::vector<std::pair<Value, Value>>& offsets);
+  // Returns when look() shows all offsets that any worker had stored before the call.
+  [[nodiscard]] Result<> catch_up_offsets(std::chrono::milliseconds at_most) { return offsets_log_->catch_up(at_most); }
   void forget_topics(const std::string& connector);
   // Of this worker.
   [[nodiscard]] LoggerLevels& loggers() { return loggers_; }
+  [[nodiscard]] WorkerSensors& sensors() { return sensors_; }
   // Has all workers change the level of a logger.
   [[nodiscard]] Result<> put_logger(const LoggerChange& change);
   // Whether the brokers let the worker do its work. Blocks for so long at most, or little longer.
@@ -97,6 +104,10 @@ class Herder {
   // Tasks as the configuration asks for them, where they are others: one worker does this for all.
   void write_tasks();
   void write_statuses();
+  void update_java_connectors();
+  [[nodiscard]] bool is_java(const ConnectorState& connector) const;
+  // What a TaskRun gets.
+  [[nodiscard]] PropertyMap run_config(const ConnectorState& connector, std::int32_t task) const;
   [[nodiscard]] std::vector<std::shared_ptr<TaskRun>> stopping_tasks() const;
   void end_tasks(const std::map<TaskId, std::size_t>& wanted);
   void take_ended(const std::map<TaskId, std::size_t>& wanted, std::vector<std::shared_ptr<TaskRun>>& ended,
@@ -119,6 +130,7 @@ class Herder {
   TaskServices services_;
   std::function<void()> new_tasks_;
   LoggerLevels loggers_;
+  WorkerSensors sensors_{options_.clock};
   StateLog* configs_log_ = nullptr;
   StateLog* statuses_log_ = nullptr;
   StateLog* offsets_log_ = nullptr;
@@ -127,7 +139,9 @@ class Herder {
   ConfigState configs_;
   StatusState statuses_;
   Work work_;
+  Result<> membership_;
   std::map<TaskId, std::shared_ptr<TaskRun>> runs_;
+  JavaConnectors java_connectors_{services_};
   runtime::MonotonicTime last_progress_;  // was written, for other workers to tell
   bool changed_ = false;
   bool stopping_ = false;

@@ -22,6 +22,7 @@ void SinkOffsets::set_metadata(const kafka::TopicPartition& partition, const std
 kafka::Offsets SinkOffsets::with_metadata(kafka::Offsets offsets) const {
   for (auto& [partition, position] : offsets) {
     if (const auto at = metadata_.find(partition); at != metadata_.end()) position.metadata = at->second;
+    if (const auto at = epochs_.find(partition); at != epochs_.end()) position.leader_epoch = at->second;
   }
   return offsets;
 }
@@ -55,6 +56,7 @@ std::int64_t SinkOffsets::count(const BufferedOffsets& buffered) const {
 
 void SinkOffsets::forget(const kafka::TopicPartition& partition) {
   metadata_.erase(partition);
+  epochs_.erase(partition);
   accepted_.erase(partition);
   confirmed_.erase(partition);
   committable_.erase(partition);

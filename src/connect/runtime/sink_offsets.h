@@ -17,6 +17,8 @@ class SinkOffsets {
  public:
   // The task has accepted the partition's records below `next_offset`.
   void accept(const kafka::TopicPartition& partition, std::int64_t next_offset) { accepted_[partition] = next_offset; }
+  // Of the last accepted record. It goes with later commits, so that the next consumer detects a truncation.
+  void set_leader_epoch(const kafka::TopicPartition& partition, std::int32_t epoch) { epochs_[partition] = epoch; }
   // Goes with all later commits of the partition. A change makes its offset unconfirmed.
   void set_metadata(const kafka::TopicPartition& partition, const std::string& metadata);
   [[nodiscard]] bool has_metadata(const kafka::TopicPartition& partition) const {
@@ -41,6 +43,7 @@ class SinkOffsets {
   [[nodiscard]] kafka::Offsets with_metadata(kafka::Offsets offsets) const;
 
   std::map<kafka::TopicPartition, std::string> metadata_;
+  std::map<kafka::TopicPartition, std::int32_t> epochs_;
   std::map<kafka::TopicPartition, std::int64_t> accepted_;
   std::map<kafka::TopicPartition, std::int64_t> confirmed_;
   kafka::Offsets committable_;

@@ -9,6 +9,7 @@
 #include <serde/schema_tag.h>
 
 #include "data/record_budget.h"
+#include "java/java_stage.h"
 
 namespace dohle::connect {
 namespace {
@@ -23,6 +24,11 @@ constexpr std::size_t kMaxPutBytes = std::size_t{8} << 20U;
 
 std::optional<std::string_view> view_of(const kafka::Bytes& bytes) {
   return bytes.is_null() ? std::nullopt : std::optional(bytes.text());
+}
+
+void measure_sink_commit(Sensors& sensors, runtime::MonotonicTime start, bool has_succeeded) {
+  sensors.record_commit(start, has_succeeded);
+  sensors.record(Sensor::kSinkCommits, has_succeeded);
 }
 
 }  // namespace
@@ -45,7 +51,10 @@ Result<> SinkRun::open() {
   settings.try_emplace("max.poll.records", "3000");  // one batch for a database
   settings.try_emplace("client.id", fmt::format("connector-consumer-{}-{}", run_.id_.connector, run_.id_.task));
   settings["enable.auto.commit"] = "false";
+  run_.sensors_.watch(ClientRole::kConsumer, settings["client.id"]);
+  run_.sensors_.declare({Sensor::kRead, Sensor::kSent, Sensor::kPutTime, Sensor::kSinkCommits, Sensor::kCommitTime});
   DOHLE_ASSIGN(consumer_, run_.services_.clients.open_consumer(settings));
+  positions_.emplace(run_.services_, run_.id_.connector, *consumer_, run_.interruption_);
   // Leaving the group hands the partitions to the task's successor at once.
   run_.gate_.on_abandon([this] { close_clients(std::chrono::seconds(1)); });
   DOHLE_TRY(subscribe());
@@ -84,6 +93,7 @@ Result<> SinkRun::subscribe() {
 
 Result<> SinkRun::run() {
   Result<> result = open();
+  run_.count_start(result);
   if (result) result = poll_until_stopped();
   if (!run_.is_abandoned()) close_clients(std::chrono::seconds(5));
   run_.gate_.destroy([this] { task_.reset(); });
@@ -100,7 +110,7 @@ void SinkRun::close_clients(std::chrono::milliseconds timeout) {
 }
 
 Result<> SinkRun::poll_until_stopped() {
-  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
+  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
   while (!run_.interruption_.is_cancelled()) {
     Result<> delivered = poll_and_deliver();
     if (!delivered && !is_worth_another_try(delivered.error())) return delivered;
@@ -126,13 +136,21 @@ Result<> SinkRun::poll_and_deliver() {
     return fail(why);
   }
   RecordSpan left(records->begin(), records->end());
+  run_.sensors_.record(Sensor::kRead, left.size());
   if (!left.empty() && trouble_.empty()) report_health(left, {});
   run_.report([&](Progress& progress) { progress.health.begin_work(run_.services_.clock.now()); });
-  Result<> result = resume_partitions(left);
+  Result<> result = positions_->verify(lag_, left);
+  if (result) result = resume_partitions(left);
   if (result) result = flush_buffers();
   while (result && !left.empty() && !run_.interruption_.is_cancelled()) {
     result = deliver(left);
     if (result) result = flush_buffers();
+  }
+  if (result && resuming_ != nullptr) {
+    const RecordSpan delivered(records->begin(), records->end());
+    for (const SinkPartition& partition : positions_->expiring(delivered, task_->first_buffered_offsets())) {
+      resuming_->make_due(partition);
+    }
   }
   if (!result && !is_worth_another_try(result.error())) {
     for (const auto& record : left) run_.failed_offsets_[{std::string(record.topic), record.partition}] = record.offset;
@@ -154,6 +172,7 @@ void SinkRun::measure_lag() {
   const bool confirm = now >= next_confirmation_ || !confirmed_at_;
   if (confirm) next_confirmation_ = now + kEndOffsetsInterval;
   lag_ = consumer_->lag(confirm);
+  run_.sensors_.record(Sensor::kPartitions, lag_.partitions.size());
   if (lag_.is_confirmed) confirmed_at_ = now;
 }
 
@@ -163,7 +182,8 @@ void SinkRun::report_health(RecordSpan held, std::string trouble) {
                       .warning = lag_.warning,
                       .unknown_because = lag_.unknown_because,
                       .measured_at = confirmed_at_,
-                      .measure_interval = kEndOffsetsInterval};
+                      .measure_interval = kEndOffsetsInterval,
+                      .incomplete_because = positions_->gap()};
   if (!confirmed_at_ && health.unknown_because.empty()) health.unknown_because = "The brokers have not reported the end offsets yet";
   if (lag_.records) health.lag = *lag_.records + std::ssize(held);
   if (!held.empty() || health.lag > 0) {
@@ -173,6 +193,7 @@ void SinkRun::report_health(RecordSpan held, std::string trouble) {
   }
   const BufferedOffsets buffered = task_->first_buffered_offsets();
   run_.report([&](Progress& progress) { progress.buffered = offsets_.count(buffered); });
+  run_.sensors_.record(Sensor::kSinkActive, offsets_.count(buffered) + std::ssize(held));
   const bool is_caught_up = health.lag == 0 && buffered.empty();
   run_.report_health(std::move(health), !is_caught_up && may_fail_again(buffered));
 }
@@ -187,6 +208,8 @@ bool SinkRun::may_fail_again(const BufferedOffsets& buffered) const {
 
 Result<> SinkRun::close_revoked_partitions() {
   for (const kafka::TopicPartition& partition : std::exchange(revoked_, {})) {
+    positions_->forget(partition);
+    next_measurement_ = {};
     DOHLE_TRY(run_.gate_.call([&] {
       task_->close({partition.topic, partition.partition});
       return Result<>();
@@ -210,7 +233,7 @@ Result<> SinkRun::resume_partitions(RecordSpan records) {
   for (const kafka::TopicPartition& partition : partitions) {
     const std::string& metadata = (*committed)[partition].metadata;
     offsets_.set_metadata(partition, metadata);
-    resuming_->resume({partition.topic, partition.partition}, metadata);
+    resuming_->resume({partition.topic, partition.partition}, metadata, positions_->reading_since_ms(partition));
   }
   return {};
 }
@@ -227,7 +250,9 @@ Result<> SinkRun::flush_buffers() {
     }
     if (const kafka::Offsets offsets = offsets_.unconfirmed(buffered); !offsets.empty()) {
       // Retriable whatever the cause: the next poll completes a rebalance.
+      const runtime::MonotonicTime start = run_.services_.clock.now();
       const Result<> committed = wait_for(consumer_->commit(offsets), run_.interruption_);
+      measure_sink_commit(run_.sensors_, start, committed.has_value());
       if (!committed) return fail(Errc::kTimedOut, "offsets cannot be committed: " + committed.error().message);
       offsets_.confirm(offsets);
     }
@@ -256,7 +281,7 @@ Result<> SinkRun::deliver(RecordSpan& left) {
     auto record = catching(Errc::kMalformed, [&] { return convert(left[count], stage); });
     if (record) expanded += budget.used();
     if (!record) {
-      if (is_worth_another_try(record.error())) return fail(record.error());
+      if (is_worth_another_try(record.error()) || record.error().code == Errc::kCancelled) return fail(record.error());
       DOHLE_TRY(give_up(left[count], stage, record.error()));
       continue;
     }
@@ -264,7 +289,10 @@ Result<> SinkRun::deliver(RecordSpan& left) {
     places.push_back(count);
     converted.push_back(std::move(**record));
   }
+  const runtime::MonotonicTime start = run_.services_.clock.now();
   Result<> put = converted.empty() ? Result<>() : run_.gate_.call([&] { return task_->put(converted); });
+  run_.sensors_.record_time(Sensor::kPutTime, start);
+  for (const Sensor sensor : {Sensor::kBatchSize, Sensor::kSent}) run_.sensors_.record(sensor, converted.size());
   if (put) note_delivered(left, count);
   // Only a record can be passed over, not a missing table.
   if (put || put.error().code != Errc::kMalformed || run_.settings_.text("errors.tolerance") != "all") return put;
@@ -289,6 +317,9 @@ Result<Record> SinkRun::read(const kafka::ConsumerRecord& record, Stage& stage) 
   Record out{.topic = std::string(record.topic), .partition = record.partition, .offset = record.offset};
   if (record.timestamp_ms >= 0) out.timestamp_ms = record.timestamp_ms;
   const auto id_header = [&record](serde::RecordPart part) { return record.header(serde::header_name(part)).text(); };
+  for (Converter* converter : {keys_.get(), values_.get()}) {
+    if (auto* java = dynamic_cast<JavaStage*>(converter)) java->set_headers(record.headers);
+  }
   stage = {.name = "KEY_CONVERTER", .class_name = classes_.key};
   DOHLE_ASSIGN(out.key, keys_->read_field(view_of(record.key), record.topic, id_header(serde::RecordPart::kKey)));
   DOHLE_TRY(RecordBudget::charge_expansion(out.key.schema.get(), out.key.value));
@@ -343,6 +374,8 @@ Result<> SinkRun::give_up(const kafka::ConsumerRecord& record, const Stage& stag
       dead_letters_->letter(std::move(as_it_was), {std::to_string(record.partition), std::to_string(record.offset)},
                             stage, {why.code, run_.resolved_.concealed(why.message)});
   const auto stored = send_dead_letter(letter);
+  run_.sensors_.record(Sensor::kLetters, 1);
+  run_.sensors_.record(Sensor::kFailedLetters, !stored);
   if (!stored) given_up_.erase({std::string(record.topic), record.partition, record.offset});
   return stored ? Result<>() : fail(stored.error());
 }
@@ -375,6 +408,8 @@ void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {
     if (!is_last) continue;
     const kafka::TopicPartition partition{std::string(record.topic), record.partition};
     offsets_.accept(partition, record.offset + 1);
+    offsets_.set_leader_epoch(partition, record.leader_epoch);
+    positions_->advance(partition, record.offset + 1);
     last_timestamp_ms_ = record.timestamp_ms;
     const auto failed = run_.failed_offsets_.find({partition.topic, partition.partition});
     if (failed != run_.failed_offsets_.end() && record.offset >= failed->second) run_.failed_offsets_.erase(failed);
@@ -396,7 +431,11 @@ void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {
 void SinkRun::commit() {
   last_commit_ = run_.services_.clock.now();
   // One that fails is made good by a later one, or the records come once more.
-  if (auto offsets = offsets_.take_committable(); !offsets.empty()) consumer_->commit(std::move(offsets));
+  auto offsets = offsets_.take_committable();
+  if (offsets.empty()) return;
+  consumer_->commit(std::move(offsets)).then([&sensors = run_.sensors_, start = last_commit_](const auto& result) {
+    measure_sink_commit(sensors, start, result.has_value());
+  });
 }
 
 }  // namespace dohle::connect

@@ -17,6 +17,7 @@
 #include "runtime/dead_letters.h"
 #include "runtime/retries.h"
 #include "runtime/sink_offsets.h"
+#include "runtime/sink_positions.h"
 #include "runtime/task_run.h"
 
 namespace dohle::connect {
@@ -75,6 +76,7 @@ class SinkRun {
   std::unique_ptr<TaskProducer> letters_;  // of them
   std::unique_ptr<TaskConsumer> consumer_;
   SinkOffsets offsets_;
+  std::optional<SinkPositions> positions_;
   std::vector<kafka::TopicPartition> revoked_;  // during the last poll
   // Skipped records that may be polled again: topic, partition and offset.
   std::set<std::tuple<std::string, std::int32_t, std::int64_t>> given_up_;

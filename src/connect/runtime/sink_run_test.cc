@@ -72,7 +72,10 @@ class BufferingSink final : public SinkTask {
 class DeniedSink final : public ResumingSink {
  public:
   explicit DeniedSink(FakeKafka& kafka) : kafka_(kafka) {}
-  void resume(const SinkPartition& /*partition*/, std::string_view metadata) override { metadata_ = metadata; }
+  void resume(const SinkPartition& /*partition*/, std::string_view metadata, std::int64_t /*since_ms*/) override {
+    metadata_ = metadata;
+  }
+  void make_due(const SinkPartition& /*partition*/) override {}
   [[nodiscard]] std::string commit_metadata(const SinkPartition& /*partition*/) const override {
     return metadata_ + "+";
   }

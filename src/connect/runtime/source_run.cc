@@ -13,6 +13,7 @@
 
 #include "config/topic_creation.h"
 #include "data/record_budget.h"
+#include "java/java_stage.h"
 #include "runtime/source_transactions.h"
 
 namespace dohle::connect {
@@ -78,6 +79,9 @@ Result<> SourceRun::open() {
   }
   is_exactly_once_ = has_exactly_once_sources(run_.services_.worker);
   if (is_exactly_once_) settings["transactional.id"] = transactional_id(run_.services_.worker, run_.id_);
+  run_.sensors_.watch(ClientRole::kProducer, settings["client.id"]);
+  run_.sensors_.declare({Sensor::kPolled, Sensor::kWritten, Sensor::kPollTime});
+  run_.sensors_.record(Sensor::kSourceActive, active_records_);
   DOHLE_ASSIGN(producer_, run_.services_.clients.open_producer(settings));
   run_.gate_.on_abandon([this] { producer_->close({}); });
   if (is_exactly_once_) {
@@ -101,6 +105,7 @@ Result<> SourceRun::begin_exactly_once() {
 
 Result<> SourceRun::run() {
   Result<> result = open();
+  run_.count_start(result);
   if (result) result = poll_until_stopped();
   if (result && !run_.is_abandoned()) {
     auto last = run_.gate_.call([&]() -> Result<std::vector<SourceRecord>> { return task_->drain(); });
@@ -123,8 +128,9 @@ void SourceRun::close() {
 }
 
 Result<> SourceRun::poll_until_stopped() {
-  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
+  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
   while (!run_.interruption_.is_cancelled()) {
+    const runtime::MonotonicTime start = run_.services_.clock.now();
     auto records = run_.gate_.call([&] { return task_->poll(); });
     if (!records && !is_worth_another_try(records.error())) return fail(records.error());
     if (!records) {
@@ -134,6 +140,7 @@ Result<> SourceRun::poll_until_stopped() {
       continue;
     }
     retries.reset();
+    if (!records->empty()) run_.sensors_.record_time(Sensor::kPollTime, start);
     DOHLE_TRY(records->empty() ? settle(in_flight_.size()) : store(std::move(*records)));
     report_health("");
   }
@@ -177,6 +184,8 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
     }
   }
   poll.acks.seal();
+  for (const Sensor sensor : {Sensor::kBatchSize, Sensor::kPolled}) run_.sensors_.record(sensor, poll.records);
+  if (poll.bytes > 0) run_.sensors_.record(Sensor::kSourceActive, active_records_ += poll.sources.size());
   const std::size_t max_polls = is_exactly_once_ ? 1 : task_->max_polls_in_flight();
   if (max_polls > 1) return settle(max_polls - 1);
   DOHLE_TRY(is_exactly_once_ ? end_transaction() : wait_for(producer_->flush(), run_.interruption_));
@@ -249,6 +258,8 @@ Result<> SourceRun::finish_oldest_poll() {
     if (!(std::exchange(run_.source_offsets_[partition], offset.second) == offset.second)) has_new_offset = true;
     if (!is_exactly_once_) unkept_offsets_[partition] = std::move(offset);
   }
+  if (poll.bytes > 0) run_.sensors_.record(Sensor::kSourceActive, active_records_ -= poll.sources.size());
+  run_.sensors_.record(Sensor::kWritten, poll.records - std::min(poll.records, passed_over_));
   run_.report_done(poll.records - std::min(poll.records, std::exchange(passed_over_, 0)));
   // Without offsets, a source that knows of a backlog reads it again after a restart. Others cannot.
   const auto has_backlog = [](const SourceHealth& health) {
@@ -355,7 +366,9 @@ void SourceRun::send_letter(const Refused& refused) {
   const Error why{refused.why.code, run_.resolved_.concealed(refused.why.message)};
   const auto letter =
       dead_letters_->letter(std::move(out), {to_json(record.partition), to_json(record.offset)}, refused.stage, why);
-  const auto note = [fates = fates_](const kafka::Error& error) {
+  run_.sensors_.record(Sensor::kLetters, 1);
+  const auto note = [fates = fates_, &sensors = run_.sensors_](const kafka::Error& error) {
+    sensors.record(Sensor::kFailedLetters, 1);
     const auto hold = fates->monitor.enter();
     if (!fates->first_error) fates->first_error = error_of(error);
   };
@@ -391,7 +404,10 @@ Result<> SourceRun::commit() {
         [](const auto&) {});  // one that is lost makes the commit fail
     if (!sent) return fail(error_of(sent.error()));
   }
-  return try_until_done([&] { return producer_->commit_transaction(); }, run_.interruption_);
+  const runtime::MonotonicTime start = run_.services_.clock.now();
+  Result<> committed = try_until_done([&] { return producer_->commit_transaction(); }, run_.interruption_);
+  run_.sensors_.record_commit(start, committed.has_value());
+  return committed;
 }
 
 Result<> SourceRun::send(SourceRecord& record, Stage& stage) {
@@ -422,7 +438,7 @@ Result<kafka::Bytes> SourceRun::convert(Converter& converter, const SchemaAndVal
   auto out = converter.from_connect(data, topic);
   // A converter may need a Schema Registry, which may be away.
   if (!out && is_worth_another_try(out.error())) {
-    Retries retries(run_.settings_, run_.services_.clock, run_.interruption_);
+    Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
     while (!out && is_worth_another_try(out.error()) && !run_.interruption_.is_cancelled()) {
       run_.report([&](Progress& progress) { progress.trouble = out.error().message; });
       if (!retries.wait()) break;
@@ -448,12 +464,8 @@ Result<> SourceRun::convert_and_send(const RecordView& record, Stage& stage) {
   std::string key;
   std::string value;
   std::vector<std::string> header_values(record.headers.size());
-  stage = {.name = "KEY_CONVERTER", .class_name = classes_.key};
-  DOHLE_ASSIGN(out.key, convert(*keys_, record.key, record.topic, key));
-  stage = {.name = "VALUE_CONVERTER", .class_name = classes_.value};
-  DOHLE_ASSIGN(out.value, convert(*values_, record.value, record.topic, value));
   stage = {.name = "HEADER_CONVERTER", .class_name = classes_.header};
-  std::size_t bytes = out.key.size() + out.value.size() + kRecordOverheadBytes;
+  std::size_t bytes = kRecordOverheadBytes;
   out.headers.reserve(record.headers.size());
   for (std::size_t i = 0; i < record.headers.size(); ++i) {
     const Header& header = record.headers[i];
@@ -461,6 +473,18 @@ Result<> SourceRun::convert_and_send(const RecordView& record, Stage& stage) {
     out.headers.push_back({header.name, converted});
     bytes += header.name.size() + converted.size();
   }
+  const auto convert_part = [&](Converter& converter, const SchemaAndValue& data, std::string& storage) {
+    auto* java = dynamic_cast<JavaStage*>(&converter);
+    if (java != nullptr) java->set_headers(out.headers);
+    auto converted = convert(converter, data, record.topic, storage);
+    if (java != nullptr) out.headers = java->headers();
+    return converted;
+  };
+  stage = {.name = "KEY_CONVERTER", .class_name = classes_.key};
+  DOHLE_ASSIGN(out.key, convert_part(*keys_, record.key, key));
+  stage = {.name = "VALUE_CONVERTER", .class_name = classes_.value};
+  DOHLE_ASSIGN(out.value, convert_part(*values_, record.value, value));
+  bytes += out.key.size() + out.value.size();
   Poll& poll = in_flight_.back();
   poll.sources[sending_].topic = last_topic_;
   poll.bytes += bytes;

@@ -126,6 +126,7 @@ class SourceRun {
   std::set<std::string> topics_;  // that were used
   const std::string* last_topic_ = nullptr;
   std::deque<Poll> in_flight_;
+  std::size_t active_records_ = 0;  // of the polls in flight that used the producer
   std::size_t stopped_partitions_ = 0;  // of all polls in flight
   std::size_t sending_ = 0;  // the index of the record in the newest poll
   // By the partition as JSON. With several polls in flight they are written a few times a second.

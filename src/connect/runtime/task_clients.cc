@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
+#include <set>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <runtime/live/monitor.h>
+
+#include "api/topic_creation.h"
 
 namespace dohle::connect {
 namespace {
@@ -49,6 +53,21 @@ class DeletedRecords {
     if (!unknown.empty()) begin_at_committed(consumer, unknown);
     check(consumer);
   }
+  // Finds gaps that no record follows.
+  void observe_idle(kafka::Consumer& consumer, const std::vector<kafka::TopicPartition>& assigned) {
+    std::vector<kafka::TopicPartition> unknown;
+    for (const kafka::TopicPartition& partition : assigned) {
+      if (consumer.lag(partition) != 0) continue;
+      const auto position = consumer.position(partition).get(std::chrono::seconds(1));
+      if (!position) break;
+      std::int64_t& known = positions_.try_emplace(partition, -1).first->second;
+      if (*position <= known) continue;
+      if (known < 0) unknown.push_back(partition);
+      gaps_.try_emplace(partition, std::exchange(known, *position), *position);
+    }
+    if (!unknown.empty()) begin_at_committed(consumer, unknown);
+  }
+  [[nodiscard]] const std::map<kafka::TopicPartition, std::string>& losses() const { return losses_; }
   // After a rebalance, another task may have read on.
   void forget_positions() { positions_.clear(); }
   [[nodiscard]] const std::string& warning() const { return warning_; }
@@ -74,6 +93,8 @@ class DeletedRecords {
         warning_ = fmt::format("The offsets {} to {} of {}-{} were deleted before the task read them", gap.first,
                                std::min(starts->at(partition), gap.second) - 1, partition.topic, partition.partition);
         log::warn("connect", "{}", warning_);
+        // A single offset may have been a transaction marker.
+        if (std::min(starts->at(partition), gap.second) - gap.first > 1) losses_[partition] = warning_;
       }
     }
     if (starts_ || gaps_.empty()) return;
@@ -88,6 +109,7 @@ class DeletedRecords {
   Gaps asked_;  // in `starts_`
   std::optional<kafka::Future<std::map<kafka::TopicPartition, std::int64_t>>> starts_;
   std::string warning_;
+  std::map<kafka::TopicPartition, std::string> losses_;
 };
 
 class KafkaTaskConsumer final : public TaskConsumer {
@@ -127,9 +149,12 @@ class KafkaTaskConsumer final : public TaskConsumer {
     ConsumerLag out{.partitions = consumer_.assignment(), .records = 0};
     if (out.partitions.empty()) return lag_without_partitions(confirm);
     out.warning = deleted_.warning();
+    out.gaps = deleted_.losses();
+    if (confirm) deleted_.observe_idle(consumer_, out.partitions);
     if (confirm) look_for_missing_topic(out.partitions);
     if (!missing_topic_.empty()) {
-      out.warning += fmt::format("{}The topic {} does not exist", out.warning.empty() ? "" : "; ", missing_topic_);
+      out.unknown_because = fmt::format("The topic {} does not exist", missing_topic_);
+      out.warning += (out.warning.empty() ? "" : "; ") + out.unknown_because;
     }
     if (end_request_ && end_request_->is_ready()) {
       auto ends = end_request_->get();
@@ -148,6 +173,42 @@ class KafkaTaskConsumer final : public TaskConsumer {
           fmt::format("The leader of {}-{} has not responded yet", partition.topic, partition.partition);
     }
     return out;
+  }
+  Result<TopicIdentity> identify(const std::string& topic, runtime::Cancellation& interruption) override {
+    auto request = describe(topic);
+    if (!request) return fail(Errc::kInvalidConfig, "the consumer's settings are not valid for an admin client");
+    DOHLE_ASSIGN(const auto cluster, wait_for(admin_->describe_cluster(), interruption));
+    const auto described = request->get(std::chrono::seconds(5));
+    if (!described && described.error().code != kafka::ErrorCode::kUnknownTopicOrPartition) {
+      return fail(error_of(described.error()));
+    }
+    return TopicIdentity{cluster.cluster_id, described ? described->id : ""};
+  }
+  void update_retentions(const std::vector<kafka::TopicPartition>& partitions, Retentions& known) override {
+    constexpr std::chrono::seconds kTimeout(1);
+    const auto starts = consumer_.beginning_offsets(partitions).get(kTimeout);
+    std::map<std::string, std::map<std::string, kafka::ConfigEntry>> topics;
+    for (const kafka::TopicPartition& partition : partitions) {
+      Retention& retention = known[partition];
+      if (starts && starts->contains(partition)) retention.log_start = starts->at(partition);
+      if (!admin_ || denied_configs_.contains(partition.topic)) continue;
+      auto& configs = topics[partition.topic];
+      if (configs.empty()) {
+        auto read = admin_->describe_configs({.name = partition.topic}).get(kTimeout);
+        if (!read && read.error().code != kafka::ErrorCode::kTopicAuthorizationFailed) return;
+        if (!read) {
+          denied_configs_.insert(partition.topic);
+          continue;
+        }
+        configs = std::move(*read);
+      }
+      const auto limit = [&configs](const char* name) -> std::int64_t {
+        if (configs["cleanup.policy"].value == "compact") return -1;
+        return parse_number<std::int64_t>(configs[name].value.value_or("")).value_or(-1);
+      };
+      retention.ms = limit("retention.ms");
+      retention.bytes = limit("retention.bytes");
+    }
   }
   void close(std::chrono::milliseconds timeout) override { static_cast<void>(consumer_.close(timeout).get()); }
 
@@ -234,8 +295,9 @@ class KafkaTaskConsumer final : public TaskConsumer {
   std::shared_ptr<SharedTopicName> known_topic_ = std::make_shared<SharedTopicName>();  // one of the subscription
   std::shared_ptr<std::atomic<bool>> has_rebalanced_ = std::make_shared<std::atomic<bool>>(false);
   DeletedRecords deleted_;
-  std::vector<std::string> topics_;  // that the subscription names
-  std::size_t next_topic_ = 0;       // of `existence_request_`
+  std::set<std::string> denied_configs_;  // topics; asking again would fill the audit log
+  std::vector<std::string> topics_;       // that the subscription names
+  std::size_t next_topic_ = 0;            // of `existence_request_`
   std::optional<kafka::Future<kafka::TopicDescription>> existence_request_;
   std::string missing_topic_;
   bool has_topic_ = false;
@@ -280,17 +342,7 @@ class KafkaTaskClients final : public TaskClients {
                         runtime::Cancellation& interruption) override {
     auto admin = kafka::Admin::open(settings);
     if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
-    const std::string name = topic.name;
-    auto call = admin->create_topic(std::move(topic));
-    while (!call.is_ready()) {
-      if (interruption.wait(std::chrono::milliseconds(5))) return fail(Errc::kCancelled, "the task is stopping");
-    }
-    const auto created = call.get();
-    if (created || created.error().code == kafka::ErrorCode::kTopicAlreadyExists) return {};
-    // The brokers deny a principal without Create even if the topic exists.
-    const bool is_denied = created.error().code == kafka::ErrorCode::kTopicAuthorizationFailed;
-    if (is_denied && wait_for(admin->describe_topic(name), interruption)) return {};
-    return fail(error_of(created.error()));
+    return ensure_topic(*admin, topic, interruption);
   }
 };
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,7 +21,21 @@ struct ConsumerLag {
   std::string unknown_because = {};
   bool is_confirmed = false;  // the brokers have responded about all partitions since the last call
   std::string warning = {};   // about records that the task does not get
+  std::map<kafka::TopicPartition, std::string> gaps = {};  // describes records that were deleted unread
 };
+
+struct TopicIdentity {
+  std::string cluster_id;
+  std::string id;  // empty if the topic does not exist
+};
+
+// A negative limit is none. The defaults apply while the topic's settings cannot be read.
+struct Retention {
+  std::int64_t ms = 7'200'000;
+  std::int64_t bytes = -1;
+  std::int64_t log_start = 0;
+};
+using Retentions = std::map<kafka::TopicPartition, Retention>;
 
 // Each method is that of kafka::Consumer.
 class TaskConsumer {
@@ -38,6 +53,10 @@ class TaskConsumer {
   virtual void seek(const kafka::TopicPartition& partition, std::int64_t offset) = 0;
   // Does not wait for the brokers. With `confirm`, it asks them for the end offsets, which a later call uses.
   [[nodiscard]] virtual ConsumerLag lag(bool confirm) = 0;
+  [[nodiscard]] virtual Result<TopicIdentity> identify(const std::string& topic,
+                                                       runtime::Cancellation& interruption) = 0;
+  // Waits briefly for the brokers, and keeps the values that they do not provide.
+  virtual void update_retentions(const std::vector<kafka::TopicPartition>& partitions, Retentions& known) = 0;
   virtual void close(std::chrono::milliseconds timeout) = 0;
 };
 

@@ -126,6 +126,9 @@ HealthVerdict TaskHealth::verdict(Time now, std::string_view trouble) const {
   } else if (!trouble.empty()) {
     out.health = Health::kWaiting;
     out.reason = trouble;
+  } else if (!report_.incomplete_because.empty()) {
+    out.health = Health::kFailing;
+    out.reason = report_.incomplete_because;
   } else if (skipped_in_a_row_ >= kMaxSkippedInARow) {
     out.health = Health::kFailing;
     out.reason = fmt::format("The task has skipped its last {} records; see errors.log.enable", skipped_in_a_row_);

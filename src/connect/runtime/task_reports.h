@@ -3,15 +3,16 @@
 
 #include <vector>
 
+#include <base/metric_page.h>
 #include <connect/task_report.h>
-#include <http/message.h>
 
 #include "runtime/herder.h"
 
 namespace dohle::connect {
 
 [[nodiscard]] std::vector<TaskReport> task_reports(const Herder& herder);
-// For GET /metrics.
-[[nodiscard]] runtime::Task<http::Response> metrics_response(const Herder& herder);
+// The dohle_connect_* metrics.
+[[nodiscard]] std::vector<prometheus::Definition> progress_definitions();
+void add_progress(const Herder& herder, prometheus::Page& page);
 
 }  // namespace dohle::connect

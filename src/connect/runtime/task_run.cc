@@ -8,10 +8,14 @@
 
 #include <base/backoff.h>
 #include <base/log.h>
+#include <base/prometheus.h>
 #include <base/property_lists.h>
 #include <connect/plugins.h>
 
+#include "api/source_identity.h"
 #include "plugins/header_converter.h"
+#include "runtime/java_connectors.h"
+#include "runtime/java_task_run.h"
 #include "runtime/sink_run.h"
 #include "runtime/source_run.h"
 
@@ -36,6 +40,8 @@ TaskRun::TaskRun(TaskId id, std::size_t tasks, PropertyMap config, TaskServices 
       config_(std::move(config)),
       services_(std::move(services)),
       plugin_(services_.find_plugin(config_["connector.class"])),
+      sensors_(services_.clock,
+               prometheus::label_text({{"connector", id_.connector}, {"task", std::to_string(id_.task)}})),
       changed_(std::move(changed)),
       gate_(services_.clock),
       thread_(services_.make_thread(fmt::format("{}-{}", id_.connector, id_.task))) {
@@ -45,6 +51,8 @@ TaskRun::TaskRun(TaskId id, std::size_t tasks, PropertyMap config, TaskServices 
     status_.trace = std::move(*failure);
     progress_.health.inherit_failure();
   }
+  sensors_.declare({Sensor::kBatchSize, Sensor::kRecordErrors, Sensor::kSkipped, Sensor::kLogged, Sensor::kRetries,
+                    Sensor::kLetters, Sensor::kFailedLetters});
   thread_->post([this] { work(); });
 }
 
@@ -82,8 +90,10 @@ void TaskRun::work() {
     const std::string why = ended ? "it stopped unexpectedly" : resolved_.concealed(ended.error().message);
     if (has_advanced_ && records_done() != before) failures = 0;
     log::error("connect", "Task {} of {} has failed: {}", id_.task, id_.connector, why);
+    if (!ended && ended.error().code == Errc::kMalformed) sensors_.record(Sensor::kRecordErrors, 1);
     set_failed(why);
-    const bool goes_on = plugin_ != nullptr && may_restart_ && ++failures <= settings_.number("task.restart.max");
+    if (!ended && ended.error().code == kSourceChanged) may_restart_ = false;
+    const bool goes_on = may_restart_ && ++failures <= settings_.number("task.restart.max");
     const std::chrono::milliseconds max_pause(settings_.number("task.restart.delay.max.ms"));
     const runtime::Duration pause = exponential_backoff(kFirstPause, max_pause, failures - 1);
     while (!interruption_.wait(goes_on ? pause : runtime::Duration(std::chrono::hours(1))) && !goes_on) {
@@ -94,7 +104,7 @@ void TaskRun::work() {
 }
 
 Result<> TaskRun::work_once() {
-  if (plugin_ == nullptr) return fail(Errc::kInvalidConfig, "there is no connector " + config_["connector.class"]);
+  if (runs_in_java(config_, plugin_)) return JavaTaskRun(*this).run();
   resolved_ = ResolvedConfig(config_, services_.look_up);
   ConfigErrors errors = resolved_.errors();
   if (errors.empty()) errors = check(all_keys(*plugin_), resolved_.values());
@@ -105,6 +115,10 @@ Result<> TaskRun::work_once() {
   const std::chrono::milliseconds stall_timeout(settings_.number("task.stall.timeout.ms"));
   report([&](Progress& progress) { progress.health.set_stall_timeout(stall_timeout); });
   return plugin_->is_source ? SourceRun(*this).run() : SinkRun(*this).run();
+}
+
+void TaskRun::count_start(const Result<>& opened) {
+  if (!interruption_.is_cancelled()) services_.count_start(opened.has_value());
 }
 
 void TaskRun::set_running() {
@@ -151,7 +165,7 @@ void TaskRun::report(const std::function<void(Progress&)>& change) {
 }
 
 void TaskRun::report_health(SourceHealth health, bool may_fail_again) {
-  for (std::string* text : {&health.warning, &health.unknown_because}) {
+  for (std::string* text : {&health.warning, &health.unknown_because, &health.incomplete_because}) {
     if (!text->empty()) *text = resolved_.concealed(std::move(*text));
   }
   bool has_recovered = false;
@@ -183,7 +197,10 @@ void TaskRun::pass_over(std::string_view what, const Error& why) {
     progress.health.note_skipped();
     progress.recent_errors.add(1, seconds_of(services_.clock));
   });
+  sensors_.record(Sensor::kRecordErrors, 1);
+  sensors_.record(Sensor::kSkipped, 1);
   if (!settings_.flag("errors.log.enable")) return;
+  sensors_.record(Sensor::kLogged, 1);
   const bool with_place = settings_.flag("errors.log.include.messages");
   log::error("connect", "Task {} of {} skips {}: {}", id_.task, id_.connector, with_place ? what : "a record",
              resolved_.concealed(why.message));
@@ -227,7 +244,8 @@ TaskContext TaskRun::context() {
           .interruption = interruption_,
           .files = services_.files,
           .clock = services_.clock,
-          .stored_offsets = [this] { return services_.stored_offsets(id_.connector); }};
+          .stored_offsets = [this] { return services_.stored_offsets(id_.connector); },
+          .sensors = &sensors_};
 }
 
 }  // namespace dohle::connect

@@ -15,6 +15,7 @@
 #include <connect/plugins.h>
 #include <runtime/io_thread.h>
 
+#include "api/sensors.h"
 #include "config/resolved_config.h"
 #include "runtime/progress.h"
 #include "runtime/task_clients.h"
@@ -49,6 +50,7 @@ struct TaskServices {
   std::function<Result<>(std::chrono::milliseconds at_most)> catch_up_offsets;
   std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
   std::function<const Plugin*(std::string_view class_name)> find_plugin;
+  std::function<void(bool has_started)> count_start = [](bool) {};
 };
 
 class TaskRun {
@@ -74,10 +76,12 @@ class TaskRun {
   // With the progress, and without the worker.
   [[nodiscard]] Status status();
   [[nodiscard]] std::int64_t polls();
+  [[nodiscard]] const Sensors& sensors() const { return sensors_; }
 
  private:
   friend class SourceRun;
   friend class SinkRun;
+  friend class JavaTaskRun;
 
   bool may_restart_ = true;  // of the task's thread
   bool has_advanced_ = false;  // of the task's thread: since its start, it has done work that a restart does not repeat
@@ -89,6 +93,7 @@ class TaskRun {
   [[nodiscard]] Result<> work_once();
   // Sets the state of a task that runs: RESTARTING until it is past its last failure, and then RUNNING.
   void set_running();
+  void count_start(const Result<>& opened);
   void set_failed(std::string trace);
   // The worker's, if the connector has none. `kind` is "key" or "value".
   [[nodiscard]] Result<std::unique_ptr<Converter>> converter(std::string_view kind) const;
@@ -109,6 +114,7 @@ class TaskRun {
   PropertyMap config_;
   TaskServices services_;
   const Plugin* plugin_;
+  Sensors sensors_;
   ResolvedConfig resolved_;  // of each start anew
   Config settings_;          // the same with defaults
   std::function<void()> changed_;

@@ -12,6 +12,18 @@ namespace {
 
 constexpr std::size_t kMaxKnown = 1000;
 
+// The schema as the JDBC source of release 1.0 had it; the same pointer if that makes no difference.
+SchemaRef without_precisions(const SchemaRef& schema) {
+  if (!schema || (schema->fields.empty() && !schema->is(kDecimal))) return schema;
+  Schema out = *schema;
+  bool differs = std::erase_if(out.parameters, [](const auto& one) { return one.first == "connect.decimal.precision"; }) > 0;
+  for (Field& field : out.fields) {
+    const SchemaRef before = std::exchange(field.schema, without_precisions(field.schema));
+    differs = differs || before != field.schema;
+  }
+  return differs ? std::make_shared<const Schema>(std::move(out)) : schema;
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> RegistryConverter::from_connect(const SchemaAndValue& data, std::string_view topic) {
@@ -52,7 +64,9 @@ Result<RegisteredSchema> RegistryConverter::schema_to_write(std::string_view top
       std::ranges::find_if(written_, [&](const Written& one) { return one.schema == schema && one.topic == topic; });
   if (known != written_.end()) return known->as;
   DOHLE_ASSIGN(const SchemaFormat::Parsed parsed, format_->to_format(schema));
-  DOHLE_ASSIGN(RegisteredSchema as, store_.to_write(topic, parsed));
+  const SchemaRef older = without_precisions(schema);
+  DOHLE_ASSIGN(const SchemaFormat::Parsed parsed_older, older == schema ? nullptr : format_->to_format(older));
+  DOHLE_ASSIGN(RegisteredSchema as, store_.to_write(topic, parsed, parsed_older));
   if (written_.size() == kMaxKnown) written_.pop_back();
   written_.push_front({schema, std::string(topic), as});
   return as;

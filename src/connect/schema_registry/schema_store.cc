@@ -131,15 +131,28 @@ Result<std::int32_t> SchemaStore::version(std::string_view topic, const Register
   return found;
 }
 
-Result<RegisteredSchema> SchemaStore::to_write(std::string_view topic, const Parsed& schema) {
+Result<RegisteredSchema> SchemaStore::to_write(std::string_view topic, const Parsed& schema, const Parsed& older) {
   auto subject = serde::subject_name(config_.subjects, topic, config_.is_key, schema->name());
   if (!subject) return fail(Errc::kMalformed, subject.error().message);
   std::pair place(std::move(*subject), schema->text(false));
   if (const auto known = chosen_.find(place); known != chosen_.end()) return known->second;
-  auto chosen = choose(place.first, schema);
+  DOHLE_ASSIGN(const bool has_older, older ? is_registered(place.first, older) : false);
+  DOHLE_ASSIGN(const bool takes_newer, has_older ? is_registered(place.first, schema) : true);
+  auto chosen = choose(place.first, takes_newer ? schema : older);
+  if (!chosen && older && !is_worth_another_try(chosen.error())) {
+    if (auto other = choose(place.first, older); other || is_worth_another_try(other.error())) chosen = std::move(other);
+  }
   if (!chosen) return fail(explained(chosen.error(), "subject " + place.first));
   if (chosen_.size() == kMaxChosen) chosen_.clear();
   return chosen_.emplace(std::move(place), std::move(*chosen)).first->second;
+}
+
+Result<bool> SchemaStore::is_registered(const std::string& subject, const Parsed& schema) {
+  const RegistryClient::Question question{subject, std::string(schema->type()), schema->text(config_.normalizes),
+                                          config_.normalizes};
+  const auto id = wait_for([&](RegistryClient& client) { return client.look_up(question); });
+  if (!id && is_worth_another_try(id.error())) return fail(explained(id.error(), "subject " + subject));
+  return id.has_value();
 }
 
 Result<RegisteredSchema> SchemaStore::choose(const std::string& subject, const Parsed& schema) {

@@ -31,7 +31,10 @@ class SchemaStore {
   //
   // The schema under which a record of this schema is written: registered, looked up, or another one, as
   // auto.register.schemas, use.schema.id and use.latest.version say.
-  [[nodiscard]] Result<registry::RegisteredSchema> to_write(std::string_view topic, const Parsed& schema);
+  // `older` is null, or another schema for the same values. It is used if the subject has only that one, or rejects
+  // `schema`.
+  [[nodiscard]] Result<registry::RegisteredSchema> to_write(std::string_view topic, const Parsed& schema,
+                                                            const Parsed& older);
   [[nodiscard]] Result<registry::RegisteredSchema> by_id(std::string_view topic, const serde::SchemaTag& tag);
   // Which version of its subject a schema is; 0: none.
   [[nodiscard]] Result<std::int32_t> version(std::string_view topic, const registry::RegisteredSchema& schema);
@@ -63,6 +66,7 @@ class SchemaStore {
   template <typename Ask>
   [[nodiscard]] auto wait_for(Ask ask);
   [[nodiscard]] Result<registry::RegisteredSchema> choose(const std::string& subject, const Parsed& schema);
+  [[nodiscard]] Result<bool> is_registered(const std::string& subject, const Parsed& schema);
 
   Config config_;
   std::unique_ptr<Connection> connection_;

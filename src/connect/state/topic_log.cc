@@ -8,6 +8,8 @@
 
 #include <base/log.h>
 
+#include "api/topic_creation.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -28,19 +30,16 @@ void warn_of_missing_replicas(const LogTopic& topic, const kafka::TopicDescripti
 Result<std::int32_t> prepare(kafka::Admin& admin, const LogTopic& topic, const std::string& servers) {
   std::map<std::string, std::string> settings(topic.configs.begin(), topic.configs.end());
   settings["cleanup.policy"] = "compact";
-  const auto made = admin
-                        .create_topic({.name = topic.name,
-                                       .partitions = topic.partitions,
-                                       .replication_factor = topic.replication_factor,
-                                       .configs = std::move(settings)})
-                        .get();
-  // The brokers deny a principal without Create even if the topic exists.
-  const bool exists =
-      made || made.error().code == kafka::ErrorCode::kTopicAlreadyExists ||
-      (made.error().code == kafka::ErrorCode::kTopicAuthorizationFailed && admin.describe_topic(topic.name).get());
-  if (!exists) {
-    return fail(error_of(made.error()).code, fmt::format("topic {} cannot be created with {} replicas: {}", topic.name,
-                                                         topic.replication_factor, made.error().message));
+  runtime::Cancellation never;
+  const auto made = ensure_topic(admin,
+                                 {.name = topic.name,
+                                  .partitions = topic.partitions,
+                                  .replication_factor = topic.replication_factor,
+                                  .configs = std::move(settings)},
+                                 never);
+  if (!made) {
+    return fail(made.error().code, fmt::format("topic {} cannot be created with {} replicas: {}", topic.name,
+                                               topic.replication_factor, made.error().message));
   }
   auto configs = admin.describe_configs({.type = kafka::ResourceType::kTopic, .name = topic.name}).get();
   if (!configs) return fail(error_of(configs.error()));

@@ -28,7 +28,8 @@ bool is_worker_setting(std::string_view key) {
 
 // Settings of the REST API that a flow with `listeners` serves. Without a prefix, they apply to all such flows.
 bool is_rest_api_setting(std::string_view key) {
-  return key.starts_with("listeners.https.") || key == "rest.extension.classes" || http::is_rest_setting(key);
+  return key.starts_with("listeners.https.") || key == "rest.extension.classes" || key == "metrics.naming" ||
+         http::is_rest_setting(key);
 }
 
 // Whether a setting with a flow's prefix is for its worker, and not for its connectors.

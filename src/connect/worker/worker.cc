@@ -20,12 +20,14 @@
 #include <security/rest_security.h>
 
 #include "config/worker_settings.h"
+#include "java/java_host.h"
 #include "plugins/validation.h"
 #include "rest/rest_face.h"
 #include "runtime/herder.h"
 #include "runtime/task_reports.h"
 #include "state/file_offsets.h"
 #include "state/topic_log.h"
+#include "worker/java_support.h"
 #include "worker/listeners.h"
 #include "worker/worker_group.h"
 
@@ -44,15 +46,18 @@ runtime::Clock& process_clock() {
 
 class Worker {
  public:
-  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners)
+  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners, JavaSupport& java)
       : options_(std::move(options)),
+        java_(java),
         herder_({.worker = options_.settings,
                  .worker_id = listeners.advertised,
                  .files = process_files(),
                  .clock = process_clock(),
                  .make_thread = [&shards](std::string name) { return shards.make_io_thread(std::move(name)); },
                  .look_up = options_.look_up}),
-        rest_(herder_) {}
+        rest_(herder_) {
+    java_.attach(herder_);
+  }
 
   // Both block until the brokers have answered.
   Result<> open() { return options_.is_distributed ? open_topics() : open_file(); }
@@ -69,6 +74,7 @@ class Worker {
   }
   void stop() {
     herder_.stop();
+    java_.close();
     group_.reset();
     configs_.reset();
     statuses_.reset();
@@ -125,10 +131,12 @@ class Worker {
     const auto name = config.find("name");
     const auto class_name = config.find("connector.class");
     if (name == config.end()) return fail(Errc::kInvalidConfig, "name is missing");
-    const Plugin* plugin = class_name == config.end() ? nullptr : find_plugin(class_name->second);
-    if (plugin == nullptr) {
-      return fail(Errc::kInvalidConfig, class_name == config.end() ? "connector.class is missing"
-                                                                   : "there is no connector " + class_name->second);
+    if (class_name == config.end()) return fail(Errc::kInvalidConfig, "connector.class is missing");
+    const Plugin* plugin = find_plugin(class_name->second);
+    if (runs_in_java(config, plugin)) {
+      const auto found = java_host().find(class_name->second, "connector");
+      if (found) return configs_->write({ConfigState::config_record(name->second, config)});
+      return fail(Errc::kInvalidConfig, "there is no connector " + class_name->second + ". " + found.error().message);
     }
     const ResolvedConfig resolved(config, options_.look_up);
     const ConfigErrors errors =
@@ -141,6 +149,7 @@ class Worker {
   }
 
   WorkerOptions options_;
+  JavaSupport& java_;
   Herder herder_;
   RestFace rest_;
   std::unique_ptr<StateLog> configs_;
@@ -241,7 +250,13 @@ runtime::Task<Result<>> run_started(runtime::Shard& shard, const Worker& worker,
 
 runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
   runtime::Shard& shard = shards.at(0);
-  if (const auto checked = check_worker(options); !checked) co_return complain(checked.error());
+  const auto thread = shards.make_io_thread("connect-start");
+  JavaSupport java;
+  const auto checked = co_await runtime::run_on(*thread, [&] {
+    const auto opened = java.open(shards, process_files(), process_clock(), options);
+    return opened ? check_worker(options) : opened;
+  });
+  if (!checked) co_return complain(checked.error());
   auto listeners = rest_listeners(options.settings, shard.network().canonical_host_name());
   if (!listeners) co_return complain(listeners.error());
   if (!options.has_rest_api) {
@@ -250,11 +265,10 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   }
   const auto on_ready = options.on_ready;
   const auto before_tasks = options.before_tasks;
-  const auto thread = shards.make_io_thread("connect-start");
   const PropertyMap settings = options.settings;
   const auto audit_log = client::open_audit_log(shards, "connect", options.has_rest_api ? settings : PropertyMap());
   if (!audit_log) co_return complain(audit_log.error());
-  Worker worker(shards, std::move(options), *listeners);
+  Worker worker(shards, std::move(options), *listeners, java);
   Servers servers;
   const auto ports = listen_on_all(shard, worker, *listeners, settings, audit_log->get(), servers);
   Result<> started = ports ? Result<>() : fail(ports.error());

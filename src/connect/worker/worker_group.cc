@@ -37,24 +37,34 @@ Result<std::shared_ptr<kafka::GroupMember>> join_workers(Herder& herder) {
   }
   settings.try_emplace("session.timeout.ms", "10000");
   settings.try_emplace("heartbeat.interval.ms", "3000");
+  settings.try_emplace("client.id", "connect-" + herder.options().worker_id);
+  herder.sensors().sensors().watch(ClientRole::kGroupMember, settings["client.id"]);
   herder.set_work({.is_mine_alone = false, .tasks = {}, .leads = false});
+  herder.set_membership(fail(Errc::kWouldBlock, "The worker has not joined its group yet, and cannot run tasks."));
   kafka::GroupBehaviour behaviour;
   behaviour.protocol_type = "connect";
-  behaviour.offers = [&herder] { return std::vector<kafka::GroupOffer>{{kProtocol, to_text(herder.running())}}; };
+  behaviour.offers = [&herder] {
+    herder.sensors().begin_rebalance();
+    return std::vector<kafka::GroupOffer>{{kProtocol, to_text(herder.running())}};
+  };
   behaviour.assign = [&herder](const std::string& /*protocol*/, const std::vector<kafka::GroupPeer>& members) {
     return share_among(herder, members);
   };
   behaviour.assigned = [&herder](const kafka::GroupAssignment& assignment) {
+    herder.sensors().end_rebalance();
     auto tasks = tasks_of(assignment.assignment).value_or(std::set<TaskId>());
     log::info("connect", "This worker has {} tasks{}", tasks.size(),
               assignment.is_leader ? ", and is the leader" : "");
     herder.set_work({.is_mine_alone = false, .tasks = std::move(tasks), .leads = assignment.is_leader});
+    herder.set_membership({});
   };
   behaviour.lost = [&herder] {
     log::warn("connect", "Lost group membership; stopping tasks");
+    herder.set_membership(fail(Errc::kClosed, "The worker has lost its group membership, and cannot run tasks."));
     herder.set_work({.is_mine_alone = false, .tasks = {}, .leads = false});
   };
-  behaviour.refused = [](const kafka::Error& why) {
+  behaviour.refused = [&herder](const kafka::Error& why) {
+    herder.set_membership(fail(Errc::kClosed, "The worker cannot join its group: " + why.message));
     log::error("connect", "Failed to join the worker group: {}", why.message);
   };
   auto member = kafka::GroupMember::open(settings, std::move(behaviour));

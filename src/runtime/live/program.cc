@@ -10,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include "errno_error.h"
@@ -56,6 +57,34 @@ struct Pipe {
 }
 
 }  // namespace
+
+ProgramInput::~ProgramInput() { ::close(descriptor_); }
+
+Result<> ProgramInput::write(std::string_view text) {
+  const auto hold = monitor_.enter();
+  while (!text.empty()) {
+    const ssize_t sent = ::write(descriptor_, text.data(), text.size());
+    if (sent < 0 && errno != EAGAIN && errno != EINTR) return system_failure("write to a program", errno);
+    if (sent > 0) text.remove_prefix(static_cast<std::size_t>(sent));
+    pollfd writable{descriptor_, POLLOUT, 0};
+    if (!text.empty()) ::poll(&writable, 1, kStepMs);
+  }
+  return {};
+}
+
+Result<std::shared_ptr<ProgramInput>> Program::open_input() const {
+  const int copy = ::fcntl(input_, F_DUPFD_CLOEXEC, 0);  // NOLINT(cppcoreguidelines-pro-type-vararg)
+  if (copy < 0) return system_failure("open a program's input", errno);
+  return std::make_shared<ProgramInput>(copy);
+}
+
+Result<std::string> make_private_directory(std::string_view prefix) {
+  const char* variable = std::getenv("TMPDIR");
+  const std::string parent = variable == nullptr || *variable == '\0' ? "/tmp" : variable;
+  std::string path = parent + "/" + std::string(prefix) + "-XXXXXX";
+  if (::mkdtemp(path.data()) == nullptr) return system_failure("create a directory in TMPDIR, " + parent, errno);
+  return path;
+}
 
 Result<std::unique_ptr<Program>> Program::start(ProgramOptions options) {
   std::unique_ptr<Program> out(new Program(std::move(options)));
@@ -124,7 +153,10 @@ bool Program::wait_for_end(Duration at_most) {
 Result<std::string> Program::ask(std::string_view line, const std::function<bool()>& goes_on) {
   std::string whole(line);
   whole += '\n';
-  std::string_view to_send = whole;
+  return transfer(whole, goes_on);
+}
+
+Result<std::string> Program::transfer(std::string_view to_send, const std::function<bool()>& goes_on) {
   for (;;) {
     const std::size_t end = answer_.find('\n', searched_);
     if (to_send.empty() && end != std::string::npos) {

@@ -90,6 +90,16 @@ bool CaptureFilter::takes(const std::string& schema, const std::string& table) c
   return name == signal_table_ || (takes_schema(schema) && tables_.take(name));
 }
 
+std::string CaptureFilter::missing_tables(std::vector<std::string> captured) const {
+  if (const std::string name = tables_.include.first_missing(captured); !name.empty()) {
+    return fmt::format("table.include.list names {}, but there is no such table to capture; if it was renamed, list "
+                       "the new name and take a snapshot of it", name);
+  }
+  std::erase(captured, signal_table_);
+  const bool has_lists = !tables_.include.is_empty() || !schemas_.include.is_empty();
+  return has_lists && captured.empty() ? "No table matches the connector's include lists" : "";
+}
+
 bool CaptureFilter::takes_column(const std::string& schema, const std::string& table, const std::string& column) const {
   const std::string name = schema + "." + table;
   return name == signal_table_ || columns_.take(name + "." + column);

@@ -43,6 +43,8 @@ class CaptureFilter {
   [[nodiscard]] bool propagates_type(const std::string& schema, const std::string& table, const std::string& column,
                                      const std::string& type) const;
   [[nodiscard]] const NamePatterns& tables() const { return tables_.include; }
+  // Describes what the include lists ask for and `captured`, the tables as schema.table, lacks. Empty if nothing.
+  [[nodiscard]] std::string missing_tables(std::vector<std::string> captured) const;
 
  private:
   struct Lists {

@@ -46,6 +46,16 @@ std::optional<std::size_t> NamePatterns::find(const std::string& name) const {
   return static_cast<std::size_t>(at - patterns_.begin());
 }
 
+std::string NamePatterns::first_missing(const std::vector<std::string>& names) const {
+  for (const auto& one : patterns_) {
+    std::string text = one.first;
+    for (std::size_t at = text.find("[.]"); at != std::string::npos; at = text.find("[.]")) text.replace(at, 3, ".");
+    const auto matches = [&one](const std::string& name) { return one.second.matches_name(name); };
+    if (text.find_first_of("*+?[{|") == std::string::npos && std::ranges::none_of(names, matches)) return one.first;
+  }
+  return {};
+}
+
 std::vector<std::string> NamePatterns::plain_names() const {
   std::vector<std::string> out;
   for (const auto& [text, pattern] : patterns_) {

@@ -22,6 +22,8 @@ class NamePatterns {
   [[nodiscard]] std::optional<std::size_t> find(const std::string& name) const;
   // Those that are plain names, without any sign of an expression.
   [[nodiscard]] std::vector<std::string> plain_names() const;
+  // The first expression that stands for one name, perhaps with escapes, and matches none of `names`; or empty.
+  [[nodiscard]] std::string first_missing(const std::vector<std::string>& names) const;
 
  private:
   std::vector<std::pair<std::string, JavaRegex>> patterns_;

@@ -4,11 +4,13 @@
 #include <string>
 #include <utility>
 
+#include <base/crc32c.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <runtime/live/standard_input.h>
 #include <runtime/live/system.h>
 
+#include "api/source_identity.h"
 #include "connectors/file/file_connectors.h"
 
 namespace dohle::connect {
@@ -36,6 +38,7 @@ class FileSourceTask final : public SourceTask {
     const Value* position = offset.find("position");
     const auto* number = position == nullptr ? nullptr : position->as<std::int64_t>();
     if (number != nullptr && *number > 0) position_ = static_cast<std::uint64_t>(*number);
+    identity_ = offset.text_at(kSourceIdentity);
   }
 
   Result<std::vector<SourceRecord>> poll() override {
@@ -53,7 +56,7 @@ class FileSourceTask final : public SourceTask {
     text_.resize(before + read.value_or(0));
     if (!read) return fail(read.error());
     is_at_end_ = *read == 0;
-    trouble_ = is_at_end_ && !path_.empty() ? file_trouble() : "";
+    trouble_ = is_at_end_ && !path_.empty() ? reopen() : "";
     if (*read == 0) static_cast<void>(context_.interruption.wait(std::chrono::seconds(1)));
     take_lines(out);
     return out;
@@ -70,16 +73,29 @@ class FileSourceTask final : public SourceTask {
  private:
   static constexpr std::size_t kReadBytes = 256U << 10U;
   static constexpr std::size_t kMaxLineBytes = 64U << 20U;
+  static constexpr std::size_t kTailBytes = 4096;
 
-  // Why the end of the open file may not be the end of what is written to `path_`.
-  std::string file_trouble() {
-    const auto current = context_.files.open(path_, runtime::OpenMode::kRead);
+  static std::string identity_of(std::string_view tail) { return fmt::format("{:08x}", crc32c(as_bytes(tail))); }
+
+  // Whether `file` has the bytes that were read last. An offset without an identity accepts any that are there.
+  bool continues(const runtime::FileRef& file) {
+    std::string tail(std::min<std::uint64_t>(position_, kTailBytes), '\0');
+    const auto read = file->read_at(position_ - tail.size(), {reinterpret_cast<std::uint8_t*>(tail.data()), tail.size()});
+    if (read.value_or(0) != tail.size() || (!identity_.empty() && identity_ != identity_of(tail))) return false;
+    identity_ = identity_of(tail);
+    tail_ = std::move(tail);
+    return true;
+  }
+
+  // At the end of the open file, moves to the one that has its path now, or returns why it cannot.
+  std::string reopen() {
+    auto current = context_.files.open(path_, runtime::OpenMode::kRead);
     if (!current) return fmt::format("{} cannot be opened: {}", path_, current.error().message);
-    const auto size = (*current)->size();
-    if (!file_ || !size) return {};
-    // The open file is measured second, because it may grow.
-    if (*size >= position_ + text_.size() && *size <= file_->size().value_or(*size)) return {};
-    return fmt::format("{} was truncated or replaced; stop the connector and reset its offsets", path_);
+    if (!continues(*current) || (*current)->size().value_or(0) < position_ + text_.size()) {
+      return source_changed(path_ + " was truncated or replaced").message;
+    }
+    file_ = std::move(*current);
+    return {};
   }
 
   // Zero where there is nothing yet.
@@ -96,7 +112,7 @@ class FileSourceTask final : public SourceTask {
     }
     auto read = file_->read_at(at, into);
     file_size_ = file_->size().value_or(0);
-    return read;
+    return !read || continues(file_) ? read : 0;
   }
   // Lines end with \n, \r\n or \r, as for Java's readers.
   void take_lines(std::vector<SourceRecord>& out) {
@@ -115,6 +131,12 @@ class FileSourceTask final : public SourceTask {
                      .value = {schema_, text_.substr(begin, end - begin)}});
       begin = next;
     }
+    if (begin > 0 && !path_.empty()) {
+      tail_ += std::string_view(text_).substr(0, begin).substr(begin - std::min(begin, kTailBytes));
+      tail_.erase(0, tail_.size() - std::min(tail_.size(), kTailBytes));
+      identity_ = identity_of(tail_);
+      out.back().offset = object({{"position", position_}, {kSourceIdentity, identity_}});
+    }
     text_.erase(0, begin);
   }
 
@@ -124,6 +146,8 @@ class FileSourceTask final : public SourceTask {
   SchemaRef schema_;
   runtime::FileRef file_;
   std::uint64_t position_ = 0;  // of the first byte of text_
+  std::string tail_;            // the bytes before position_
+  std::string identity_;        // their checksum
   std::string text_;            // read, and not given yet
   std::size_t searched_ = 0;  // so many bytes of text_ are known to have no line end
   std::uint64_t file_size_ = 0;

@@ -6,16 +6,17 @@
 
 #include <fmt/format.h>
 
-#include <base/ascii.h>
 #include <base/crc32c.h>
 #include <base/log.h>
 #include <base/topic_name.h>
 
+#include "api/source_identity.h"
 #include "connectors/jdbc/database_session.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/source_rows.h"
 #include "connectors/jdbc/source_tables.h"
 #include "connectors/jdbc/table_choice.h"
+#include "connectors/jdbc/table_identity.h"
 #include "sql/url/jdbc_url.h"
 
 namespace dohle::connect {
@@ -162,7 +163,7 @@ class JdbcSourceTask final : public SourceTask {
       failures_ = 0;
       hold_back_bad_row(*records);
     }
-    if (records || records.error().code == Errc::kWouldBlock) return records;
+    if (records || records.error().code == Errc::kWouldBlock || records.error().code == kSourceChanged) return records;
     // An open query starts again after the last row that was returned.
     session_.disconnect();
     if (open_ != nullptr) open_->read_at.reset();
@@ -176,7 +177,7 @@ class JdbcSourceTask final : public SourceTask {
 
   SourceHealth health() const override {
     SourceHealth out{.measure_interval = std::chrono::milliseconds(config_.number("poll.interval.ms"))};
-    if (!missing_.empty()) out.warning = "The database has no table " + missing_ + " yet";
+    if (!missing_.empty()) out.unknown_because = out.warning = "The database has no table " + missing_ + " yet";
     if (open_ != nullptr || bad_row_) {
       out.backlog = Backlog::kSome;
       // The rows that are being read are at most this old.
@@ -208,6 +209,8 @@ class JdbcSourceTask final : public SourceTask {
   struct Reading {
     SourceTable table;  // without a name: the query
     SourceRows rows;
+    std::optional<TableIdentity> identity = {};  // of a table in mode=incrementing
+    std::string stored_identity = {};
     runtime::MonotonicTime due = {};
     std::optional<runtime::MonotonicTime> read_at = {};  // when the last query ended
     bool had_rows = false;  // in that query; with a query.suffix, there may be more
@@ -240,6 +243,7 @@ class JdbcSourceTask final : public SourceTask {
     DOHLE_ASSIGN(SqlPart part, session_.database().fetch_part(max_rows, kMaxPartBytes));
     mark_instants(part.rows, open_->table);
     DOHLE_ASSIGN(std::vector<SourceRecord> out, open_->rows.convert(part));
+    add_identity(*open_, part.rows, out);
     if (part.rows.size() > 0) {
       open_->had_rows = true;
       open_->missed = {};
@@ -253,21 +257,29 @@ class JdbcSourceTask final : public SourceTask {
     return out;
   }
 
+  static void add_identity(Reading& reading, const SqlRows& rows, std::vector<SourceRecord>& out) {
+    const SourcePosition& position = reading.rows.position();
+    if (!reading.identity || !position.incrementing) return;
+    if (rows.size() > 0) reading.identity->advance(rows, *position.incrementing);
+    const std::string text = reading.identity->text();
+    if (std::exchange(reading.stored_identity, text) == text && out.empty()) return;
+    if (out.empty()) out.push_back({.partition = reading.rows.partition(), .offset = position.offset(), .topic = ""});
+    out.back().offset.as<Value::Map>()->push_back({kSourceIdentity, text});
+  }
+
   // After an empty result. Not for a `query`, which may be expensive.
   Result<> look_for_missed_rows(Reading& reading) {
     constexpr auto kInterval = std::chrono::seconds(5);
     const runtime::MonotonicTime now = context_.clock.now();
-    if (mode_ == SourceMode::kBulk || reading.table.name.empty() || now < reading.next_check) return {};
+    if (mode_ < SourceMode::kTimestamp || reading.table.name.empty() || now < reading.next_check) return {};
     reading.next_check = now + kInterval + std::chrono::milliseconds(config_.number("poll.interval.ms"));
     const Dialect& dialect = session_.dialect();
     const SourceQuery& query = reading.rows.query();
-    const bool is_time = mode_ >= SourceMode::kTimestamp;
-    const std::string cursor = is_time ? dialect.time_of(query.timestamps.front()) : dialect.quoted(query.incrementing);
+    const std::string cursor = dialect.time_of(query.timestamps.front());
     const auto found = session_.database().run(fmt::format("SELECT MAX({}) FROM {}", cursor, reading.table.from));
     if (!found) return is_worth_another_try(found.error()) ? fail(found.error()) : Result<>();
     const std::string_view text = found->size() == 1 ? found->at(0, 0).value_or("") : "";
-    const std::int64_t maximum =
-        is_time ? dialect.micros_of(text).value_or(INT64_MIN) : parse_number<std::int64_t>(text).value_or(INT64_MIN);
+    const std::int64_t maximum = dialect.micros_of(text).value_or(INT64_MIN);
     reading.missed.note_maximum(maximum, now, std::chrono::milliseconds(query.delay_ms));
     return {};
   }
@@ -309,6 +321,7 @@ class JdbcSourceTask final : public SourceTask {
         DOHLE_TRY(add(std::move(table)));
       } else if (mode_ != SourceMode::kBulk) {
         DOHLE_TRY(read_columns(session_.database(), readings_.at(name).table));
+        if (auto& identity = readings_.at(name).identity) identity->expire();
       }
       DOHLE_TRY(check_cursor_columns(readings_.at(name)));
     }
@@ -398,6 +411,11 @@ class JdbcSourceTask final : public SourceTask {
     const std::string name = table.full_name();
     readings_.emplace(
         name, Reading{std::move(table), {options_, std::move(origin), std::move(query), position, session_.dialect()}});
+    if (mode_ == SourceMode::kIncrementing && !is_query) {
+      Reading& reading = readings_.at(name);
+      reading.stored_identity = offset.text_at(kSourceIdentity);
+      reading.identity.emplace(reading.stored_identity);
+    }
     return {};
   }
 
@@ -431,6 +449,9 @@ class JdbcSourceTask final : public SourceTask {
     if (!reading.table.utc_columns.empty()) DOHLE_TRY(read_columns(session_.database(), reading.table));
     if (!reading.table.name.empty()) query.from = reading.table.from;
     SourcePosition position = reading.rows.position();
+    if (reading.identity) {
+      DOHLE_TRY(reading.identity->verify(session_.database(), reading.table, query.incrementing, position.incrementing));
+    }
     const TimeZone& zone = options_.times.zone;
     if (!zone.is_utc() && mode_ >= SourceMode::kTimestamp) {
       DOHLE_ASSIGN(const SqlRows::Column column, time_column(query, reading.table));

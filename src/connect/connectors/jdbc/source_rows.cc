@@ -22,6 +22,15 @@ std::optional<std::int64_t> cursor_number(std::string_view text) {
 
 bool shows_wall_clock(const SqlRows::Column& column) { return column.is_local || column.is_in_session_zone; }
 
+// Adds the column's precision to a Decimal, unless Avro cannot express it or a value exceeds it, as SQLite allows.
+SchemaRef with_precision(SchemaRef decimal, const SqlRows::Column& column, std::int64_t integer_digits) {
+  const std::int32_t precision = (column.modifier - numeric_modifier(0, 0)) >> 16;
+  if (precision <= 0 || decimal->scale() < 0 || integer_digits + decimal->scale() > precision) return decimal;
+  Schema out = *decimal;
+  out.parameters.emplace_back("connect.decimal.precision", std::to_string(precision));
+  return std::make_shared<const Schema>(std::move(out));
+}
+
 }  // namespace
 
 SourceRows::SourceRows(Options options, Origin origin, SourceQuery query, SourcePosition position,
@@ -139,11 +148,15 @@ void SourceRows::update_schema(const SqlRows& rows) {
     if (optional) origin_.not_null.erase(column.name);
     const bool has_free_scale = dialect_->has_free_scale(column);
     if (!has_free_scale) scales_[index] = 0;
+    std::int64_t integer_digits = 0;
     for (std::size_t row = 0; has_free_scale && row < rows.size(); ++row) {
       const auto number = Decimal::parse(rows.at(row, index).value_or("0"));
-      if (number) scales_[index] = std::max(scales_[index], number->scale());
+      if (!number || *number == Decimal()) continue;
+      scales_[index] = std::max(scales_[index], number->scale());
+      integer_digits = std::max(integer_digits, static_cast<std::int64_t>(number->precision()) - number->scale());
     }
     SchemaRef type = dialect_->schema_of(column, optional, options_.mapping, scales_[index]);
+    if (type->is(kDecimal)) type = with_precision(std::move(type), column, integer_digits);
     if (type->is(kDate)) temporal_[index] = Temporal::kDay;
     if (type->is(kTime) && column.is_local) temporal_[index] = Temporal::kClock;
     if (type->is(kTimestamp)) {

@@ -32,6 +32,7 @@ class SourceRows {
   SourceRows(Options options, Origin origin, SourceQuery query, SourcePosition position, const Dialect& dialect);
 
   [[nodiscard]] const SourceQuery& query() const { return query_; }
+  [[nodiscard]] const Value& partition() const { return origin_.partition; }
   // Where the next query starts.
   [[nodiscard]] const SourcePosition& position() const { return position_; }
   // A row with a value that Connect's types cannot hold becomes a record with an error, in which that value is text.

@@ -6,16 +6,19 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
+#include <base/prometheus.h>
 #include <client/consumer.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>
 #include <mirror/log_bounds.h>
 #include <mirror/preserving/topic_links.h>
 
+#include "api/sensors.h"
 #include "connectors/mirror/copy_evidence.h"
 #include "connectors/mirror/group_offsets.h"
 #include "connectors/mirror/mirror_clients.h"
@@ -109,6 +112,11 @@ class MirrorCheckpointTask final : public SourceTask {
   Result<std::vector<SourceRecord>> poll() override {
     return clients_.run([this] { return work(); });
   }
+  void stored(std::span<const std::int64_t> /*offsets*/) override {
+    for (const auto& [labels, created] : std::exchange(unacknowledged_, {})) {
+      context_.sensors->record_time(Sensor::kCheckpointLatency, created, labels);
+    }
+  }
   [[nodiscard]] SourceHealth health() const override {
     const std::int64_t round_ms =
         std::max(interval_ms(context_.config, "emit.checkpoints"), interval_ms(context_.config, "sync.group.offsets"));
@@ -165,6 +173,7 @@ class MirrorCheckpointTask final : public SourceTask {
   std::map<TopicPartition, std::int64_t> log_starts_;  // of some copies
   std::map<std::string, Checkpoints> latest_;
   std::map<std::string, Checkpoints> emitted_;
+  std::map<std::string, runtime::MonotonicTime> unacknowledged_;           // checkpoints, by the labels of their metric
   std::map<std::string, client::Offsets> committed_;                       // on the target, by this task
   std::map<std::string, std::map<TopicPartition, std::int64_t>> reached_;  // the last checkpoints that groups had there
   std::map<std::string, client::Offsets> unstored_commits_;
@@ -566,6 +575,12 @@ std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints() {
   for (const auto& [group, checkpoints] : latest_) {
     for (const auto& [partition, checkpoint] : checkpoints) {
       if (std::exchange(emitted_[group][partition], checkpoint) == checkpoint) continue;
+      const std::string labels = prometheus::label_text({{"source", policy_.source()},
+                                                         {"target", policy_.target()},
+                                                         {"group", group},
+                                                         {"topic", partition.topic},
+                                                         {"partition", std::to_string(partition.partition)}});
+      unacknowledged_[labels] = context_.clock.now();
       KeyAndValue encoded = encode(checkpoint);
       records.push_back({.topic = policy_.checkpoints_topic(),
                          .timestamp_ms = context_.clock.wall_ms(),

@@ -44,6 +44,7 @@ MirrorSourceTask::MirrorSourceTask(TaskContext context, ReplicationPolicy policy
 
 Result<> MirrorSourceTask::connect() {
   const Config& config = context_.config;
+  context_.sensors->watch(ClientRole::kConsumer, client_properties(config, "source", "consumer")["client.id"]);
   DOHLE_ASSIGN(client::Cluster* const source, clients_.connect("source", "admin"));
   DOHLE_ASSIGN(client::Cluster* const target, clients_.connect("target", "admin"));
   DOHLE_ASSIGN(consumer_cluster_, clients_.connect("source", "consumer"));
@@ -608,6 +609,7 @@ Task<Result<>> MirrorSourceTask::measure() {
   measured_.lag = lag;
   measured_.lag_ms = lag_ms;
   measured_ms_ = now_ms();
+  record_backlog();
   co_return co_await check_open_transactions(std::move(stalled));
 }
 
@@ -629,6 +631,7 @@ SourceHealth MirrorSourceTask::health() const {
   constexpr std::size_t kMaxShownWarnings = 10;
   for (const StoredWarning& warning : warnings_ | std::views::take(kMaxShownWarnings)) add(warning.text);
   if (warnings_.size() > kMaxShownWarnings) add(fmt::format("{} more warnings", warnings_.size() - kMaxShownWarnings));
+  if (!warnings_.empty()) health.incomplete_because = "Not acknowledged: " + warnings_.begin()->text;
   for (const auto* text : {&config_warning_, &acl_warning_, &topic_warning_, &omission_warning_, &share_warning_})
     add(*text);
   if (health.trouble.empty() && awaits_acknowledgements()) {

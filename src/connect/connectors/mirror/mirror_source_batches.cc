@@ -42,6 +42,8 @@ Result<> MirrorSourceTask::connect_forwarder() {
   PropertyMap properties = forwarder_properties(context_.config);
   properties.try_emplace("client.id",
                          fmt::format("connector-producer-{}-{}", context_.config.text("name"), context_.task));
+  forwarder_id_ = properties["client.id"];
+  context_.sensors->watch(ClientRole::kProducer, forwarder_id_);
   DOHLE_ASSIGN(client::ProducerConfig config, client::ProducerConfig::from(properties));
   DOHLE_ASSIGN(client::Cluster* const cluster, clients_.connect("target", std::move(properties)));
   max_forwarded_bytes_ = config.buffer_memory / 2;
@@ -157,6 +159,7 @@ void MirrorSourceTask::forward(client::FetchedBatches fetched) {
   position.leader_epoch = fetched.to.leader_epoch;
   if (!fetched.batches.empty()) {
     partition->last_timestamp_ms = records::BatchView::parse(fetched.batches.back().bytes())->max_timestamp();
+    record_age(Sensor::kRecordAge, *partition, partition->last_timestamp_ms);
   }
   forwarder_->add(std::move(fetched));
   if (forwarder_->bytes(partition->source) <= kMaxPartitionBytes) return;
@@ -200,6 +203,12 @@ void MirrorSourceTask::on_forwarded(const TopicPartition& key, const mirror::Out
   state.next = batch.end.offset;
   state.leader_epoch = batch.end.leader_epoch;
   state.unreported_records += static_cast<std::size_t>(batch.records);
+  if (batch.records > 0) {
+    record_metric(Sensor::kMirroredRecords, partition, batch.records);
+    record_metric(Sensor::kMirroredBytes, partition, static_cast<std::int64_t>(batch.bytes));
+    const auto last = records::BatchView::parse(batch.parts.back().bytes());
+    if (last) record_age(Sensor::kReplicationLatency, partition, last->max_timestamp());
+  }
   if (!batch.parts.empty()) state.rejection.clear();
   unstored_.insert(key);
   if (state.is_throttled && forwarder_->bytes(key) <= kMaxPartitionBytes / 2) {

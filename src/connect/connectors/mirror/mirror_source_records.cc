@@ -105,7 +105,8 @@ bool MirrorSourceTask::take_record(CopiedPartition& partition, std::vector<Sourc
   position.leader_epoch = record.leader_epoch;
   partition.last_timestamp_ms = record.timestamp_ms;
   fill(records.emplace_back(), record, partition);
-  poll.records.push_back({&partition, record.offset, std::exchange(position.replaces, false), record.leader_epoch});
+  poll.records.push_back(
+      {&partition, record.offset, std::exchange(position.replaces, false), record.leader_epoch, record.timestamp_ms});
   poll.bytes +=
       kRecordOverheadBytes + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
   for (const records::Header& header : record.headers)
@@ -128,6 +129,7 @@ bool MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFl
     const std::size_t probe = partition == nullptr ? 0 : partition->probe_records;
     if (probe > 0 && (poll.bytes > 0 || !in_flight_.empty())) return false;
     const std::size_t before = records.size();
+    const std::size_t bytes_before = poll.bytes;
     const std::size_t limit = probe > 0 ? before + probe : kMaxPollRecords;
     for (; has_room && taken_ < fetched_.size() && fetched_[taken_].partition == first.partition &&
            fetched_[taken_].topic == first.topic;
@@ -138,6 +140,9 @@ bool MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFl
       has_room = records.size() < limit && poll.bytes < max_bytes;
     }
     if (records.size() == before) continue;
+    const std::size_t bytes = poll.bytes - bytes_before - (records.size() - before) * kRecordOverheadBytes;
+    record_metric(Sensor::kMirroredBytes, *partition, static_cast<std::int64_t>(bytes));
+    record_age(Sensor::kRecordAge, *partition, partition->last_timestamp_ms);
     // Only the last offset of a partition is stored.
     records.back().partition = source_partition(partition->source);
     records.back().offset = encode(partition->position);
@@ -214,6 +219,14 @@ void MirrorSourceTask::stored(std::span<const std::int64_t> offsets) {
   in_flight_.pop_front();
   bytes_in_flight_ -= poll.bytes;
   if (forwarder_) return;
+  std::int64_t acknowledged = 0;
+  for (std::size_t at = 0; at < poll.records.size(); ++at) {
+    CopiedPartition* const partition = poll.records[at].partition;
+    acknowledged += partition != nullptr && offsets[at] >= 0 ? 1 : 0;
+    if (acknowledged == 0 || (at + 1 < poll.records.size() && poll.records[at + 1].partition == partition)) continue;
+    record_metric(Sensor::kMirroredRecords, *partition, std::exchange(acknowledged, 0));
+    record_age(Sensor::kReplicationLatency, *partition, poll.records[at].timestamp_ms);
+  }
   // A probe's records are the last of their poll.
   CopiedPartition* const probed = poll.records.empty() ? nullptr : poll.records.back().partition;
   if (probed != nullptr && probed->probe_records > 0) {

@@ -19,6 +19,7 @@
 #include <mirror/preserving/topic_links.h>
 
 #include "api/rewinding_source.h"
+#include "api/sensors.h"
 #include "connectors/mirror/duplicate_check.h"
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_records.h"
@@ -66,6 +67,7 @@ struct CopiedPartition {
   std::int64_t measured_end = INT64_MAX;
   std::int64_t progressed_ms = 0;  // when it last advanced, or had no lag
   ForwardingState forwarding = {};
+  std::string metric_labels = {};  // set on first use
 
   [[nodiscard]] bool awaits_position() const { return is_assigned && is_paused && !awaits_inspection; }
 };
@@ -75,6 +77,7 @@ struct PolledRecord {
   std::int64_t offset = 0;
   bool replaces = false;
   std::int32_t leader_epoch = -1;
+  std::int64_t timestamp_ms = -1;
 };
 
 struct PollInFlight {
@@ -143,6 +146,9 @@ class MirrorSourceTask final : public RewindingSource {
   void follow_consumer();
   runtime::Task<void> report_deleted_records();
   runtime::Task<Result<>> measure();
+  void record_metric(Sensor sensor, CopiedPartition& partition, std::int64_t value);
+  void record_age(Sensor sensor, CopiedPartition& partition, std::int64_t timestamp_ms);
+  void record_backlog();
   runtime::Task<Result<>> check_open_transactions(std::map<TopicPartition, std::int64_t> stalled);
   [[nodiscard]] bool may_poll() const;
   runtime::Task<Result<>> fetch(std::int64_t wait_ms);
@@ -218,6 +224,7 @@ class MirrorSourceTask final : public RewindingSource {
 
   // Set if the task writes batches to the target itself. Its polls then have only offsets.
   std::optional<mirror::BatchForwarder> forwarder_;
+  std::string forwarder_id_;                     // its client.id
   std::size_t max_forwarded_bytes_ = 0;          // that are not acknowledged
   std::vector<client::FetchedBatches> batches_;  // polled, and not forwarded yet
   mirror::LinkedTopics links_;                   // the mirror topics, if offsets are kept

@@ -88,6 +88,7 @@ Result<std::size_t> BinlogChanges::take(std::string_view bytes, std::int64_t now
   }
   if (event.kind == EventKind::kFormat) {
     has_checksums_ = announces_checksums(event);
+    position_.file_created_s = event.time_s;
     if (event.end_pos != 0) heartbeat_pos_ = event.end_pos;
     return 0;
   }
@@ -247,6 +248,7 @@ Result<> BinlogChanges::on_rotate(const Step& step) {
   is_in_group_ = is_in_transaction_ = false;
   scan_ = {};
   is_located_ = true;
+  if (position_.file != origin_.file || position_.server != server_.identity) position_.file_created_s = 0;
   position_.server = server_.identity;
   position_.file = origin_.file;
   position_.pos = end_pos_ = pos;

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/log.h>
+
+#include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/mysql/exact_labels.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -23,17 +26,24 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
   if (const runtime::MonotonicTime now = clock.now(); !catalog_check_at_ || now >= *catalog_check_at_) {
     DOHLE_TRY(check_binlog_filters(parts_.queries, parts_.rules.filter));  // a table may be new
     DOHLE_ASSIGN(warning_, check_captured_tables(parts_.queries, parts_.server, parts_.config, parts_.rules.filter));
+    DOHLE_ASSIGN(const auto tables, list_server_tables(parts_.queries, parts_.rules.filter, true));
+    std::vector<std::string> names(tables.size());
+    std::ranges::transform(tables, names.begin(), &TableName::text);
+    const std::string missing = parts_.rules.filter.missing_tables(std::move(names));
+    if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
     catalog_check_at_ = next_catalog_check(now, clock.now());
   }
   DOHLE_ASSIGN(end_, read_end());
+  // A new connection verifies the position.
+  if (end_ < converted_up_to()) return fail(Errc::kClosed, "the binlog ends before the position that was read");
   measured_at_ = clock.now();
   return {};
 }
 
 SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
   SourceHealth out{.trouble = replication_.trouble,
-                   .warning = warning_,
-                   .unknown_because = replication_.unknown_because,
+                   .warning = joined_warnings({warning_, missing_tables_}),
+                   .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_}),
                    .measured_at = measured_at_,
                    .measure_interval = kMeasureInterval,
                    .position = changes_.progress()};

@@ -56,6 +56,7 @@ class BinlogStream final : public ChangeLog, public ServerLookups {
   ReplicationState replication_;
   std::optional<runtime::MonotonicTime> catalog_check_at_;
   std::string warning_;
+  std::string missing_tables_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

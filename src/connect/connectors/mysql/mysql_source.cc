@@ -6,10 +6,12 @@
 
 #include <base/log.h>
 
+#include "api/source_identity.h"
 #include "connectors/debezium/heartbeats.h"
 #include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/debezium/shared_settings.h"
 #include "connectors/debezium/signal_topic.h"
+#include "connectors/mysql/binlog_identity.h"
 #include "connectors/mysql/binlog_stream.h"
 #include "connectors/mysql/history_topic.h"
 #include "connectors/mysql/mysql_settings.h"
@@ -81,6 +83,11 @@ class BinlogSourceTask final : public SourceTask {
     std::unique_ptr<BinlogStream> stream = {};
   };
 
+  BinlogStream::Parts parts() {
+    return {config_,           rules_,    envelope_, session_->server, sources_, *session_->connection,
+            session_->catalog, canceller_};
+  }
+
   Result<Records> start() {
     DOHLE_TRY(history_.open());  // before a snapshot takes its lock
     DOHLE_ASSIGN(auto connection, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller_));
@@ -94,6 +101,12 @@ class BinlogSourceTask final : public SourceTask {
     if (!stored) return start_without_offset();
     if (mode_ == "initial_only") return stored->in_snapshot ? begin_snapshot(false) : Records();
     if (mode_ == "always" && !has_made_snapshot_ && !stored->in_snapshot) return begin_snapshot(false);
+    if (const Result<> verified = verify_binlog_position(parts(), *stored); !verified) {
+      if (verified.error().code != kSourceChanged || (mode_ != "when_needed" && mode_ != "always"))
+        return fail(verified.error());
+      log::warn("connect", "Taking a new snapshot, because the server was reset, restored or replaced");
+      return begin_snapshot(false);
+    }
     auto from = resume_position(*stored, server, sources_);
     if (!from && !stored->in_snapshot && mode_ != "when_needed") {
       return fail(Errc::kInvalidConfig, from.error().message + "; snapshot.mode=when_needed reads all rows again");
@@ -179,6 +192,9 @@ class BinlogSourceTask final : public SourceTask {
     DOHLE_TRY(session.snapshot->begin(canceller_, context_.interruption, reads_rows, context_.clock.wall_ms(), out));
     if (!keeps_position) {
       session.from = session.snapshot->position();
+      if (mode_ != "initial_only") {
+        DOHLE_ASSIGN(session.from.file_created_s, read_file_creation(parts(), session.from.file));
+      }
       session.catalog = session.snapshot->catalog();
       DOHLE_TRY(store_definitions(session.snapshot->definitions()));
     }
@@ -210,9 +226,7 @@ class BinlogSourceTask final : public SourceTask {
     Session& session = *session_;
     if (!session.stream) {
       DOHLE_ASSIGN(BinlogReader reader, BinlogReader::open(config_, session.server, session.from, canceller_));
-      const BinlogStream::Parts parts{
-          config_, rules_, envelope_, session.server, sources_, *session.connection, session.catalog, canceller_};
-      session.stream = std::make_unique<BinlogStream>(parts, std::move(reader), session.from);
+      session.stream = std::make_unique<BinlogStream>(parts(), std::move(reader), session.from);
     }
     BinlogStream& stream = *session.stream;
     DOHLE_TRY(stream.measure_if_due(context_.clock));

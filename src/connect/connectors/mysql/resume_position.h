@@ -24,6 +24,7 @@ struct ServerInfo {
   // MySQL's gtid_purged, or MariaDB's gtid_binlog_pos. Nothing if it has tagged GTIDs.
   std::optional<GtidSet> skippable_gtids = {};
   std::string binlog_state = {};  // MariaDB's gtid_binlog_state
+  bool is_galera_node = false;    // its peers may have the same server_id
 };
 
 // gtid.source.includes and gtid.source.excludes.

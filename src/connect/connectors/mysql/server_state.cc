@@ -119,6 +119,7 @@ Result<ServerInfo> read_server_info(ServerConnection& server) {
   if (variables["server_id"] == "0") {
     return fail(Errc::kInvalidConfig, "the server has server_id=0, with which it sends no binlog");
   }
+  out.is_galera_node = variables["wsrep_on"] == "ON";
   out.identity = variables[out.is_mariadb ? "server_id" : "server_uuid"];
   DOHLE_ASSIGN(const std::string skippable, read_variable(server, out.is_mariadb ? "gtid_binlog_pos" : "gtid_purged"));
   out.skippable_gtids = GtidSet::parse(skippable);

@@ -28,9 +28,11 @@ std::set<std::int64_t> parse_batch_ends(std::string_view metadata) {
   return out;
 }
 
-PartitionWriter::PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata)
+PartitionWriter::PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata,
+                                 std::int64_t since_ms)
     : context_(context),
       partition_(std::move(partition)),
+      since_ms_(since_ms),
       flush_size_(context.config.number("flush.size")),
       rotate_interval_ms_(context.config.number("rotate.interval.ms")),
       schedule_interval_ms_(context.config.number("rotate.schedule.interval.ms")),
@@ -97,12 +99,6 @@ PartitionWriter::Object PartitionWriter::open_object(const EncodedRecord& record
 }
 
 void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
-  // The topic was created again: the announced ends no longer apply.
-  if (record.offset < next_offset_) {
-    rotate();
-    announced_ends_.clear();
-  }
-  next_offset_ = record.offset + 1;
   if (batches_.empty() || !fits(batches_.back(), record, now_ms)) {
     rotate();
     batches_.push_back({.first_offset = record.offset, .first_timestamp_ms = record.place.timestamp_ms});
@@ -114,7 +110,7 @@ void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
   Directory& directory = batch.directories[record.place.directory];
   if (directory.records++ == 0) {
     directory.first_offset = record.offset;
-    if (record.timestamp_ms <= now_ms) directory.created_ms = record.timestamp_ms;
+    directory.created_ms = since_ms_ > 0 || record.timestamp_ms > now_ms ? since_ms_ : record.timestamp_ms;
   }
   directory.last_offset = record.offset;
   for (std::size_t view = 0; view < kRecordViews; ++view) {
@@ -166,15 +162,14 @@ Result<> PartitionWriter::upload_due(std::int64_t now_ms) {
 
 // Checking the next batch now lets one commit both advance the offset and announce the batch.
 Result<> PartitionWriter::begin_next_batch() {
-  const std::int64_t end = batches_.front().end_offset;
   batches_.pop_front();
   if (batches_.empty()) return {};
-  if (batches_.front().first_offset < end) announced_ends_.clear();
   return batches_.front().has_ended ? check_existing_objects(batches_.front()) : Result<>();
 }
 
-// An object that is older than the record after which it is named has other records: the topic was deleted and created
-// again, or is in another cluster. This comes before the announcement, after which a successor replaces any object.
+// An object from before the connector first read this topic has the records of a deleted topic or another cluster. If
+// that time is unknown, the record's timestamp stands in for it. This check comes before the announcement, after which
+// a successor replaces any object.
 Result<> PartitionWriter::check_existing_objects(Batch& batch) {
   constexpr std::int64_t kModifiedPrecisionMs = 1000;
   const bool is_repeated = announced_ends_.upper_bound(batch.first_offset) != announced_ends_.end();
@@ -183,7 +178,7 @@ Result<> PartitionWriter::check_existing_objects(Batch& batch) {
   BlockingStore& store = context_.uploads.store;
   for (const auto& [name, directory] : batch.directories) {
     const auto* const object = std::ranges::find_if(directory.objects, [](const auto& one) { return one.has_value(); });
-    if (object == directory.objects.end() || directory.created_ms < 0) continue;
+    if (object == directory.objects.end() || directory.created_ms <= 0) continue;
     // For a missing object, a read is one request, and head() two.
     const auto read = store.wait(store.calls().get((*object)->upload->key(), {0, 1}));
     const Result<objects::ObjectInfo> existing =
@@ -192,8 +187,8 @@ Result<> PartitionWriter::check_existing_objects(Batch& batch) {
     if (!existing || existing->modified_ms <= 0 || existing->modified_ms + kModifiedPrecisionMs >= directory.created_ms)
       continue;
     return fail(Errc::kInvalidConfig,
-                fmt::format("the object {} is older than the record at offset {}, so replacing it would lose other "
-                            "records. If the topic was created again, choose another topics.dir; "
+                fmt::format("the object {} is older than the record at offset {} or than the connector's first read of "
+                            "the topic, so it may have another topic's records. Choose another topics.dir; "
                             "enable.conditional.writes=false replaces the object",
                             (*object)->upload->key(), directory.first_offset));
   }

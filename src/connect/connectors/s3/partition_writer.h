@@ -53,8 +53,9 @@ struct WriterContext {
 
 class PartitionWriter {
  public:
-  // `metadata` is what the previous owner committed.
-  PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata = {});
+  // `metadata` and `since_ms` are those of ResumingSink::resume().
+  PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata = {},
+                  std::int64_t since_ms = 0);
 
   // No I/O.
   void append(const EncodedRecord& record, std::int64_t now_ms);
@@ -81,7 +82,7 @@ class PartitionWriter {
     std::int64_t first_offset = 0;
     std::int64_t last_offset = 0;
     std::int64_t records = 0;
-    std::int64_t created_ms = -1;  // of its first record; -1 if unknown
+    std::int64_t created_ms = -1;  // no upload of its first record can be older
     std::array<std::optional<Object>, kRecordViews> objects = {};
   };
   struct Batch {
@@ -104,13 +105,13 @@ class PartitionWriter {
 
   WriterContext context_;
   SinkPartition partition_;
+  std::int64_t since_ms_;
   std::int64_t flush_size_;
   std::int64_t rotate_interval_ms_;
   std::int64_t schedule_interval_ms_;
   std::int64_t max_directories_;
   bool rotates_on_directory_change_;
   bool awaits_ownership_check_ = false;
-  std::int64_t next_offset_ = 0;
   std::set<std::int64_t> announced_ends_;  // by this task and its predecessors
   std::deque<Batch> batches_;
 };

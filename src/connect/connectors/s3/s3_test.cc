@@ -64,9 +64,9 @@ class S3SinkTest : public testing::Test {
     auto store = std::make_unique<BlockingStore>(objects::make_memory_store(bucket_, clock_));
     return make_s3_task(configs_.emplace_back(s3_config(std::move(values))), clock_, std::move(store)).value();
   }
-  void start(PropertyMap values, std::string_view metadata = {}) {
+  void start(PropertyMap values, std::string_view metadata = {}, std::int64_t since_ms = 0) {
     task_ = make_task(std::move(values));
-    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata);
+    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata, since_ms);
   }
   // As the runtime does it. Only task_ can commit.
   Result<> flush(SinkTask& task) {
@@ -310,6 +310,10 @@ TEST_F(S3SinkTest, KeepsTheObjectsOfADeletedTopic) {
   write({s3_record(0, 0), s3_record(1, 1)});
   clock_.advance(std::chrono::seconds(60));
   std::vector<SinkRecord> records{s3_record(0, 100), s3_record(1, 101)};
+  start({}, {}, clock_.wall_ms());
+  ASSERT_TRUE(task_->put(records));
+  EXPECT_FALSE(flush());
+  start({});  // without the time of the first read, the record's timestamp decides
   records[0].timestamp_ms = clock_.wall_ms();
   for (int attempt = 0; attempt < 3; ++attempt) {
     ASSERT_TRUE(task_->put(records));

@@ -26,6 +26,8 @@
 
 namespace dohle::connect {
 
+class Sensors;
+
 // Whether the same may work later: the other side is away, or busy.
 [[nodiscard]] inline bool is_worth_another_try(const Error& error) {
   return error.code == Errc::kClosed || error.code == Errc::kTimedOut || error.code == Errc::kWouldBlock;
@@ -42,6 +44,7 @@ struct TaskContext {
   runtime::Clock& clock;
   // All partitions of the source that have one, with it.
   std::function<std::vector<std::pair<Value, Value>>()> stored_offsets = {};
+  Sensors* sensors = nullptr;  // of the task; a worker always sets it
 };
 
 struct SourceRecord {
@@ -77,6 +80,7 @@ struct SourceHealth {
   // How far the task has read. If it is set, only a change of it is progress, so that heartbeats are not, and skipped
   // events are. Otherwise stored records are progress.
   std::string position = {};
+  std::string incomplete_because = {};  // why the copy differs from the source; the health is then FAILING
 };
 
 class SourceTask {

@@ -19,6 +19,8 @@ namespace dohle::connect {
 [[nodiscard]] const Plugin* find_plugin(std::string_view class_name);
 // Of every connector of that kind, and the plug-in's own.
 [[nodiscard]] const ConfigKeys& all_keys(const Plugin& plugin);
+// Those that Kafka does not have. They also apply to Java connectors.
+[[nodiscard]] ConfigKeys task_keys();
 
 // "org.apache.kafka.connect.json.JsonConverter" or its last part alone, with the settings that follow "key.converter."
 // or "value.converter.". kInvalidConfig names what is wrong.

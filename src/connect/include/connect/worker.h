@@ -40,6 +40,9 @@ struct WorkerOptions {
   std::function<void()> on_bound = {};
 };
 
+// The names in config.providers whose classes come from plugin.path. serve_worker() resolves references to them.
+[[nodiscard]] std::vector<std::string> java_config_providers(const PropertyMap& worker);
+
 // Runs workers until a signal arrives, or one of them fails to start and prints why on standard error. Returns the exit
 // code. The callbacks replace those of the options, and run when all workers have reached that stage.
 [[nodiscard]] int run_workers(std::vector<WorkerOptions> workers, const std::function<void()>& on_bound,

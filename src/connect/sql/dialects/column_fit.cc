@@ -170,7 +170,28 @@ Fitted fit_time_text(std::string_view text, const ColumnType& column, const Time
   return fit_instant(rules.read_date(*micros) - offset_micros, column, rules);
 }
 
+// Invalid JSON is left to the database.
+Fitted fit_json_numbers(std::string_view json, const ColumnType& column) {
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    if (json[at] == '"') is_in_string = !is_in_string;
+    if (is_in_string && json[at] == '\\') ++at;
+    if (is_in_string) continue;
+    const std::string_view text = json.substr(at, json.find_first_not_of("+-.0123456789eE", at) - at);
+    if (text.empty()) continue;
+    at += text.size() - 1;
+    if (parse_number<std::int64_t>(text) || parse_number<std::uint64_t>(text)) continue;
+    const auto number = ExactNumber::parse(text);
+    // The server shows the shortest text of a double.
+    if (number && ExactNumber::parse(fmt::format("{}", number->to_float<double>().value_or(0))) != number) {
+      return does_not_fit(column, "a number in the document has too many digits");
+    }
+  }
+  return std::nullopt;
+}
+
 Fitted fit_string(std::string_view text, const ColumnType& column, const TimeRules& rules) {
+  if (column.rounds_json) return fit_json_numbers(text, column);
   if (column.kind == ColumnKind::kText) return fit_string_length(text, column);
   if (holds_numbers(column)) return fit_number_text(text, column);
   if (holds_times(column)) return fit_time_text(text, column, rules);
@@ -188,6 +209,7 @@ Fitted fit_string(std::string_view text, const ColumnType& column, const TimeRul
 
 Fitted fit_number(std::string text, const ColumnType& column, const TimeRules& rules) {
   if (holds_times(column)) return does_not_fit(column, "a number is not a value");
+  if (column.rounds_json) return fit_json_numbers(text, column);
   if (column.kind == ColumnKind::kOther) return std::nullopt;
   // As text for a text column, which MariaDB would otherwise compare as a number.
   DOHLE_ASSIGN(std::optional<Value> out, fit_string(text, column, rules));

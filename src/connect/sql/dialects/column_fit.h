@@ -45,6 +45,7 @@ struct ColumnType {
   std::string declared = {};       // as the database shows it
   bool takes_time_of_day = false;  // a kTimestamp stores it on 1970-01-01
   bool holds_bits = false;         // MySQL's BIT, which stores bytes but compares numbers
+  bool rounds_json = false;        // MySQL's JSON, which stores numbers as 64-bit integers or doubles
 
   // For strict_value().
   struct Limits {

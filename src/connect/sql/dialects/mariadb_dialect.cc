@@ -56,6 +56,7 @@ class MariaDbDialect final : public Dialect {
     if (name == "tinytext") out.length = 255;
     if (name == "text") out.length = 65'535;
     out.holds_bits = name == "bit";
+    out.rounds_json = name == "json";  // MariaDB's is a LONGTEXT
     return out;
   }
 

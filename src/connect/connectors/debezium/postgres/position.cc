@@ -70,7 +70,7 @@ Result<StartPlan> plan_start(std::string_view mode, const std::optional<Position
   if (mode == "always") return StartPlan{.reads_rows = true, .changes_from = changes_from};
   const bool has_snapshot = mode != "no_data" && mode != "never";
   if (!goes_on) return StartPlan{.reads_rows = has_snapshot, .changes_from = changes_from};
-  const bool is_lost = !slot || !slot->oldest_lsn || (before->committed && *slot->oldest_lsn > *before->committed);
+  const bool is_lost = !slot || !slot->oldest_lsn || (before->resume_lsn() > 0 && *slot->oldest_lsn > before->resume_lsn());
   if (!is_lost) return StartPlan{};
   if (mode == "when_needed") return StartPlan{.reads_rows = true};
   return fail(

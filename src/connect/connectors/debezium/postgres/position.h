@@ -30,6 +30,8 @@ struct Position {
   [[nodiscard]] Value offset() const;
   // "771:24081048", as records name it
   [[nodiscard]] std::string transaction_id() const;
+  // Where the changes continue. 0 without the end of a transaction: the slot knows it then.
+  [[nodiscard]] std::int64_t resume_lsn() const { return committed.value_or(in_snapshot ? lsn.value_or(0) : 0); }
   // Whether a snapshot was begun, and not ended.
   [[nodiscard]] bool is_within_snapshot() const { return in_snapshot && !is_snapshot_complete; }
 };

@@ -9,6 +9,7 @@
 
 #include <base/log.h>
 
+#include "api/source_identity.h"
 #include "connectors/debezium/heartbeats.h"
 #include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/debezium/postgres/catalog.h"
@@ -19,6 +20,7 @@
 #include "connectors/debezium/postgres/replica_identity.h"
 #include "connectors/debezium/postgres/server_checks.h"
 #include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/postgres/wal_identity.h"
 #include "connectors/debezium/shared_settings.h"
 #include "connectors/debezium/signal_topic.h"
 #include "connectors/debezium/snapshot_records.h"
@@ -27,14 +29,6 @@
 namespace dohle::connect {
 namespace debezium {
 namespace {
-
-std::int64_t lsn_of(std::string_view text) {  // "0/16EF0A8"
-  const std::string owned(text);
-  unsigned high = 0;
-  unsigned low = 0;
-  if (std::sscanf(owned.c_str(), "%X/%X", &high, &low) != 2) return 0;
-  return static_cast<std::int64_t>((std::uint64_t{high} << 32U) | low);
-}
 
 class PostgresSourceTask final : public SourceTask, public ChangeLog {
  public:
@@ -58,6 +52,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     auto records = read();
     if (!records) {  // whatever was open begins again after the last record that was given
       changes_.reset();
+      replication_.reset();
       rows_.reset();
       snapshot_.reset();
       source_.reset();
@@ -81,11 +76,13 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     const Position& position = changes_->position();
     const std::int64_t behind = std::max<std::int64_t>(wal_.flushed - converted_up_to().offset, 0);
     SourceHealth out{.trouble = wal_.trouble.empty() ? publication_trouble_ : wal_.trouble,
-                     .warning = joined_warnings({gap_warning_, warning_}),
+                     .warning = joined_warnings({gap_warning_, warning_, untracked_key_, missing_tables_}),
                      .backlog = behind > 0 ? Backlog::kSome : Backlog::kNone,
+                     .unknown_because = missing_tables_,
                      .measured_at = measured_at_,
                      .measure_interval = kMeasureInterval,
-                     .position = fmt::format("LSN {}", position.lsn.value_or(0))};
+                     .position = fmt::format("LSN {}", position.lsn.value_or(0)),
+                     .incomplete_because = untracked_key_};
     if (position.committed) out.lag_bytes = behind;
     if (behind == 0) out.lag_ms = 0;
     // The time of the last transaction says nothing once only other databases and tables are being passed.
@@ -142,6 +139,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_TRY(changes_->confirm(stored_ ? stored_->committed.value_or(0) : 0, context_.clock));
     if (!measured_at_ || context_.clock.now() - *measured_at_ >= kMeasureInterval) {
       DOHLE_TRY(check_publication_if_due());
+      DOHLE_TRY(check_tables_if_due());
       DOHLE_ASSIGN(wal_, read_wal_state(*database_));
       measured_at_ = context_.clock.now();
     }
@@ -171,11 +169,23 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
     const auto warning = check_publication(*database_, config_, filter_, tables);
     if (!warning && warning.error().code != Errc::kInvalidConfig) return fail(warning.error());
+    DOHLE_ASSIGN(const std::string key, find_untracked_key(*database_, config_, filter_));
+    if (std::exchange(untracked_key_, key) != key && !key.empty()) log::warn("connect", "{}", key);
     const std::string& problem = warning ? *warning : warning.error().message;
     if (!problem.empty() && problem != warning_ && problem != publication_trouble_) log::warn("connect", "{}", problem);
     warning_ = warning ? problem : "";
     publication_trouble_ = warning ? "" : problem;
     catalog_check_at_ = next_catalog_check(now, context_.clock.now());
+    return {};
+  }
+
+  // Much cheaper than the checks of the publication, and so more frequent.
+  Result<> check_tables_if_due() {
+    const runtime::MonotonicTime now = context_.clock.now();
+    if (now < tables_check_at_) return {};
+    DOHLE_ASSIGN(const std::string missing, find_missing_tables(*database_, filter_));
+    if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
+    tables_check_at_ = std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
     return {};
   }
 
@@ -222,6 +232,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::vector<SourceRecord> with_position(std::vector<SourceRecord> out, const Position& position) {
     if (out.empty()) return out;
     offset_ = position.offset();
+    if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
     incremental_->save(offset_);
     signals_->save(offset_);
     saved_state_ = snapshot_state();
@@ -250,6 +261,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_TRY(check_replication(*database_));
       DOHLE_ASSIGN(slot, read_slot(*database_, config_.text("slot.name")));
       DOHLE_TRY(check_server_settings(*database_, !slot));
+      DOHLE_TRY(verify_position(mode, slot));
     }
     // A snapshot that this task has made is not made again after the connection was lost.
     DOHLE_ASSIGN(const StartPlan plan, plan_start(has_read_rows_ ? "initial" : mode, stored_, slot));
@@ -274,6 +286,24 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     return begin_snapshot(selected, exported);
   }
 
+  // Opens the replication connection. Forgets a position of another history if `mode` takes a snapshot instead.
+  Result<> verify_position(const std::string& mode, const std::optional<SlotState>& slot) {
+    DOHLE_ASSIGN(replication_, connect_for_replication());
+    DOHLE_ASSIGN(identity_, WalIdentity::read(*replication_));
+    const auto stored = WalIdentity::parse(offset_.text_at(kSourceIdentity));
+    if (!stored || !stored_) return {};
+    Result<> verified = stored->verify_timeline(*replication_, *stored_);
+    if (verified && slot && slot->oldest_lsn && slot->confirmed_lsn < stored_->resume_lsn()) {
+      DOHLE_ASSIGN(const auto queries, source_->connect());
+      verified = stored->verify_slot(*queries, config_, *stored_);
+    }
+    if (verified || verified.error().code != kSourceChanged || (mode != "when_needed" && mode != "always")) return verified;
+    log::warn("connect", "Taking a new snapshot, because the database was replaced or rewound");
+    stored_.reset();
+    has_read_rows_ = false;
+    return {};
+  }
+
   Result<std::unique_ptr<CopyConnection>> connect_for_replication() {
     return CopyConnection::connect(database_of(config_), CopyConnection::Purpose::kReplication, canceller_);
   }
@@ -282,7 +312,6 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   // place where the changes begin.
   Result<std::string> prepare_slot(const std::optional<SlotState>& slot, bool reads_rows) {
     const std::string name = quoted_name(config_.text("slot.name"));
-    DOHLE_ASSIGN(replication_, connect_for_replication());
     const bool is_lost = slot && !slot->oldest_lsn;
     if (slot && !is_lost && !reads_rows) return "";
     if (is_lost) DOHLE_TRY(replication_->run("DROP_REPLICATION_SLOT " + name));
@@ -373,8 +402,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(replication_, connect_for_replication());
     }
     const Position position = stored_.value_or(Position());
-    // Without the end of a transaction, the slot knows where the changes begin.
-    const std::int64_t from = position.committed.value_or(position.in_snapshot ? position.lsn.value_or(0) : 0);
+    const std::int64_t from = position.resume_lsn();
     KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) { return may_have_key(*database_, table, row); }};
     constexpr std::string_view kMode = "event.processing.failure.handling.mode";
     if (!config_.is(kMode, "fail")) checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
@@ -421,6 +449,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::optional<Position> given_;   // after the records that were given last
   std::optional<Position> stored_;  // after those that are stored
   bool follows_ = false;
+  WalIdentity identity_;
 
   std::unique_ptr<CopyConnection> rows_;
   std::unique_ptr<SnapshotRecords> snapshot_;  // while rows are read
@@ -443,6 +472,9 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::string publication_trouble_;
   std::string warning_;
   std::string gap_warning_;
+  std::string untracked_key_;
+  std::string missing_tables_;
+  runtime::MonotonicTime tables_check_at_;
 };
 
 // The checks that need no database.

@@ -113,8 +113,8 @@ Result<PublishedColumns> read_published_columns(Postgres& database, const Config
 }
 
 // Empty if replaying the records by their keys gives the table.
-std::string column_warning(const Config& config, const CaptureFilter& filter, const std::string& schema,
-                           const std::string& table, const std::vector<PublishedColumn>& columns) {
+std::string key_warning(const Config& config, const CaptureFilter& filter, const std::string& schema,
+                        const std::string& table, const std::vector<PublishedColumn>& columns) {
   const auto is_in_custom_key = [&](const PublishedColumn& column) {
     return !filter.key_columns(schema, table, {column.name}).empty();
   };
@@ -129,6 +129,13 @@ std::string column_warning(const Config& config, const CaptureFilter& filter, co
           "set REPLICA IDENTITY FULL",
           schema, table, column.name);
     }
+  }
+  return {};
+}
+
+std::string omission_warning(const Config& config, const CaptureFilter& filter, const std::string& schema,
+                             const std::string& table, const std::vector<PublishedColumn>& columns) {
+  for (const PublishedColumn& column : columns) {
     if (column.is_omitted && filter.takes_column(schema, table, column.name) &&
         has_plain_snapshot(config, filter, schema, table)) {
       return fmt::format(
@@ -139,7 +146,8 @@ std::string column_warning(const Config& config, const CaptureFilter& filter, co
   return {};
 }
 
-Result<std::string> check_columns(Postgres& database, const Config& config, const CaptureFilter& filter) {
+Result<std::string> check_columns(Postgres& database, const Config& config, const CaptureFilter& filter,
+                                  decltype(&key_warning) column_warning) {
   DOHLE_ASSIGN(const PublishedColumns tables, read_published_columns(database, config));
   for (const auto& [name, columns] : tables) {
     if (!filter.takes(name.first, name.second)) continue;
@@ -226,7 +234,21 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
   if (!warning.empty()) return warning;
   DOHLE_ASSIGN(warning, check_row_filters(database, config, filter));
   if (!warning.empty()) return warning;
-  return check_columns(database, config, filter);
+  return check_columns(database, config, filter, omission_warning);
+}
+
+Result<std::string> find_untracked_key(Postgres& database, const Config& config, const CaptureFilter& filter) {
+  return check_columns(database, config, filter, key_warning);
+}
+
+Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter) {
+  DOHLE_ASSIGN(const SqlRows rows, database.run("SELECT schemaname, tablename FROM pg_tables"));
+  std::vector<std::string> captured;
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    if (!filter.takes(cell_text(rows, row, 0), cell_text(rows, row, 1))) continue;
+    captured.push_back(cell_text(rows, row, 0) + "." + cell_text(rows, row, 1));
+  }
+  return filter.missing_tables(std::move(captured));
 }
 
 Result<WalState> read_wal_state(Postgres& database) {

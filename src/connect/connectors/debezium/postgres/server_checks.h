@@ -23,6 +23,12 @@ namespace dohle::connect::debezium {
 [[nodiscard]] Result<std::string> check_publication(Postgres& database, const Config& config,
                                                     const CaptureFilter& filter, const std::vector<TableId>& tables);
 
+// As CaptureFilter::missing_tables().
+[[nodiscard]] Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter);
+// Describes a key column whose old value the server does not send. Empty if there is none.
+[[nodiscard]] Result<std::string> find_untracked_key(Postgres& database, const Config& config,
+                                                     const CaptureFilter& filter);
+
 struct WalState {
   std::int64_t flushed = 0;   // what a slot can send; on a standby, what has been replayed
   std::int64_t inserted = 0;  // every visible transaction lies before this

@@ -53,6 +53,8 @@ struct BinlogPosition {
   bool prefers_file = false;
   // The last record of the schema history that applies here. Empty if unknown, or if somebody has edited the offset.
   std::string history_id = {};
+  // When `file` was created, in seconds. A server that is reset or restored reuses names and GTIDs. 0: unknown.
+  std::int64_t file_created_s = 0;
 
   // Nothing when the offset names no file.
   [[nodiscard]] static std::optional<BinlogPosition> of(const Value& offset);

@@ -167,6 +167,13 @@ bool GtidSet::contains(const GtidSet& other) const {
   });
 }
 
+bool GtidSet::reaches(const GtidSet& other) const {
+  return std::ranges::all_of(other.intervals_, [this](const auto& source) {
+    const auto own = intervals_.find(source.first);
+    return own == intervals_.end() || own->second.rbegin()->second >= source.second.rbegin()->second;
+  });
+}
+
 std::string GtidSet::text() const {
   std::string out;
   for (const auto& [uuid, intervals] : intervals_) {

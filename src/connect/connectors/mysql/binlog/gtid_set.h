@@ -35,6 +35,8 @@ class GtidSet {
   // Whether a MariaDB server with this gtid_binlog_state has logged the GTID of each domain that it knows.
   [[nodiscard]] bool is_logged_in(std::string_view binlog_state) const;
   [[nodiscard]] bool contains(const GtidSet& other) const;
+  // Whether, for each MySQL server in both sets, this one goes at least as far as `other`.
+  [[nodiscard]] bool reaches(const GtidSet& other) const;
   [[nodiscard]] std::string text() const;
   // For MySQL's COM_BINLOG_DUMP_GTID.
   [[nodiscard]] std::string encoded() const;

@@ -1,0 +1,74 @@
+package dohle.connect;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.connect.runtime.ConnectorConfig;
+import org.apache.kafka.connect.runtime.HerderConnectorContext;
+import org.apache.kafka.connect.runtime.TargetState;
+import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
+
+/** A Connector instance, which generates task configurations when it has started and whenever it requests that. */
+final class ConnectorRun extends Runs.Run {
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final AtomicReference<List<Map<String, String>>> unreportedTasks = new AtomicReference<>();
+
+  ConnectorRun(JsonNode args) {
+    super(args);
+  }
+
+  @Override
+  void start() {
+    String name = id.connector();
+    HerderConnectorContext context = new HerderConnectorContext(host.herder, name, host.worker.metrics().connectorPluginMetrics(name)) {
+      @Override
+      public void requestTaskReconfiguration() {
+        started.thenRunAsync(ConnectorRun.this::generateTasks, Channel.THREADS);
+      }
+
+      @Override
+      public void raiseError(Exception error) {
+        fail(error);
+      }
+    };
+    context.requestTaskReconfiguration();
+    host.worker.startConnector(name, connectorConfig(), context, host.herder, TargetState.STARTED, (error, state) -> {
+      if (error == null) {
+        started.complete(null);
+      } else {
+        fail(error);
+      }
+    });
+  }
+
+  private synchronized void generateTasks() {
+    if (isStopping) return;
+    try (LoaderSwap swap = host.catalog.plugins.withClassLoader(host.catalog.plugins.delegatingLoader())) {
+      Map<String, String> config = connectorConfig();
+      Map<String, String> stored = Channel.strings(args.get("stored_config"));
+      List<Map<String, String>> tasks = host.worker.connectorTaskConfigs(id.connector(), new ConnectorConfig(host.catalog.plugins, config));
+      // What is stored has the references to secrets again, and the names of built-in classes.
+      for (Map<String, String> task : tasks) {
+        task.replaceAll((key, value) -> Objects.equals(config.get(key), stored.get(key)) ? value : stored.get(key));
+        task.values().removeIf(Objects::isNull);
+      }
+      unreportedTasks.set(tasks);
+    } catch (Throwable error) {
+      fail(error);
+    }
+  }
+
+  @Override
+  void report(ObjectNode status) {
+    status.putPOJO("tasks", unreportedTasks.getAndSet(null));
+  }
+
+  @Override
+  void stop() {
+    host.worker.stopAndAwaitConnector(id.connector());
+  }
+}

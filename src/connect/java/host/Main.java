@@ -1,0 +1,95 @@
+package dohle.connect;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.File;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
+
+/** The child JVM of a Dohle worker. Its only argument is the directory of these classes. */
+public final class Main {
+  private final Catalog catalog;
+  private final Stages stages;
+  private final Runs runs;
+  private final Map<String, String> settings;
+  private EmbeddedWorker worker;
+
+  private Main(JsonNode init) {
+    settings = Channel.strings(init.get("settings"));
+    catalog = new Catalog(settings, init.get("built_in"));
+    stages = new Stages(catalog.plugins);
+    runs = new Runs(this::worker);
+    // A service manager sends SIGTERM to the worker and its children at once.
+    Runtime.getRuntime().addShutdownHook(new Thread(runs::stopAll));
+  }
+
+  public static void main(String[] args) {
+    System.setOut(System.err);
+    System.setIn(InputStream.nullInputStream());
+    try {
+      // The worker deletes the directory after the first heartbeat.
+      for (String file : new File(args[0], "dohle/connect").list()) {
+        Class.forName("dohle.connect." + file.replace(".class", ""), false, Main.class.getClassLoader());
+      }
+      LoggerFactory.getLogger(Main.class).info("Java {} is loading plugin.path", Runtime.version());
+      JsonNode init = Channel.read();
+      if (init == null) return;
+      Channel.THREADS.execute(() -> sendHeartbeats(init.get("timeout_ms").asLong()));
+      Future<Main> main = Channel.THREADS.submit(() -> {
+        // First, so that the scan does not find these classes.
+        Channel.call("heartbeat", Channel.object());
+        return new Main(init);
+      });
+      Channel.serve((method, arguments) -> main.get().handle(method, arguments));
+      System.exit(0);
+    } catch (Throwable error) {
+      halt(Channel.describe(error));
+    }
+  }
+
+  static void halt(String reason) {
+    System.err.println("ERROR " + reason);
+    Runtime.getRuntime().halt(1);
+  }
+
+  /** The group reassigns the tasks of a frozen worker, so they must not continue here. */
+  private static void sendHeartbeats(long timeoutMs) {
+    try {
+      while (true) {
+        Channel.THREADS.submit(() -> Channel.call("heartbeat", Channel.object())).get(timeoutMs, TimeUnit.MILLISECONDS);
+        Thread.sleep(500);
+      }
+    } catch (Exception e) {
+      // Without a message: nobody reads standard error, so writing could block.
+      Runtime.getRuntime().halt(1);
+    }
+  }
+
+  /** Created on first use, because it needs the brokers. */
+  private synchronized EmbeddedWorker worker() {
+    catalog.plugins.compareAndSwapWithDelegatingLoader();
+    if (worker == null) worker = new EmbeddedWorker(catalog, settings);
+    return worker;
+  }
+
+  private Object handle(String method, JsonNode args) throws Exception {
+    catalog.plugins.compareAndSwapWithDelegatingLoader();
+    return switch (method) {
+      case "await_ready" -> null;
+      case "list_plugins" -> catalog.list();
+      case "resolve" -> catalog.resolve(Channel.strings(args));
+      case "plugin_config" -> worker().herder.connectorPluginConfig(args.asText());
+      case "validate" -> worker().validate(Channel.strings(args.get("config")));
+      case "list_offsets" -> worker().listOffsets(Channel.strings(args.get("config")));
+      case "modify_offsets" -> worker().modifyOffsets(Channel.strings(args.get("config")), args.get("offsets"));
+      case "start" -> runs.start(args);
+      case "status" -> runs.status(args.asLong());
+      case "stop" -> runs.stop(args.asLong());
+      case "open" -> stages.open(args);
+      case "close" -> stages.close(args.asLong());
+      default -> stages.process(method, args);
+    };
+  }
+}

@@ -1,0 +1,94 @@
+package dohle.connect;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.runtime.TargetState;
+import org.apache.kafka.connect.runtime.TaskStatus;
+import org.apache.kafka.connect.runtime.TopicStatus;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorType;
+import org.apache.kafka.connect.storage.ClusterConfigState;
+import org.apache.kafka.connect.util.ConnectorTaskId;
+
+/** A task, which Apache's Worker runs with its converters, transforms and clients. */
+final class TaskRun extends Runs.Run implements TaskStatus.Listener {
+  private volatile boolean isSink;
+  private volatile boolean hasStarted;
+
+  TaskRun(JsonNode args) {
+    super(args);
+  }
+
+  @Override
+  void start() {
+    String name = id.connector();
+    Map<String, String> config = connectorConfig();
+    Map<String, String> own = Channel.strings(args.get("task_config"));
+    TargetState target = TargetState.STARTED;
+    ClusterConfigState state = new ClusterConfigState(0, null, Map.of(name, args.get("tasks").asInt()), Map.of(name, config),
+        Map.of(name, target), Map.of(id, own), Map.of(), Map.of(), Map.of(), Set.of(), Set.of());
+    isSink = host.herder.connectorType(config) == ConnectorType.SINK;
+    host.herder.onRestart(id);
+    if (isSink) {
+      host.worker.startSinkTask(id, state, config, own, this, target);
+    } else if (host.worker.config().exactlyOnceSourceEnabled()) {
+      host.worker.startExactlyOnceSourceTask(id, state, config, own, this, target, this::checkOwnership, this::checkOwnership);
+    } else {
+      host.worker.startSourceTask(id, state, config, own, this, target);
+    }
+  }
+
+  /** A task that is slow to start must not fence its successor. */
+  private void checkOwnership() {
+    if (isStopping) throw new ConnectException("The task was stopped while it started");
+  }
+
+  @Override
+  void report(ObjectNode status) throws ReflectiveOperationException {
+    if (!hasStarted) return;
+    TaskProgress.report(host.worker, id, isSink, status);
+    // The task adds a topic again with its next record, which also serves PUT /topics/reset.
+    ArrayNode topics = status.putArray("topics");
+    for (TopicStatus topic : host.herder.statusBackingStore().getAllTopics(id.connector())) {
+      host.herder.statusBackingStore().deleteTopic(id.connector(), topic.topic());
+      topics.add(topic.topic());
+    }
+  }
+
+  @Override
+  void stop() {
+    host.worker.stopAndAwaitTask(id);
+    host.herder.onDeletion(id);
+  }
+
+  @Override
+  public void onStartup(ConnectorTaskId task) {
+    host.herder.onStartup(task);
+    hasStarted = true;
+  }
+
+  @Override
+  public void onFailure(ConnectorTaskId task, Throwable cause) {
+    fail(cause);
+  }
+
+  @Override
+  public void onShutdown(ConnectorTaskId task) {
+    fail(new ConnectException("The task stopped unexpectedly"));
+  }
+
+  @Override
+  public void onPause(ConnectorTaskId task) {}
+
+  @Override
+  public void onResume(ConnectorTaskId task) {}
+
+  @Override
+  public void onDeletion(ConnectorTaskId task) {}
+
+  @Override
+  public void onRestart(ConnectorTaskId task) {}
+}

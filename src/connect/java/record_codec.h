@@ -1,0 +1,51 @@
+// RecordCodec: records as they cross the pipe between a Java class and a built-in one. host/RecordCodec.java is the
+// other end.
+//
+//   message  {"known": n, "schemas": [...], "body": ...}. The schemas, in JsonConverter's format, follow the n that the
+//            receiver has from earlier messages.
+//   data     {"schema": index or null, "value": value}
+//   value    null, a boolean, an integer, a string, ["f", bits of a double], ["b", base64], ["n", "decimal"],
+//            ["l", element...], ["m", key, value...] or ["s", field...]
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <connect/transform.h>
+
+namespace dohle::connect {
+
+// For one thread at a time. All errors are kMalformed.
+class RecordCodec {
+ public:
+  [[nodiscard]] Result<Value::Map> encode(const SchemaAndValue& data);
+  [[nodiscard]] Result<Value> encode_record(const Record& record);
+  // Wraps what was encoded since the last call. The message must be sent.
+  [[nodiscard]] Value::Map pack(Value body);
+
+  // Keeps the message's schemas, and returns its body.
+  [[nodiscard]] const Value& unpack(const Value& message);
+  // Rejects a value that does not have its schema's type.
+  [[nodiscard]] Result<SchemaAndValue> decode(const Value& data) const;
+  [[nodiscard]] Result<Record> decode_record(const Value& json) const;
+
+ private:
+  std::vector<SchemaRef> sent_;
+  Value::List unsent_;
+  std::vector<Result<SchemaRef>> received_;
+};
+
+// Accessors for messages. A member that is absent or has another type is null or empty.
+[[nodiscard]] const Value& json_member(const Value& json, std::string_view name);
+[[nodiscard]] std::optional<std::int64_t> json_integer(const Value& json, std::string_view name);
+[[nodiscard]] const Value::List& json_items(const Value& json);
+[[nodiscard]] PropertyMap settings_from_json(const Value& json);
+[[nodiscard]] Value settings_to_json(const PropertyMap& settings);
+// Bytes are in base64.
+[[nodiscard]] Result<std::optional<std::string>> bytes_from_json(const Value& json);
+[[nodiscard]] Value bytes_to_json(std::optional<std::string_view> bytes);
+
+}  // namespace dohle::connect

@@ -1,0 +1,163 @@
+#include "runtime/java_connectors.h"
+
+#include <atomic>
+#include <chrono>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/backoff.h>
+#include <base/crc32c.h>
+#include <base/log.h>
+#include <base/property_lists.h>
+#include <connect/json_text.h>
+
+#include "config/worker_settings.h"
+#include "java/java_host.h"
+#include "java/record_codec.h"
+
+namespace dohle::connect {
+namespace {
+
+// In a stored task configuration: the checksum of the connector settings from which it was generated. The checksum
+// covers passwords, so it has a name that the REST API hides.
+constexpr std::string_view kConfigTokenKey = "dohle.config.token";
+
+std::string config_token(const PropertyMap& connector) {
+  return std::to_string(crc32c(as_bytes(to_json(settings_to_json(connector)))));
+}
+
+}  // namespace
+
+bool runs_in_java(const PropertyMap& config, const Plugin* built_in) {
+  return built_in == nullptr || ascii_lower(setting_text(config, "connector.runtime")) == "java";
+}
+
+Result<PropertyMap> java_settings(PropertyMap config, const ResolvedConfig& resolved) {
+  if (!resolved.errors().empty()) return fail(Errc::kInvalidConfig, resolved.errors().front().why);
+  for (auto& [key, value] : config) {
+    if (value.contains("${") || key == "connector.class") value = resolved.values().at(key);
+  }
+  return config;
+}
+
+PropertyMap java_run_config(const PropertyMap& connector, const PropertyMap& task) {
+  PropertyMap out = connector;
+  if (setting_text(task, kConfigTokenKey) != config_token(connector)) return out;
+  for (const auto& [key, value] : task) {
+    if (key != kConfigTokenKey) out[std::string(kJavaTaskPrefix) + key] = value;
+  }
+  return out;
+}
+
+Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker, runtime::Cancellation& interruption,
+                    const std::function<void(const Value& status)>& observe) {
+  constexpr runtime::Duration kUntilJvmEnds = std::chrono::hours(24);
+  DOHLE_ASSIGN(const auto jvm, java_host().jvm());
+  // "start" cannot be interrupted, because its handle would be lost. It is quick once the JVM is ready.
+  DOHLE_TRY(jvm->call("await_ready", {}, kUntilJvmEnds, &interruption));
+  args.push_back({"connector", id.connector});
+  args.push_back({"task", id.task});
+  DOHLE_ASSIGN(const Value handle, jvm->call("start", std::move(args), kUntilJvmEnds));
+  Result<> outcome;
+  while (outcome && !interruption.wait(std::chrono::milliseconds(250))) {
+    const auto status = jvm->call("status", handle, kUntilJvmEnds, &interruption);
+    if (!status) {
+      outcome = fail(status.error());
+    } else if (const std::string_view trace = status->text_at("trace"); !trace.empty()) {
+      const bool is_fenced = trace.contains("ProducerFencedException") || trace.contains("InvalidProducerEpoch");
+      outcome = fail(is_fenced ? Errc::kFencedEpoch : Errc::kInternal, std::string(trace));
+    } else {
+      observe(*status);
+    }
+  }
+  // Apache's worker abandons a task after the same setting.
+  static_cast<void>(jvm->call("stop", handle, task_shutdown_timeout(worker) + std::chrono::seconds(5)));
+  return outcome;
+}
+
+struct JavaConnectors::Instance {
+  void run(const TaskServices& services) {
+    for (;; ++failures) {
+      const ResolvedConfig resolved(config, services.look_up);
+      const Result<> outcome = run_once(resolved, services.worker);
+      if (interruption.is_cancelled()) break;
+      set_failed(resolved.concealed(outcome.error().message));
+      if (interruption.wait(exponential_backoff(std::chrono::seconds(1), std::chrono::seconds(60), failures))) break;
+    }
+    has_ended = true;
+  }
+
+  Result<> run_once(const ResolvedConfig& resolved, const PropertyMap& worker) {
+    DOHLE_ASSIGN(const PropertyMap settings, java_settings(config, resolved));
+    DOHLE_TRY(java_host().find(setting_text(settings, "connector.class"), "connector", &interruption));
+    Value::Map args{{"config", settings_to_json(settings)}, {"stored_config", settings_to_json(config)}};
+    return run_in_jvm({name, StatusState::kConnector}, std::move(args), worker, interruption, [&](const Value& report) {
+      const Value& generated = json_member(report, "tasks");
+      if (generated.is_null()) return;
+      failures = 0;
+      const auto hold = monitor.enter();
+      status = {"RUNNING", {}, {}};
+      tasks.emplace();
+      for (const Value& task : json_items(generated)) {
+        tasks->emplace_back(settings_from_json(task))[std::string(kConfigTokenKey)] = config_token(config);
+      }
+    });
+  }
+
+  void set_failed(std::string trace) {
+    const auto hold = monitor.enter();
+    if (trace != status.trace) log::error("connect", "Connector {} has failed: {}", name, trace);
+    status = {"FAILED", std::move(trace), {}};
+  }
+
+  std::string name;
+  PropertyMap config;
+  std::int64_t failures = 0;
+  runtime::Cancellation interruption;
+  std::atomic<bool> has_ended = false;
+  runtime::Monitor monitor;  // guards the next two
+  Status status{"UNASSIGNED", {}, {}};
+  std::optional<std::vector<PropertyMap>> tasks;
+  std::unique_ptr<runtime::IoThread> thread;
+};
+
+JavaConnectors::JavaConnectors(const TaskServices& services) : services_(services) {}
+JavaConnectors::~JavaConnectors() { update({}); }
+
+void JavaConnectors::update(const std::map<std::string, PropertyMap>& wanted) {
+  std::erase_if(instances_, [](const auto& entry) { return entry.second->has_ended.load(); });
+  for (const auto& [name, instance] : instances_) {
+    if (!wanted.contains(name) || wanted.at(name) != instance->config) instance->interruption.cancel();
+  }
+  for (const auto& [name, config] : wanted) {
+    if (instances_.contains(name)) continue;
+    Instance& instance = *instances_.emplace(name, std::make_unique<Instance>()).first->second;
+    instance.name = name;
+    instance.config = config;
+    instance.thread = services_.make_thread(name);
+    instance.thread->post([this, &instance] { instance.run(services_); });
+  }
+}
+
+void JavaConnectors::restart(const RestartRequest& request) {
+  if (!instances_.contains(request.connector) || request.task) return;
+  if (request.only_failed && status(request.connector).state != "FAILED") return;
+  instances_.at(request.connector)->interruption.cancel();
+}
+
+std::optional<std::vector<PropertyMap>> JavaConnectors::tasks(const std::string& name,
+                                                              const PropertyMap& config) const {
+  const auto at = instances_.find(name);
+  if (at == instances_.end() || at->second->config != config) return std::nullopt;
+  const auto hold = at->second->monitor.enter();
+  return at->second->tasks;
+}
+
+Status JavaConnectors::status(const std::string& name) const {
+  const auto at = instances_.find(name);
+  if (at == instances_.end()) return {"UNASSIGNED", {}, {}};
+  const auto hold = at->second->monitor.enter();
+  return at->second->status;
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,55 @@
+// Connectors whose class comes from plugin.path. The group's leader runs their Connector instances, which generate the
+// task configurations; each worker runs its tasks with JavaTaskRun.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "java/jvm.h"
+#include "runtime/task_run.h"
+
+namespace dohle::connect {
+
+// Whether a connector runs in the JVM: `built_in`, its class among the built-in ones, is null, or it asks for the jar.
+[[nodiscard]] bool runs_in_java(const PropertyMap& config, const Plugin* built_in);
+// The settings as Java gets them: references are resolved, and other values keep their whitespace.
+[[nodiscard]] Result<PropertyMap> java_settings(PropertyMap config, const ResolvedConfig& resolved);
+
+// A Java task needs the connector's settings and its own. TaskRun gets both in one map, the latter under this prefix.
+inline constexpr std::string_view kJavaTaskPrefix = "dohle.task.";
+// Omits the task's settings if they were generated from other connector settings.
+[[nodiscard]] PropertyMap java_run_config(const PropertyMap& connector, const PropertyMap& task);
+
+// Starts a connector or a task in the JVM, and passes its status to `observe` a few times a second. Stops it and
+// returns when it fails or `interruption` is cancelled.
+[[nodiscard]] Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker,
+                                  runtime::Cancellation& interruption,
+                                  const std::function<void(const Value& status)>& observe);
+
+// The Connector instances of this worker, each on its own thread. Not thread-safe; only the destructor blocks.
+class JavaConnectors {
+ public:
+  explicit JavaConnectors(const TaskServices& services);
+  ~JavaConnectors();
+
+  // Starts and stops instances, so that they become those of `wanted`. To be called regularly.
+  void update(const std::map<std::string, PropertyMap>& wanted);
+  void restart(const RestartRequest& request);
+  // Nothing until an instance with these settings has generated them.
+  [[nodiscard]] std::optional<std::vector<PropertyMap>> tasks(const std::string& name, const PropertyMap& config) const;
+  // UNASSIGNED until the instance has started or failed.
+  [[nodiscard]] Status status(const std::string& name) const;
+  [[nodiscard]] bool empty() const { return instances_.empty(); }
+
+ private:
+  struct Instance;
+  const TaskServices& services_;
+  std::map<std::string, std::unique_ptr<Instance>> instances_;
+};
+
+}  // namespace dohle::connect

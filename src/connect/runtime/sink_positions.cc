@@ -1,0 +1,158 @@
+#include "runtime/sink_positions.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "api/source_identity.h"
+
+namespace dohle::connect {
+namespace {
+
+std::int64_t since_ms_of(const Value& entry) {
+  const Value* since = entry.find("since_ms");
+  return since == nullptr || since->as<std::int64_t>() == nullptr ? 0 : *since->as<std::int64_t>();
+}
+
+// An entry has at most one note: "gap", "truncation" or "acknowledged".
+Value with_note(const Value& entry, std::string_view name, Value note) {
+  return object(
+      {{kSourceIdentity, entry.text_at(kSourceIdentity)}, {"since_ms", since_ms_of(entry)}, {name, std::move(note)}});
+}
+
+bool starts_partition(SinkPositions::RecordSpan records, std::size_t i) {
+  return i == 0 || records[i - 1].partition != records[i].partition || records[i - 1].topic != records[i].topic;
+}
+
+}  // namespace
+
+Value acknowledged_entry(const Value& entry) { return with_note(entry, "acknowledged", true); }
+
+Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
+  FirstOffsets doubtful;
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (!starts_partition(records, i)) continue;
+    kafka::TopicPartition partition{std::string(records[i].topic), records[i].partition};
+    const auto known = states_.find(partition);
+    if (known != states_.end() && known->second.has_records && records[i].offset >= known->second.next) continue;
+    doubtful.try_emplace(std::move(partition), records[i].offset);
+  }
+  for (const kafka::TopicPartition& partition : lag.partitions) {
+    if (!states_.contains(partition)) doubtful.try_emplace(partition);
+  }
+  if (!doubtful.empty()) DOHLE_TRY(verify_with_brokers(doubtful));
+  for (const auto& [partition, text] : lag.gaps) {
+    const auto known = states_.find(partition);
+    if (known != states_.end()) store(known->second, with_note(known->second.entry, "gap", text));
+  }
+  return {};
+}
+
+Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
+  std::vector<kafka::TopicPartition> names;
+  std::map<std::string, TopicIdentity> topics;
+  for (const auto& [partition, first] : partitions) {
+    names.push_back(partition);
+    if (topics.contains(partition.topic)) continue;
+    DOHLE_ASSIGN(topics[partition.topic], consumer_.identify(partition.topic, interruption_));
+  }
+  DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(std::move(names), interruption_));
+  // Another worker may have written the entries. An open transaction can delay this, which must not stop a sink.
+  if (states_.empty()) static_cast<void>(services_.catch_up_offsets(std::chrono::seconds(2)));
+  for (const auto& [partition, first] : partitions) {
+    const TopicIdentity& topic = topics[partition.topic];
+    if (topic.id.empty() && first) return fail(Errc::kTimedOut, "The topic " + partition.topic + " does not exist");
+    State& state = states_[partition];
+    if (state.key.is_null()) {
+      state.key = object({{"kafka_cluster", topic.cluster_id},
+                          {"kafka_topic", partition.topic},
+                          {"kafka_partition", partition.partition}});
+      state.entry = services_.stored_offset(connector_, state.key);
+    }
+    if (!state.has_records) state.next = committed[partition].offset;
+    if (!topic.id.empty()) DOHLE_TRY(verify_partition(partition, topic.id, first, state));
+  }
+  return {};
+}
+
+Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
+                                         std::optional<std::int64_t> first, State& state) {
+  constexpr std::string_view kAdvice = "its offsets repeat, so a search index or S3 directory must be a new one";
+  const std::string stored_id(state.entry.text_at(kSourceIdentity));
+  if (stored_id.empty() && !first && state.next <= 0) return {};  // nothing has been read
+  if (stored_id.empty() || state.entry.find("acknowledged") != nullptr) {
+    const bool continues = stored_id.empty() ? state.next >= 0 : stored_id == topic_id;
+    const std::int64_t since_ms = continues ? since_ms_of(state.entry) : services_.clock.wall_ms();
+    store(state, object({{kSourceIdentity, topic_id}, {"since_ms", since_ms}}));
+  } else if (stored_id != topic_id) {
+    return fail(source_changed(fmt::format("the topic {} was deleted and created again (its id was {}, and is {}); {}",
+                                           partition.topic, stored_id, topic_id, kAdvice)));
+  }
+  if (first && *first < state.next) {
+    store(state, with_note(state.entry, "truncation",
+                           fmt::format("{}-{} was truncated below the task's position {}, and would be read from {}",
+                                       partition.topic, partition.partition, state.next, *first)));
+  }
+  const std::string_view truncation = state.entry.text_at("truncation");
+  if (!truncation.empty()) return fail(source_changed(fmt::format("{}; {}", truncation, kAdvice)));
+  state.has_records = first.has_value();
+  return {};
+}
+
+void SinkPositions::store(State& state, Value entry) {
+  if (state.entry == entry) return;
+  state.entry = std::move(entry);
+  services_.store_offset(connector_, state.key, state.entry);
+}
+
+std::int64_t SinkPositions::reading_since_ms(const kafka::TopicPartition& partition) const {
+  return since_ms_of(states_.at(partition).entry);
+}
+
+std::string SinkPositions::gap() const {
+  for (const auto& [partition, state] : states_) {
+    const std::string_view text = state.entry.text_at("gap");
+    if (!text.empty()) return source_changed(std::string(text)).message;
+  }
+  return {};
+}
+
+std::vector<SinkPartition> SinkPositions::expiring(RecordSpan delivered, const BufferedOffsets& buffered) {
+  constexpr std::int64_t kBatchOverheadBytes = 70;
+  constexpr std::int64_t kMinWaitMs = 60'000;  // keeps a backlog of old records from becoming many small writes
+  if (buffered.empty()) return {};
+  const std::int64_t now_ms = services_.clock.wall_ms();
+  std::vector<kafka::TopicPartition> partitions;
+  for (const auto& [name, offset] : buffered) {
+    partitions.push_back({name.first, name.second});
+    Buffer& buffer = states_[partitions.back()].buffer;
+    if (buffer.first_offset != offset) buffer = {.first_offset = offset, .opened_ms = now_ms, .oldest_ms = now_ms};
+  }
+  Buffer* current = nullptr;
+  for (std::size_t i = 0; i < delivered.size(); ++i) {
+    const kafka::ConsumerRecord& record = delivered[i];
+    if (starts_partition(delivered, i)) current = &states_[{std::string(record.topic), record.partition}].buffer;
+    if (record.offset < current->first_offset) continue;
+    if (record.timestamp_ms >= 0) current->oldest_ms = std::min(current->oldest_ms, record.timestamp_ms);
+    current->bytes += kBatchOverheadBytes + std::ssize(record.key.text()) + std::ssize(record.value.text());
+  }
+  if (services_.clock.now() >= next_retention_check_) {
+    consumer_.update_retentions(partitions, retentions_);
+    next_retention_check_ = services_.clock.now() + std::chrono::seconds(5);
+  }
+  std::vector<SinkPartition> out;
+  for (const kafka::TopicPartition& partition : partitions) {
+    const Buffer& buffer = states_[partition].buffer;
+    const Retention& retention = retentions_[partition];
+    const bool is_old = retention.ms >= 0 && now_ms - buffer.oldest_ms >= retention.ms / 2 &&
+                        now_ms - buffer.opened_ms >= std::min(kMinWaitMs, retention.ms / 10);
+    const bool is_large = retention.bytes >= 0 && buffer.bytes >= retention.bytes / 2;
+    if (is_old || is_large || retention.log_start > buffer.first_offset) {
+      out.emplace_back(partition.topic, partition.partition);
+    }
+  }
+  return out;
+}
+
+}  // namespace dohle::connect

@@ -1,0 +1,75 @@
+// SinkPositions: ties the positions of a sink task to its topics, and remembers what the task has missed.
+//
+// The brokers delete a group's offsets with their topic, so each partition also has an entry among Connect's source
+// offsets: the topic id, since when the connector has read that topic, and any loss that nobody has acknowledged.
+// Used on the task's thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "runtime/sink_offsets.h"
+#include "runtime/task_run.h"
+
+namespace dohle::connect {
+
+// What replaces a partition's entry when an operator alters or resets its offset.
+[[nodiscard]] Value acknowledged_entry(const Value& entry);
+
+class SinkPositions {
+ public:
+  using RecordSpan = std::span<const kafka::ConsumerRecord>;
+
+  SinkPositions(const TaskServices& services, std::string connector, TaskConsumer& consumer,
+                runtime::Cancellation& interruption)
+      : services_(services), connector_(std::move(connector)), consumer_(consumer), interruption_(interruption) {}
+
+  // Precedes the delivery of each poll. kSourceChanged if a topic was re-created or a partition truncated. Asks the
+  // brokers only about partitions that are new to the task or whose offsets go back.
+  [[nodiscard]] Result<> verify(const ConsumerLag& lag, RecordSpan records);
+  void advance(const kafka::TopicPartition& partition, std::int64_t next) { states_[partition].next = next; }
+  void forget(const kafka::TopicPartition& partition) { states_.erase(partition); }
+  // When the connector began to read this topic id; 0 if that was before it had an entry.
+  [[nodiscard]] std::int64_t reading_since_ms(const kafka::TopicPartition& partition) const;
+  // Describes records that were deleted before the task read them. Empty if there are none.
+  [[nodiscard]] std::string gap() const;
+  // Follows the delivery of each poll. Returns the partitions whose buffered records retention may soon delete.
+  [[nodiscard]] std::vector<SinkPartition> expiring(RecordSpan delivered, const BufferedOffsets& buffered);
+
+ private:
+  struct Buffer {
+    std::int64_t first_offset = -1;
+    std::int64_t opened_ms = 0;
+    std::int64_t oldest_ms = 0;
+    std::int64_t bytes = 0;
+  };
+  struct State {
+    Value key;
+    Value entry;
+    std::int64_t next = -1;
+    bool has_records = false;
+    Buffer buffer = {};
+  };
+  // The first polled offset of each partition; nothing for one without records.
+  using FirstOffsets = std::map<kafka::TopicPartition, std::optional<std::int64_t>>;
+
+  [[nodiscard]] Result<> verify_with_brokers(const FirstOffsets& partitions);
+  [[nodiscard]] Result<> verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
+                                          std::optional<std::int64_t> first, State& state);
+  void store(State& state, Value entry);
+
+  const TaskServices& services_;
+  std::string connector_;
+  TaskConsumer& consumer_;
+  runtime::Cancellation& interruption_;
+  std::map<kafka::TopicPartition, State> states_;
+  Retentions retentions_;
+  runtime::MonotonicTime next_retention_check_;
+};
+
+}  // namespace dohle::connect

@@ -1,0 +1,50 @@
+// WorkerSensors: what a worker measures about itself, its group, and the states of its tasks. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "api/sensors.h"
+#include "state/status_state.h"
+
+namespace dohle::connect {
+
+class WorkerSensors {
+ public:
+  explicit WorkerSensors(const runtime::Clock& clock);
+
+  [[nodiscard]] Sensors& sensors() { return sensors_; }
+  // Called after each change and once a second, with the statuses that this worker is responsible for.
+  void observe(const std::map<TaskId, std::optional<Status>>& statuses,
+               const std::function<bool(const std::string& connector)>& has_class);
+  void begin_rebalance();
+  void end_rebalance();
+
+  struct Owned {
+    std::string state;
+    std::int64_t since_ms = 0;
+    std::map<std::string, std::int64_t> ms_by_state = {};
+  };
+  struct State {
+    std::int64_t start_wall_ms = 0;
+    std::int64_t observed_ms = 0;
+    std::map<TaskId, Owned> owned = {};  // connectors and tasks
+    std::optional<runtime::MonotonicTime> rebalanced_at = {};
+  };
+  [[nodiscard]] State state() const;
+  [[nodiscard]] Sensors::Readings read() const { return sensors_.read(); }
+
+ private:
+  void record_group_traffic();
+
+  const runtime::Clock& clock_;
+  Sensors sensors_;
+  mutable runtime::Monitor monitor_;  // of what follows
+  State state_;
+  std::optional<runtime::MonotonicTime> rebalancing_since_;
+};
+
+}  // namespace dohle::connect

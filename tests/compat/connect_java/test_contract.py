@@ -1,0 +1,171 @@
+"""Connect's contract, with the plug-ins of tests/java/Probes.java. The cases share a worker, because a JVM takes seconds to start."""
+import json
+import os
+import random
+import signal
+from pathlib import Path
+
+import dohle
+import pytest
+from confluent_kafka import Message, Producer
+from fixtures import WAIT_S, eventually
+from fixtures.java_plugins import java_worker_settings
+
+from .mongodb_copy import MongoCopy
+from .values import random_envelope
+from .worker import EXACTLY_ONCE, PLAIN_JSON, QUICK_FAILOVER, SINK, SOURCE, STRINGS, SUFFIX, Worker, consume, file_lines, produce, source_lines
+
+
+@pytest.fixture(scope='module')
+def kafka():
+    with dohle.Broker(registry=True, env={'MARK': '?'}) as broker:
+        settings = java_worker_settings(broker.sandbox.directory / 'plugins', 'probes', 'debezium-mongodb', 'mongodb')
+        settings['java.options'] += ' -Dsome.password=hunter2'
+        broker.start_connect({**settings, **EXACTLY_ONCE, **QUICK_FAILOVER, 'config.providers': 'env,reverse',
+                              'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+                              'config.providers.reverse.class': 'probe.Probes$Reverse', 'group.id': '${reverse:srekrow}'})
+        yield broker
+
+
+@pytest.fixture
+def worker(kafka):
+    api = Worker(kafka.workers[0])
+    yield api
+    for name in api.call('GET', '/connectors'):
+        api.call('DELETE', f'/connectors/{name}')
+
+
+def test_lists_and_validates_the_jars(worker):
+    plugins = worker.call('GET', '/connector-plugins?connectorsOnly=false')
+    assert {'class': SOURCE, 'type': 'source', 'version': '7'} in plugins
+    assert [plugin['class'] for plugin in plugins].count('io.debezium.transforms.ExtractNewRecordState') == 1
+    assert 'pin' in [key['name'] for key in worker.call('GET', f'/connector-plugins/{SOURCE}/config')]
+    result = worker.call('PUT', f'/connector-plugins/{SOURCE}/config/validate', {'name': 'a'})
+    assert [info['value']['name'] for info in result['configs'] if info['value']['errors']] == ['directory']
+
+
+@pytest.mark.parametrize(('config', 'cause'), [
+    ({'connector.class': 'com.example.Missing'}, 'plugin.path'),
+    ({'connector.class': 'java.lang.String'}, 'plugin.path'),
+    ({'connector.class': 'FileStreamSource', 'connector.runtime': 'java'}, 'plugin.path'),
+    ({'connector.runtime': 'jar'}, 'connector.runtime'),
+    ({'tasks.max': '${reverse:terces}'}, '${reverse:terces}'),
+    ({'transaction.boundary': 'connector'}, 'cannot define transactions'),
+    ({'value.converter': 'io.confluent.connect.avro.AvroConverter'}, 'schema.registry.url'),
+    ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'probe.Probes$Suffix'}, 'suffix'),
+    ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'com.example.Missing'}, 'plugin.path'),
+    ({'connector.class': 'FileStreamSource', 'value.converter': 'com.example.Missing'}, 'plugin.path')])
+def test_rejects_with_the_cause(worker, config, cause):
+    response = worker.request('PUT', '/connectors/wrong/config', {'connector.class': SOURCE, 'directory': '.', 'topic': 't', **config})
+    assert response.status_code == 400
+    assert cause in response.text
+
+
+def test_source_reconfigures_tasks_and_alters_offsets(kafka, worker, tmp_path):
+    (tmp_path / 'a').write_text('1\n2\n')
+    worker.put('lines', SOURCE, {'directory': tmp_path, 'topic': 'lines', 'tasks.max': 2, 'exactly.once.support': 'required'})
+    assert source_lines(kafka, 'lines', 2) == ['1', '2']
+    worker.wait_for_task('lines', state='RUNNING', records=2)
+    eventually(lambda: worker.call('GET', '/connectors/lines/topics') == {'lines': {'topics': ['lines']}})
+    (tmp_path / 'b').write_text('3\n')
+    assert source_lines(kafka, 'lines', 3) == ['1', '2', '3']
+    assert len(worker.status('lines')['tasks']) == 2
+
+    def alter(line):
+        return worker.request('PATCH', '/connectors/lines/offsets', {'offsets': [{'partition': {'file': str(tmp_path / 'a')}, 'offset': {'line': line}}]})
+
+    worker.call('PUT', '/connectors/lines/stop')
+    assert 'negative line' in alter(-1).text
+    assert alter(1).ok
+    assert worker.offsets('lines') == [{'line': 1}] * 2
+    worker.call('PUT', '/connectors/lines/resume')
+    assert source_lines(kafka, 'lines', 4) == ['1', '2', '3', '2']
+
+
+def test_secrets_are_not_stored_or_shown(kafka, worker, tmp_path):
+    (tmp_path / 'a').write_text('1\n')
+    worker.put('secret', SOURCE, {'directory': tmp_path, 'topic': 'secret', 'pin': '${reverse:2retnuh}${env:MARK}'})
+    assert source_lines(kafka, 'secret', 1) == ['hunter2?1']
+    assert 'hunter2' not in str(consume(kafka, 'connect-configs')) + worker.process.log + Path(f'/proc/{worker.jvm()}/cmdline').read_text()
+    assert worker.call('GET', '/connectors/secret/config')['pin'] == worker.call('GET', '/connectors/secret/tasks')[0]['config']['pin'] == '[hidden]'
+    assert 'workers' in kafka.run('groups', '--list')
+
+
+def test_sink_seeks_pauses_reports_and_commits(kafka, worker, tmp_path):
+    journal = tmp_path / 'journal'
+    produce(kafka, 'calls', ['skipped', 'first', 'bad', 'pause'])
+    worker.put('calls', SINK, {'topics': 'calls', 'file': journal, **STRINGS, 'errors.tolerance': 'all',
+                               'errors.deadletterqueue.topic.name': 'dead', 'errors.deadletterqueue.topic.replication.factor': 1})
+    worker.wait_for_task('calls', health='WAITING')
+    produce(kafka, 'calls', ['second'])
+    assert eventually(lambda: consume(kafka, 'dead')) == [b'bad']
+    eventually(lambda: worker.offsets('calls') == [{'kafka_offset': 2}])
+    assert file_lines(journal, 2) == ['open', 'first']
+    (tmp_path / 'resume').touch()
+    worker.wait_for_task('calls', health='HEALTHY', lag=0, records=4)
+    worker.call('PUT', '/connectors/calls/stop')
+    assert file_lines(journal, 4) == ['open', 'first', 'second', 'close']
+    worker.call('DELETE', '/connectors/calls/offsets')
+    assert worker.offsets('calls') == []
+
+
+def test_blocked_sink_is_stalled(kafka, worker, tmp_path):
+    produce(kafka, 'is.blocked', ['skipped', 'hang', 'a', 'b'])
+    worker.put('blocked', SINK, {'topics': 'is.blocked', 'file': tmp_path / 'journal', **STRINGS, 'task.stall.timeout.ms': 500,
+                                 'consumer.override.max.poll.records': 1})
+    worker.wait_for_task('blocked', health='STALLED', records=0, lag=3)
+
+
+def test_java_connectors_use_the_built_in_avro_converter(kafka, worker, tmp_path_factory):
+    directory, journal = tmp_path_factory.mktemp('input'), tmp_path_factory.mktemp('output') / 'journal'
+    (directory / 'a').write_text('skipped\n한글\n')
+    avro = {'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': kafka.registry_url}
+    worker.put('to-avro', SOURCE, {'directory': directory, 'topic': 'avro', **avro})
+    assert eventually(lambda: consume(kafka, 'avro'))[0] == b'\0\0\0\0\1\x0eskipped'
+    worker.put('from-avro', SINK, {'topics': 'avro', 'file': journal, **avro})
+    assert file_lines(journal, 2) == ['open', 'Struct{text=한글}']
+    assert avro.items() <= worker.call('GET', '/connectors/from-avro/tasks')[0]['config'].items()
+
+
+def test_built_in_connector_mixes_java_and_built_in_classes(kafka, worker, tmp_path):
+    (tmp_path / 'input').write_text('one\nbad\ndrop\nlonger\n')
+    worker.put('mixed', 'FileStreamSource', {
+        'file': tmp_path / 'input', 'topic': '${reverse:dexim}', **PLAIN_JSON, 'value.converter': 'probe.Probes$Json', 'errors.tolerance': 'all',
+        **SUFFIX, 'transforms': 'java,hoist,mark', 'transforms.hoist.type': 'HoistField$Value', 'transforms.hoist.field': 'f',
+        'transforms.mark.type': 'InsertHeader', 'transforms.mark.header': 'h', 'transforms.mark.value.literal': 'x',
+        'transforms.java.predicate': 'short', 'predicates': 'short', 'predicates.short.type': 'probe.Probes$IsShort'})
+    assert eventually(lambda: consume(kafka, 'mixed'), lambda found: len(found) >= 2) == [b'{"f":"one!"}', b'{"f":"longer"}']
+    assert consume(kafka, 'mixed', Message.headers) == [[('h', b'x'), ('format', b'json after 1')]] * 2
+    worker.wait_for_task('mixed', errors=1)
+
+
+def test_generated_values_cross_the_pipe_unchanged(kafka, worker, tmp_path):
+    count = 200
+    producer = Producer(kafka.client_config())
+    for seed in range(count):
+        value = json.dumps(random_envelope(random.Random(seed)))
+        producer.produce('values', value, headers={'payload': value})
+    assert producer.flush(WAIT_S) == 0
+    variants = {'built-in': {}, 'transform': SUFFIX, 'converter': dict.fromkeys(['value.converter', 'header.converter'], 'probe.Probes$Json')}
+    for name, config in variants.items():
+        worker.put(name, 'FileStreamSink', {'topics': 'values', 'file': tmp_path / name, **config})
+    assert file_lines(tmp_path / 'built-in', count) == file_lines(tmp_path / 'transform', count) == file_lines(tmp_path / 'converter', count)
+
+
+def test_killed_jvm_fails_only_its_tasks_and_loses_nothing(kafka, worker, mongodb, tmp_path):
+    copy = MongoCopy(kafka, worker, *mongodb)
+    produce(kafka, 'words', ['before'])
+    for name, config in {'native': {'task.restart.max': 0}, 'tolerant': {**SUFFIX, 'errors.tolerance': 'all'}}.items():
+        worker.put(name, 'FileStreamSink', {'topics': 'words', 'file': tmp_path / name, **STRINGS, **config})
+        file_lines(tmp_path / name, 1)
+    copy.verify()
+    copy.change()
+    os.kill(worker.jvm(), signal.SIGKILL)
+    produce(kafka, 'words', ['after'])
+    assert 'signal 9' in worker.wait_for_task('from-mongodb', health='FAILING')['trace']
+    copy.change()
+    copy.verify()
+    assert file_lines(tmp_path / 'native', 2)[-1] == 'after'
+    eventually(lambda: 'after!' in file_lines(tmp_path / 'tolerant', 2))
+    for name in ('native', 'tolerant', 'from-mongodb', 'to-mongodb'):
+        worker.wait_for_task(name, state='RUNNING', errors=0)

@@ -1,0 +1,83 @@
+"""When a JVM exists, and what happens without one."""
+import json
+import os
+import signal
+
+import dohle
+import pytest
+from fixtures import eventually
+from fixtures.java_plugins import java_worker_settings
+
+from .worker import SOURCE, Worker, process_state, produce, source_lines
+
+
+@pytest.fixture
+def settings(tmp_path):
+    return java_worker_settings(tmp_path / 'plugins', 'probes')
+
+
+@pytest.fixture
+def input_file(tmp_path):
+    (tmp_path / 'input').mkdir()
+    (tmp_path / 'input/a').write_text('1\n')
+    return tmp_path / 'input/a'
+
+
+@pytest.mark.parametrize(('missing', 'remedy'), [('plugin.path', 'plugin.path'), ('java.home', 'install Java'), ('java.libs', 'connect-get-jars.sh')])
+def test_connector_of_kafkas_worker_fails_with_the_remedy(dohle_broker, settings, tmp_path, missing, remedy):
+    dohle_broker.run('topics', '--create', '--topic', 'connect-configs', '--config', 'cleanup.policy=compact')
+    config = {'name': 'old', 'connector.class': SOURCE}
+    for key, value in {'connector-old': {'properties': config}, 'task-old-0': {'properties': {'task.class': 'x'}}, 'commit-old': {'tasks': 1}}.items():
+        produce(dohle_broker, 'connect-configs', [json.dumps(value)], key=key)
+    worker = Worker(dohle_broker.start_connect(settings | {missing: tmp_path / 'nothing'}))
+    assert remedy in eventually(lambda: worker.status('old')['connector'], lambda found: found['state'] == 'FAILED')['trace']
+    assert remedy in worker.wait_for_task('old', state='FAILED')['trace']
+    assert remedy in worker.request('PUT', '/connectors/old/config', config).text
+    assert worker.call('GET', '/connector-plugins')
+
+
+def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):
+    worker = Worker(dohle_broker.start_connect(settings))
+    worker.put('file', 'FileStreamSource', {'file': input_file, 'topic': 'file'})
+    worker.wait_for_task('file', records=1)
+    assert worker.jvm() is None
+
+
+@pytest.mark.long
+def test_jvm_ends_when_it_hangs_or_its_worker_does_or_it_is_idle(dohle_broker, settings, input_file):
+    worker = Worker(dohle_broker.start_connect(settings | {'java.timeout.ms': 8000}))
+    # No jar has this transform.
+    worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'unrouted', 'transforms': 't', 'transforms.t.topic.regex': 'un(.*)',
+                                 'transforms.t.type': 'io.debezium.transforms.ByLogicalTableRouter', 'transforms.t.topic.replacement': '$1'})
+    for count, is_worker_frozen in enumerate([False, True], 1):
+        eventually(lambda count=count: worker.offsets('lines') == [{'line': count}])
+        jvm = worker.jvm()
+        os.kill(worker.process.pid if is_worker_frozen else jvm, signal.SIGSTOP)
+        eventually(lambda jvm=jvm: process_state(jvm)[0] == 'Z')
+        worker.process.resume()
+        assert is_worker_frozen or 'java.timeout.ms' in worker.wait_for_task('lines', health='FAILING')['trace']
+        input_file.write_text(f'{input_file.read_text()}{count + 1}\n')
+    assert source_lines(dohle_broker, 'routed', 3) == ['1', '2', '3']
+    worker.call('PUT', '/connectors/lines/stop')
+    worker.call('DELETE', '/connectors/lines/offsets')
+    assert worker.offsets('lines') == []
+    eventually(lambda: worker.jvm() is None)
+
+
+@pytest.mark.long
+def test_standalone_worker_resumes_on_a_jre_without_a_compiler(dohle_broker, settings, input_file, tmp_path):
+    sandbox = dohle_broker.sandbox
+    java = tmp_path / 'jre/bin/java'
+    java.parent.mkdir(parents=True)
+    java.write_text('#!/bin/bash\nexec java --limit-modules java.se,jdk.unsupported,jdk.zipfs "${@/jdk.compiler/no.compiler}"\n')
+    java.chmod(0o755)
+    settings |= {'java.home': tmp_path / 'jre', 'offset.flush.interval.ms': 600_000,
+                 'bootstrap.servers': dohle_broker.bootstrap_servers, 'listeners': f'http://127.0.0.1:{sandbox.reserve_port()}',
+                 'key.converter': 'JsonConverter', 'value.converter': 'JsonConverter', 'offset.storage.file.filename': tmp_path / 'offsets'}
+    connector = {'name': 'lines', 'connector.class': SOURCE, 'directory': input_file.parent, 'topic': 'lines'}
+    process = sandbox.spawn('standalone', [dohle.binary(), 'connect-standalone', *map(dohle_broker.properties_file, (settings, connector))])
+    assert source_lines(dohle_broker, 'lines', 1) == ['1']
+    assert process.stop() == 0
+    input_file.write_text('1\n2\n')
+    process.start()
+    assert source_lines(dohle_broker, 'lines', 2) == ['1', '2']
