@@ -4,15 +4,17 @@
 #   docker build -t dohle .    compiles this checkout; needs nothing but Docker
 
 FROM debian:12-slim AS runtime
-# The libraries of the server; nc and ps for people's health checks.
-# Directories belong to the group root as well, in which a container runs that is given any other user.
+# The server's libraries, and the programs that health checks call.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libcurl4 libisal2 libldap-2.5-0 libmariadb3 libmimalloc2.0 libodbc2 libpq5 libspdlog1.10 libsqlite3-0 libssl3 netcat-openbsd procps \
- && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* \
- && useradd --uid 1000 --create-home --shell /bin/bash appuser \
- && install -d -o appuser -g root -m 775 /opt/kafka /opt/kafka/config /var/lib/kafka/data /etc/kafka /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config \
- && ln -s /opt/kafka/config/server.properties /etc/kafka/kafka.properties \
- && mkdir /etc/confluent && ln -s /etc/kafka/docker /etc/confluent/docker
+ && apt-get install -y --no-install-recommends ca-certificates libcurl4 libisal2 libldap-2.5-0 libmariadb3 libmimalloc2.0 libodbc2 libpq5 libspdlog1.10 libsqlite3-0 libssl3 \
+    busybox curl netcat-openbsd procps \
+ && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*
+# A named volume takes its owner from the image, so the data directories of other images exist too.
+# They also belong to the group root, in which a container with any other user runs.
+RUN useradd --uid 1000 --create-home --shell /bin/bash appuser \
+ && install -d -o appuser -g root -m 775 /opt/kafka /opt/kafka/config /etc/kafka /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config \
+    /var/lib/kafka /var/lib/kafka/data /var/log/kafka /bitnami /bitnami/kafka /bitnami/kafka/data /kafka /kafka/data /data
+ENV KAFKA_HOME=/opt/kafka
 EXPOSE 9092 8081 8083 9000
 VOLUME /var/lib/kafka/data
 CMD ["/etc/kafka/docker/run"]
@@ -20,7 +22,7 @@ COPY LICENSE /opt/kafka/
 COPY bin /opt/kafka/bin
 COPY --chown=appuser:root config /opt/kafka/config
 COPY --chown=appuser:root docker /etc/kafka/docker
-RUN for script in /opt/kafka/bin/*.sh; do ln -s "$script" /usr/local/bin/; ln -s "$script" "/usr/local/bin/$(basename "$script" .sh)"; done
+RUN /etc/kafka/docker/install-commands /usr/local/bin /usr/bin /bin
 USER appuser
 
 FROM runtime AS prebuilt

@@ -2,7 +2,7 @@
 file(GLOB_RECURSE tools CONFIGURE_DEPENDS tools/*.cc)
 file(GLOB commands CONFIGURE_DEPENDS dohle/*.cc)
 file(GLOB node_commands CONFIGURE_DEPENDS
-     dohle/command.cc dohle/container_settings.cc dohle/environment.cc dohle/server*.cc tools/cli/*.cc tools/console/*.cc tools/cluster/*api_versions*.cc
+     dohle/command.cc dohle/container_bitnami.cc dohle/container_settings.cc dohle/environment.cc dohle/server*.cc tools/cli/*.cc tools/console/*.cc tools/cluster/*api_versions*.cc
      tools/storage/storage.cc tools/topics/topic*.cc tools/topics/get_offsets.cc)
 set(tool_tests ${tools})
 set(tool_fuzzers ${tools})

@@ -1,8 +1,8 @@
 // dohle container: what the scripts in docker/ do before they start a server in a container.
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include <broker/config/server_config.h>
@@ -11,7 +11,9 @@
 #include <storage/meta_properties.h>
 
 #include "dohle/command.h"
+#include "dohle/container_bitnami.h"
 #include "dohle/container_settings.h"
+#include "dohle/container_zookeeper.h"
 #include "dohle/environment.h"
 #include "dohle/server_process.h"
 #include "tools/tools.h"
@@ -22,26 +24,32 @@ namespace {
 using broker::config::ServerConfig;
 
 constexpr const char* kUsage =
-    "Usage: dohle container configure DEFAULTS MOUNTED PROPERTIES\n"
-    "       dohle container format PROPERTIES\n\n"
+    "Usage: dohle container configure DEFAULTS MOUNTED PROPERTIES [LOG_DIR]\n"
+    "       dohle container format|guard|address PROPERTIES\n"
+    "       dohle container find-broker ZOOKEEPER\n\n"
     "Prepares a server in the container image. `configure` writes the file PROPERTIES from variables like\n"
     "KAFKA_LOG_DIRS, which override the file MOUNTED if there is one; DEFAULTS has a single node. `format` formats\n"
-    "the log directories that PROPERTIES names, for the cluster CLUSTER_ID, unless one of them is formatted already.\n";
+    "the log directories that PROPERTIES names, for the cluster CLUSTER_ID, unless one of them is formatted already.\n"
+    "`guard` runs until it finds a second broker with the same zookeeper.connect. `address` prints the broker's\n"
+    "address, and `find-broker` that of the broker whose guard uses ZOOKEEPER.\n";
 
 // As in the image apache/kafka: nodes that are told none find each other.
 constexpr std::string_view kClusterId = "5L6g3nShT-eMCtK--X86sw";
 
 // Where the image apache/kafka keeps its data by default, a volume may lie. This image has neither directory.
-std::string log_dir(runtime::FileSystem& files) {
+std::string log_dir(runtime::FileSystem& files, const std::string& default_value) {
   for (const char* directory : {"/tmp/kraft-combined-logs", "/tmp/kafka-logs"}) {
     if (files.exists(directory)) return directory;
   }
-  return "/var/lib/kafka/data";
+  return default_value;
 }
 
 Result<> configure(runtime::FileSystem& files, const std::string& defaults, const std::string& mounted,
-                   const std::string& properties) {
-  ContainerInput input{.environment = environment_variables(), .log_dir = log_dir(files)};
+                   const std::string& properties, const std::string& default_log_dir) {
+  ContainerInput input{.environment = environment_variables(), .log_dir = log_dir(files, default_log_dir)};
+  input.config_dirs = {mounted.substr(0, mounted.rfind('/')), properties.substr(0, properties.rfind('/'))};
+  input.secret = runtime::make_system_random()->uuid().to_string();
+  input.warn = [](const std::string& text) { fmt::print("Warning: {}.\n", text); };
   const auto read = [&](const std::string& path) -> Result<std::string> {
     auto text = runtime::read_file(files, path);
     if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
@@ -81,19 +89,66 @@ Result<> check_writable(runtime::FileSystem& files, const std::string& directory
 bool is_alone(const ServerConfig& config) {
   const auto& servers = config.quorum_bootstrap_servers();
   if (servers.size() != 1) return false;
+  // A service's name is that of one container. Several may advertise the host's address or domain name.
+  const std::string& host = servers.front().host;
+  const auto has_host = [&host](const auto& own) { return own.host == host; };
+  const bool is_own_host = host == "localhost" || (host.find_first_of(".:") == std::string::npos &&
+                                                   std::ranges::any_of(config.advertised_broker_listeners(), has_host));
   return std::ranges::any_of(config.advertised_controller_listeners(), [&](const broker::config::Endpoint& own) {
-    return own.port == servers.front().port &&
-           (own.host == servers.front().host || servers.front().host == "localhost");
+    return own.port == servers.front().port && (has_host(own) || is_own_host);
   });
 }
 
-Result<int> format(runtime::FileSystem& files, const std::string& properties) {
-  DOHLE_ASSIGN(const ServerConfig config, read_server_config({properties}));
+std::string zookeeper_of(const ServerConfig& config) {
+  return std::string(setting_text(config.originals(), "zookeeper.connect"));
+}
+
+// Marks a log directory that a broker with zookeeper.connect has formatted as a cluster of its own.
+constexpr std::string_view kSingleBrokerMarker = "single-broker";
+
+// Only reads the directory.
+Result<> check_origin(runtime::FileSystem& files, const ServerConfig& config, const std::string& directory) {
+  if (files.exists(runtime::join_path(directory, kSingleBrokerMarker)) &&
+      (config.voters().size() > 1 || !config.is_controller())) {
+    return fail(Errc::kInvalidConfig,
+                fmt::format("{} holds a single-node cluster, from a start with zookeeper.connect, and cannot join "
+                            "another: use an empty volume (`docker compose down --volumes` deletes all data)",
+                            directory));
+  }
+  const auto meta = storage::read_meta_properties(files, directory);
+  const bool has_metadata = files.exists(runtime::join_path(config.metadata_log_dir(), "__cluster_metadata-0"));
+  const bool has_logs = files.exists(runtime::join_path(directory, "replication-offset-checkpoint"));
+  const bool is_legacy = !zookeeper_of(config).empty();
+  if (meta ? meta->version > 0 || (has_metadata && !is_legacy) : !has_logs || !is_legacy) return {};
+  return fail(Errc::kInvalidConfig,
+              fmt::format("{} has the data of a ZooKeeper cluster, and was not changed. To keep the data, migrate the "
+                          "cluster to KRaft with Apache Kafka 3.9, or copy its topics with `dohle mirror`. To start "
+                          "empty, mount another volume, or set KAFKA_LOG_DIRS to a new directory",
+                          directory));
+}
+
+// The advertised address that a tool without settings is most likely to reach, from this or from another container.
+Result<std::string> broker_address(const ServerConfig& config, bool is_remote) {
+  if (!config.is_broker()) return fail(Errc::kInvalidConfig, "this node is not a broker");
+  const auto best = std::ranges::max(config.advertised_broker_listeners(), {}, [&](const auto& each) {
+    return std::tuple(each.protocol == broker::config::SecurityProtocol::kPlaintext,
+                      is_remote && each.host != "localhost" && each.host != "127.0.0.1",
+                      each.listener == config.inter_broker_listener());
+  });
+  const std::string host_name(setting_text(environment_variables(), "HOSTNAME", "localhost"));
+  return fmt::format("{}:{}", best.host.value_or(host_name), best.port);
+}
+
+Result<int> format(runtime::FileSystem& files, const ServerConfig& config, const std::string& properties) {
   std::vector<std::string> directories = config.log_dirs();
   directories.push_back(config.metadata_log_dir());
+  for (const std::string& directory : directories) DOHLE_TRY(check_origin(files, config, directory));
   for (const std::string& directory : directories) DOHLE_TRY(check_writable(files, directory));
-  const char* variable = std::getenv("CLUSTER_ID");
-  const std::string wanted = variable == nullptr ? "" : variable;
+  const PropertyMap environment = environment_variables();
+  std::string wanted(setting_text(environment, "CLUSTER_ID"));
+  for (const char* name : {"KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"}) {
+    if (wanted.empty() && is_bitnami(environment)) wanted = setting_text(environment, name);
+  }
   // One that is formatted says that this is no first start: another one without a format may be a disk that is missing.
   for (const std::string& directory : directories) {
     const auto meta = storage::read_meta_properties(files, directory);
@@ -106,7 +161,17 @@ Result<int> format(runtime::FileSystem& files, const std::string& properties) {
   }
   Arguments arguments = {"format", "--cluster-id", wanted.empty() ? std::string(kClusterId) : wanted, "--config",
                          properties};
-  if (config.is_controller() && config.voters().empty()) {
+  if (config.is_controller() && is_bitnami(environment)) {
+    DOHLE_ASSIGN(const auto users, bitnami_scram_options(environment, config.originals()));
+    arguments.insert(arguments.end(), users.begin(), users.end());
+  }
+  if (!zookeeper_of(config).empty()) {
+    DOHLE_TRY(runtime::write_file_atomically(files, runtime::join_path(directories.back(), kSingleBrokerMarker), ""));
+  }
+  const std::string initial(setting_text(environment, "KAFKA_INITIAL_CONTROLLERS"));
+  if (config.is_controller() && config.voters().empty() && !initial.empty()) {
+    arguments.push_back("--initial-controllers=" + initial);
+  } else if (config.is_controller() && config.voters().empty()) {
     if (!is_alone(config)) {
       return fail(
           Errc::kInvalidConfig,
@@ -119,6 +184,34 @@ Result<int> format(runtime::FileSystem& files, const std::string& properties) {
   return run_storage(arguments);
 }
 
+Result<int> run_container_step(const Arguments& arguments) {
+  const std::string_view command = arguments.empty() ? std::string_view() : arguments.front();
+  const auto files = runtime::make_system_files();
+  if (command == "configure" && (arguments.size() == 4 || arguments.size() == 5)) {
+    DOHLE_TRY(configure(*files, arguments[1], arguments[2], arguments[3],
+                        arguments.size() == 5 ? arguments[4] : "/var/lib/kafka/data"));
+    return 0;
+  }
+  if (arguments.size() != 2 ||
+      (command != "find-broker" && command != "format" && command != "guard" && command != "address")) {
+    std::fputs(kUsage, stderr);
+    return kExitFailure;
+  }
+  const auto print = [](const Result<std::string>& line) -> Result<int> {
+    if (!line) return std::unexpected(line.error());
+    fmt::print("{}\n", *line);
+    return 0;
+  };
+  if (command == "find-broker") return print(find_single_broker(arguments[1]));
+  DOHLE_ASSIGN(const ServerConfig config, read_server_config({arguments[1]}));
+  if (command == "format") return format(*files, config, arguments[1]);
+  if (command == "address") return print(broker_address(config, false));
+  DOHLE_ASSIGN(const std::string address, broker_address(config, true));
+  const std::string other = guard_single_broker(zookeeper_of(config), address);
+  return fail(Errc::kInvalidConfig, fmt::format("{} has the same zookeeper.connect. {}", other,
+                                                kraft_instructions(environment_variables(), config.originals())));
+}
+
 }  // namespace
 
 int run_container(const Arguments& arguments) {
@@ -126,19 +219,7 @@ int run_container(const Arguments& arguments) {
     std::fputs(kUsage, stdout);
     return 0;
   }
-  const std::string_view command = arguments.empty() ? std::string_view() : arguments.front();
-  const auto files = runtime::make_system_files();
-  Result<int> done = 0;
-  if (command == "configure" && arguments.size() == 4) {
-    if (auto configured = configure(*files, arguments[1], arguments[2], arguments[3]); !configured) {
-      done = std::unexpected(configured.error());
-    }
-  } else if (command == "format" && arguments.size() == 2) {
-    done = format(*files, arguments[1]);
-  } else {
-    std::fputs(kUsage, stderr);
-    return kExitFailure;
-  }
+  const Result<int> done = run_container_step(arguments);
   if (done) return *done;
   fmt::print(stderr, "dohle: {}\n", done.error().message);
   return kExitFailure;

@@ -147,12 +147,14 @@ TEST(ContainerSettings, AFewSettingsAreEnoughForASingleNode) {
   EXPECT_EQ(node.controller_listeners().size(), 1U);
 }
 
-TEST(ContainerSettings, AComposeFileOfZooKeepersTimeWorksOnceTheVariableIsGone) {
+TEST(ContainerSettings, AZooKeeperBrokerIsASingleNodeUnlessItNeedsReplicas) {
   TextMap old = {{"KAFKA_BROKER_ID", "1"},
                  {"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"},
                  {"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT"},
                  {"KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://kafka:29092,PLAINTEXT_HOST://localhost:9092"},
                  {"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR", "1"}};
+  EXPECT_TRUE(config(properties(old)).is_combined());
+  old["KAFKA_DEFAULT_REPLICATION_FACTOR"] = "2";
   const auto refused = properties(old);
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().message, HasSubstr("KAFKA_PROCESS_ROLES=broker,controller"));

@@ -4,6 +4,7 @@
 #include "dohle/command.h"
 #include "dohle/connect.h"
 #include "dohle/console.h"
+#include "dohle/monitoring_doctor.h"
 #include "dohle/schema_registry.h"
 #include "tools/reassignment/balance.h"
 #include "tools/tools.h"
@@ -55,8 +56,8 @@ constexpr std::array kPlatformCommands{
     Command{kSecurity, "acls", "kafka-acls", "list, add and remove ACLs", run_acls},
     Command{kSecurity, "delegation-tokens", "kafka-delegation-tokens",
             "create, renew, expire and describe delegation tokens", run_delegation_tokens},
-    Command{kStorage, "doctor", "", "check log directories or a node's settings, or diagnose a client's connection",
-            run_doctor},
+    Command{kStorage, "doctor", "", "check log directories, settings, alerts and dashboards, or a client's connection",
+            run_monitoring_doctor},
     Command{kStorage, "log-dirs", "kafka-log-dirs", "show the size of partitions in log directories", run_log_dirs},
     Command{kStorage, "dump-log", "kafka-dump-log", "show what is in log segments, indexes and snapshots",
             run_dump_log},

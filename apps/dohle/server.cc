@@ -1,6 +1,7 @@
 // dohle server, kafka-server-start.sh: a node from server.properties.
 #include <algorithm>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include <base/log.h>
@@ -26,7 +27,9 @@ constexpr const char* kUsage =
     "the last LOG_FILE_COUNT (10) files are kept.\n";
 
 // Scripts and test libraries wait for these words of Kafka's log.
-void say_started(bool is_broker) {
+void say_started(bool is_broker, std::optional<int> zookeeper_broker_id) {
+  if (zookeeper_broker_id)
+    log::info("server", "[KafkaServer id={}] started (kafka.server.KafkaServer)", *zookeeper_broker_id);
   if (is_broker) log::info("server", "Transitioning from RECOVERY to RUNNING");
   log::info("server", "Kafka Server started");
 }
@@ -92,8 +95,9 @@ int run_server(const Arguments& arguments) {
   for (const auto& warning : config->warnings()) log::warn("config", "{}", warning);
   for (const auto& setting : config->changed_settings()) log::info("config", "{}", setting);
   const bool is_broker = config->is_broker();
+  const auto id = config->is_set("zookeeper.connect") ? std::optional(config->node_id()) : std::nullopt;
   return run_server_process({.config = std::move(*config),
-                             .on_ready = [is_broker](const broker::Node&) { say_started(is_broker); },
+                             .on_ready = [is_broker, id](const broker::Node&) { say_started(is_broker, id); },
                              .log_file = std::move(*log_file)});
 }
 

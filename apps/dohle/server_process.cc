@@ -106,6 +106,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;
   options.process_usage = runtime::process_usage;
+  options.kernel_counters = runtime::kernel_counters;
   options.shard_traffic = [&shards] {
     const runtime::LiveCounters counters = shards.counters();
     return runtime::ShardTraffic{.messages = counters.crossings, .wakeups = counters.wakes};

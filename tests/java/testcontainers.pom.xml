@@ -1,0 +1,16 @@
+<?xml version="1.0"?>
+<!-- The Kafka module of Testcontainers. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>dohle</groupId>
+  <artifactId>testcontainers-libs</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <dependencies>
+    <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>kafka</artifactId>
+      <version>1.21.4</version>
+    </dependency>
+  </dependencies>
+</project>
