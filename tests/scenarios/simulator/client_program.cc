@@ -12,8 +12,7 @@ ClientProgram::ClientProgram(ClientSurroundings surroundings)
     : it_(std::move(surroundings)),
       machine_(it_.world, it_.address),
       random_(std::make_unique<runtime::SeededRandom>(it_.world.random().next())) {
-  if (it_.sasl_mechanism.empty()) return;
-  security_ = login(it_.sasl_mechanism, arguments().text("user", "app"), machine_.disk());
+  security_ = login(it_.listeners.client, arguments().text("user", "app"), machine_.disk());
 }
 
 void ClientProgram::start() {

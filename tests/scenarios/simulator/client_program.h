@@ -32,7 +32,7 @@ struct ClientSurroundings {
   std::string name;
   std::string address;
   Arguments arguments;
-  std::string sasl_mechanism;  // empty: no SASL
+  Listeners listeners;
 };
 
 class ClientProgram {
@@ -59,6 +59,7 @@ class ClientProgram {
   [[nodiscard]] runtime::Random& random() { return *random_; }
   [[nodiscard]] const Arguments& arguments() const { return it_.arguments; }
   [[nodiscard]] const std::vector<TopicShape>& topics() const { return it_.topics; }
+  [[nodiscard]] const Listeners& listeners() const { return it_.listeners; }
   [[nodiscard]] std::vector<TopicPartition> partitions() const;
   void note(std::string_view event, const sim::Json& fields = {}) { it_.history.add(it_.name, event, fields); }
   // Of an operation whose outcome is known now.

@@ -62,8 +62,7 @@ class ConnectionLeak final : public Fault {
   }
 
   static runtime::Task<void> open_connections(std::shared_ptr<Leak> leak, SimNode* node) {
-    constexpr std::uint16_t kControllerPort = 9093;
-    const runtime::Endpoint target{node->address(), node->is_broker() ? SimNode::kPort : kControllerPort};
+    const runtime::Endpoint target{node->address(), node->port()};
     runtime::Network& network = leak->machine.process().at(0).network();
     for (std::size_t opened = 0; opened < SimNode::kDescriptorLimit + 100 && !leak->is_over; ++opened) {
       // The simulated network has no backlog: it would count connections that a stopped process has not accepted.

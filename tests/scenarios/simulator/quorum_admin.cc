@@ -65,7 +65,7 @@ class QuorumAdmin final : public ClientProgram {
     request.voter_id = replica.replica_id;
     request.voter_directory_id = replica.replica_directory_id;
     const auto home = client_config().bootstrap_servers.at(static_cast<std::size_t>(replica.replica_id - 1)).host;
-    request.listeners.push_back({Text("CONTROLLER"), Text(home), 9093, {}});
+    request.listeners.push_back({Text(listeners().controller.name), Text(home), listeners().controller.port, {}});
     const auto answer = co_await cluster.send_any(std::move(request));
     tell("add", replica, answer ? answer->body.error_code : -1);
   }

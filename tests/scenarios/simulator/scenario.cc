@@ -18,6 +18,37 @@ std::pair<double, double> range_of(const std::string& text) {
   return {std::strtod(text.substr(0, dots).c_str(), nullptr), std::strtod(text.substr(dots + 2).c_str(), nullptr)};
 }
 
+// Several lines may describe one listener.
+void apply_listener_line(const Line& line, Listener& listener) {
+  listener.name = line.arguments.text("name", listener.name);
+  listener.protocol = line.arguments.text("protocol", listener.protocol);
+  listener.mechanism = line.arguments.text("mechanism", listener.mechanism);
+}
+
+// Returns false if the line is not about listeners or security.
+bool apply_deployment_line(const Line& line, Scenario& out) {
+  Listeners& listeners = out.listeners;
+  if (line.kind == "security") {
+    listeners.client.protocol = listeners.controller.protocol = "SASL_PLAINTEXT";
+    listeners.client.mechanism = line.name;
+    out.has_authorizer = true;
+  } else if (line.kind == "authorizer" && line.name == "on") {
+    out.has_authorizer = true;
+  } else if (line.kind == "controllers" && line.name == "minimal") {
+    out.minimal_controllers = true;
+  } else if (line.kind == "listener" && line.name == "client") {
+    apply_listener_line(line, listeners.client);
+  } else if (line.kind == "listener" && line.name == "controller") {
+    apply_listener_line(line, listeners.controller);
+  } else if (line.kind == "listener" && line.name == "inter_broker") {
+    if (!listeners.inter_broker) listeners.inter_broker = Listener{"INTERNAL", 9094};
+    apply_listener_line(line, *listeners.inter_broker);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 std::vector<std::string> split(std::string_view text, char by) {
@@ -82,8 +113,6 @@ Result<Scenario> Scenario::parse(std::string_view text) {
     } else if (parsed.kind == "roles") {
       out.roles = split(words[1], ',');
       out.static_voters = parsed.arguments.text("quorum", "dynamic") == "static";
-    } else if (parsed.kind == "security") {
-      out.sasl_mechanism = words[1];
     } else if (parsed.kind == "settle") {
       out.settle_seconds = std::strtoll(words[1].c_str(), nullptr, 10);
     } else if (parsed.kind == "sample") {
@@ -101,7 +130,7 @@ Result<Scenario> Scenario::parse(std::string_view text) {
     } else if (parsed.kind == "fault") {
       parsed.label = "fault:" + std::to_string(out.faults.size());
       out.faults.push_back(std::move(parsed));
-    } else {
+    } else if (!apply_deployment_line(parsed, out)) {
       return fail(Errc::kInvalidConfig, "line " + std::to_string(number) + ": what is " + parsed.kind);
     }
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,17 +37,35 @@ struct Line {
   std::string label;  // kind:number, by which the shrinker leaves it out
 };
 
+struct Listener {
+  std::string name;
+  std::uint16_t port = 0;
+  std::string protocol = "PLAINTEXT";
+  std::string mechanism = "PLAIN";  // if the protocol has SASL
+
+  [[nodiscard]] bool has_sasl() const { return protocol.starts_with("SASL"); }
+  [[nodiscard]] bool has_tls() const { return protocol.ends_with("SSL"); }
+};
+
+struct Listeners {
+  Listener client{"PLAINTEXT", 9092};
+  std::optional<Listener> inter_broker;  // without one, brokers use the clients' listener, and PLAIN if it has SASL
+  Listener controller{"CONTROLLER", 9093};
+};
+
 struct Scenario {
   std::int64_t seconds = 20;
   std::string nodes = "1";
   std::string voters;                           // how many of them vote at first; all unless said
   std::vector<std::string> roles;               // of each node: b, c or bc; replaces `nodes` and `voters`
   bool static_voters = false;                   // controller.quorum.voters instead of bootstrap servers
-  std::string sasl_mechanism;                   // of the clients, or several to draw from; empty: no SASL, no ACLs
+  bool minimal_controllers = false;             // dedicated controllers get none of the brokers' settings
+  bool has_authorizer = false;
   std::int64_t settle_seconds = 0;              // limit for the cluster to settle in the end; 0: not inspected
   std::int64_t sample_seconds = 0;              // interval of resource samples; 0: none
   std::string shards = "1..4";                  // of each node
   std::map<std::string, std::string> settings;  // of server.properties
+  Listeners listeners;
   std::vector<Line> topics;
   std::vector<Line> clients;
   std::vector<Line> faults;

@@ -1,23 +1,74 @@
 #include "security.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <base/ascii.h>
 #include <client/admin.h>
 #include <client/security_config.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/metadata_request.h>
 
+#include "test_authority.h"
+
 namespace dohle::scenarios {
 namespace {
 
+constexpr const char* kBrokerUser = "node";
+constexpr const char* kControllerUser = "quorum";
+
 // Every user's password is its name.
 std::string jaas_of(const std::string& mechanism, const std::string& user) {
+  if (mechanism == "OAUTHBEARER") {
+    return fmt::format(
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+        R"(unsecuredLoginStringClaim_sub="{}")",
+        user);
+  }
   return fmt::format(R"(org.apache.kafka.common.security.{0} required username="{1}" password="{1}")",
                      mechanism == "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule", user);
+}
+
+// Keys differ from process to process, but the sizes of all TLS messages do not, so a seed has one history.
+const tls::TestAuthority& authority_of(const Listener& listener) {
+  static std::map<std::string, tls::TestAuthority> authorities;
+  return authorities.try_emplace(listener.name, listener.name).first->second;
+}
+
+std::string prefix_of(const Listener& listener) { return "listener.name." + ascii_lower(listener.name) + "."; }
+
+void append_item(std::string& list, const std::string& item) { list += (list.empty() ? "" : ",") + item; }
+
+void add_mechanism(const Listener& listener, const std::string& mechanism, const std::string& user,
+                   broker::config::TextMap& out) {
+  std::string jaas = jaas_of(mechanism, user);
+  if (mechanism == "PLAIN") {
+    jaas += fmt::format(R"( user_{0}="{0}" user_admin="admin" user_app="app" user_intruder="intruder")", user);
+  }
+  if (mechanism == "OAUTHBEARER") {
+    out[prefix_of(listener) + "oauthbearer.sasl.server.callback.handler.class"] =
+        "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
+  }
+  append_item(out[prefix_of(listener) + "sasl.enabled.mechanisms"], mechanism);
+  out[prefix_of(listener) + ascii_lower(mechanism) + ".sasl.jaas.config"] = jaas + ";";
+}
+
+// A listener with SSL authenticates by certificates.
+void add_listener(const Listener& listener, const std::string& user, const std::string& address,
+                  broker::config::TextMap& out) {
+  append_item(out["listener.security.protocol.map"], listener.name + ":" + listener.protocol);
+  if (listener.has_sasl()) add_mechanism(listener, listener.mechanism, user, out);
+  if (!listener.has_tls()) return;
+  for (const auto& [key, value] : authority_of(listener).issue({{{"CN", user}}, "IP:" + address})) {
+    out[prefix_of(listener) + key] = value;
+  }
+  if (listener.has_sasl()) return;
+  out[prefix_of(listener) + "ssl.client.auth"] = "required";
+  out["ssl.principal.mapping.rules"] = "RULE:^CN=(.*)$/$1/";
 }
 
 class AclSetup final : public ClientProgram {
@@ -103,36 +154,60 @@ class Intruder final : public ClientProgram {
 
 }  // namespace
 
-void add_security_settings(broker::config::TextMap& out) {
-  out["listener.security.protocol.map"] = "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT";
-  out["inter.broker.listener.name"] = "PLAINTEXT";
-  out["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256";
-  out["listener.name.controller.sasl.enabled.mechanisms"] = "PLAIN";
-  out["sasl.mechanism.inter.broker.protocol"] = "PLAIN";
-  out["sasl.mechanism.controller.protocol"] = "PLAIN";
-  const std::string plain =
-      jaas_of("PLAIN", "node") + R"( user_node="node" user_admin="admin" user_app="app" user_intruder="intruder";)";
-  out["listener.name.controller.plain.sasl.jaas.config"] = plain;
-  out["listener.name.plaintext.plain.sasl.jaas.config"] = plain;
-  out["listener.name.plaintext.scram-sha-256.sasl.jaas.config"] = jaas_of("SCRAM-SHA-256", "node") + ";";
-  out["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-  out["super.users"] = "User:node;User:admin";
+void add_broker_listeners(const Listeners& listeners, const std::string& address, broker::config::TextMap& out) {
+  const Listener& client = listeners.client;
+  const Listener internal = listeners.inter_broker.value_or(Listener{client.name, client.port, client.protocol});
+  add_listener(client, kBrokerUser, address, out);
+  if (listeners.inter_broker) {
+    add_listener(internal, kBrokerUser, address, out);
+  } else if (client.has_sasl() && client.mechanism != internal.mechanism) {
+    add_mechanism(client, internal.mechanism, kBrokerUser, out);
+  }
+  out["inter.broker.listener.name"] = internal.name;
+  if (internal.has_sasl()) out["sasl.mechanism.inter.broker.protocol"] = internal.mechanism;
 }
 
-std::vector<std::string> scram_users() {
-  std::vector<std::string> users;
-  for (const char* user : {"admin", "app", "intruder"}) {
-    // With a salt, so that all nodes are formatted alike and a seed has one history.
-    users.push_back(fmt::format("SCRAM-SHA-256=[name={0},password={0},salt=c2FsdA==]", user));
+void add_controller_listener(const Listener& listener, const std::string& address, broker::config::TextMap& out) {
+  add_listener(listener, kControllerUser, address, out);
+  out["controller.listener.names"] = listener.name;
+  if (listener.has_sasl()) out["sasl.mechanism.controller.protocol"] = listener.mechanism;
+}
+
+void add_authorizer(const Listeners& listeners, broker::config::TextMap& out) {
+  out["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  out["super.users"] = fmt::format("User:{};User:{};User:admin", kBrokerUser, kControllerUser);
+  if (listeners.controller.protocol == "PLAINTEXT" ||
+      listeners.inter_broker.value_or(listeners.client).protocol == "PLAINTEXT") {
+    out["super.users"] += ";User:ANONYMOUS";
   }
+}
+
+std::vector<std::string> scram_users(const Listeners& listeners) {
+  std::vector<std::string> users;
+  const auto add = [&users](const Listener& listener, const char* user) {
+    if (!listener.mechanism.starts_with("SCRAM")) return;
+    // With a salt, so that all nodes are formatted alike and a seed has one history.
+    users.push_back(fmt::format("{0}=[name={1},password={1},salt=c2FsdA==]", listener.mechanism, user));
+  };
+  for (const char* user : {"admin", "app", "intruder"}) add(listeners.client, user);
+  if (listeners.inter_broker) add(*listeners.inter_broker, kBrokerUser);
+  add(listeners.controller, kControllerUser);
   return users;
 }
 
-std::shared_ptr<const client::SecurityConfig> login(const std::string& mechanism, const std::string& user,
+std::shared_ptr<const client::SecurityConfig> login(const Listener& listener, const std::string& user,
                                                     runtime::FileSystem& files) {
-  const client::Properties properties{{"security.protocol", "SASL_PLAINTEXT"},
-                                      {"sasl.mechanism", mechanism},
-                                      {"sasl.jaas.config", jaas_of(mechanism, user) + ";"}};
+  if (listener.protocol == "PLAINTEXT") return nullptr;
+  client::Properties properties;
+  if (listener.has_tls()) {
+    const tls::TestAuthority& authority = authority_of(listener);
+    properties = listener.has_sasl() ? authority.trust() : authority.issue({{{"CN", user}}, ""});
+  }
+  properties["security.protocol"] = listener.protocol;
+  if (listener.has_sasl()) {
+    properties["sasl.mechanism"] = listener.mechanism;
+    properties["sasl.jaas.config"] = jaas_of(listener.mechanism, user) + ";";
+  }
   auto config = client::SecurityConfig::from(properties, files, "");
   DOHLE_CHECK(config.has_value());
   return std::make_shared<client::SecurityConfig>(std::move(*config));

@@ -1,4 +1,5 @@
-// The users and ACLs of a scenario with a `security` line. Nodes log in with PLAIN, clients with the line's mechanism.
+// The listeners' security settings, and the users and ACLs of a scenario. Each listener has its own certificate
+// authority, and the nodes have a different user on the controllers' listener than on the brokers'.
 #pragma once
 
 #include <memory>
@@ -11,11 +12,15 @@
 
 namespace dohle::scenarios {
 
-// Makes every listener require SASL, and enables the authorizer.
-void add_security_settings(broker::config::TextMap& out);
+// These add the names and the security settings of the listeners, for the node at `address`.
+void add_broker_listeners(const Listeners& listeners, const std::string& address, broker::config::TextMap& out);
+void add_controller_listener(const Listener& listener, const std::string& address, broker::config::TextMap& out);
+// The nodes and the user `admin` are super users.
+void add_authorizer(const Listeners& listeners, broker::config::TextMap& out);
 // The values of --add-scram.
-[[nodiscard]] std::vector<std::string> scram_users();
-[[nodiscard]] std::shared_ptr<const client::SecurityConfig> login(const std::string& mechanism, const std::string& user,
+[[nodiscard]] std::vector<std::string> scram_users(const Listeners& listeners);
+// Null for PLAINTEXT.
+[[nodiscard]] std::shared_ptr<const client::SecurityConfig> login(const Listener& listener, const std::string& user,
                                                                   runtime::FileSystem& files);
 
 // Allows everything to everybody, and then denies it to the user `intruder`.

@@ -1,6 +1,7 @@
 #include "sim_node.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <sstream>
 #include <utility>
@@ -44,20 +45,51 @@ void add_topology_settings(std::int32_t id, const ClusterPlan& plan, broker::con
   for (std::int32_t other = 1; std::cmp_less_equal(other, plan.roles.size()); ++other) {
     if (plan.is_broker(other)) ++brokers;
     if (!plan.is_controller(other)) continue;
-    controllers += fmt::format("{}{}{}:9093", controllers.empty() ? "" : ",",
-                               plan.static_voters ? fmt::format("{}@", other) : "", address_of(other));
+    controllers +=
+        fmt::format("{}{}{}:{}", controllers.empty() ? "" : ",", plan.static_voters ? fmt::format("{}@", other) : "",
+                    address_of(other), plan.listeners.controller.port);
   }
   out[plan.static_voters ? "controller.quorum.voters" : "controller.quorum.bootstrap.servers"] = controllers;
   if (brokers > 1) add_replication_settings(out);
-  if (!plan.is_controller(id)) {
-    out["process.roles"] = "broker";
-    out["listeners"] = out["advertised.listeners"];
-    out["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT";
-  }
-  if (!plan.is_broker(id)) {
-    out["process.roles"] = "controller";
-    out["listeners"] = out["advertised.listeners"] = fmt::format("CONTROLLER://{}:9093", address_of(id));
-  }
+  if (!plan.is_controller(id)) out["process.roles"] = "broker";
+  if (!plan.is_broker(id)) out["process.roles"] = "controller";
+}
+
+void add_endpoints(std::int32_t id, const ClusterPlan& plan, broker::config::TextMap& out) {
+  const auto endpoint = [id](const Listener& it) {
+    return fmt::format("{}://{}:{}", it.name, address_of(id), it.port);
+  };
+  const Listeners& listeners = plan.listeners;
+  std::string endpoints = endpoint(plan.is_broker(id) ? listeners.client : listeners.controller);
+  if (plan.is_broker(id) && listeners.inter_broker) endpoints += "," + endpoint(*listeners.inter_broker);
+  out["advertised.listeners"] = endpoints;
+  if (plan.is_broker(id) && plan.is_controller(id)) endpoints += "," + endpoint(listeners.controller);
+  out["listeners"] = endpoints;
+}
+
+// Keeps what the operator of a dedicated controller would set. As in Kafka, it validates a group's
+// configuration against its own limits.
+void remove_broker_settings(broker::config::TextMap& settings) {
+  constexpr std::array kPrefixes{"process.roles",
+                                 "node.id",
+                                 "log.dirs",
+                                 "log.dir.",
+                                 "shards",
+                                 "controller.",
+                                 "metadata.",
+                                 "balancer.",
+                                 "broker.session.",
+                                 "leader.imbalance.",
+                                 "connections.",
+                                 "request.timeout.ms",
+                                 "default.replication.factor",
+                                 "min.insync.replicas",
+                                 "group.share.min."};
+  const bool is_tiered = settings.contains("remote.log.storage.url");
+  std::erase_if(settings, [&](const auto& setting) {
+    return std::ranges::none_of(kPrefixes, [&](const char* prefix) { return setting.first.starts_with(prefix); });
+  });
+  if (is_tiered) settings["remote.log.storage.system.enable"] = "true";
 }
 
 broker::config::TextMap properties_of(std::int32_t id, const std::string& address, std::size_t shards,
@@ -65,9 +97,6 @@ broker::config::TextMap properties_of(std::int32_t id, const std::string& addres
   broker::config::TextMap out{
       {"process.roles", "broker,controller"},
       {"node.id", std::to_string(id)},
-      {"listeners", fmt::format("PLAINTEXT://{0}:{1},CONTROLLER://{0}:9093", address, SimNode::kPort)},
-      {"advertised.listeners", fmt::format("PLAINTEXT://{}:{}", address, SimNode::kPort)},
-      {"controller.listener.names", "CONTROLLER"},
       {"log.dirs", "data"},
       {"offsets.topic.replication.factor", "1"},
       {"offsets.topic.num.partitions", "3"},
@@ -88,9 +117,16 @@ broker::config::TextMap properties_of(std::int32_t id, const std::string& addres
       {"shards", std::to_string(shards)},
   };
   add_topology_settings(id, plan, out);
-  if (plan.is_secured) add_security_settings(out);
   for (const auto& [key, value] : settings) out[key] = value;
   if (!plan.is_controller(id)) out.erase("controller.quorum.auto.join.enable");
+  if (plan.minimal_controllers && !plan.is_broker(id)) {
+    remove_broker_settings(out);
+  } else {
+    add_broker_listeners(plan.listeners, address, out);
+  }
+  add_controller_listener(plan.listeners.controller, address, out);
+  add_endpoints(id, plan, out);
+  if (plan.has_authorizer) add_authorizer(plan.listeners, out);
   return out;
 }
 
@@ -122,17 +158,18 @@ bool SimNode::format() {
   settings.metadata_log_dir = config->metadata_log_dir();
   settings.is_controller = plan_.is_controller(id_);
   settings.has_static_voters = plan_.static_voters;
-  settings.controller_listener = "CONTROLLER";
+  settings.controller_listener = plan_.listeners.controller.name;
   settings.controller_host = address();
-  settings.controller_port = 9093;
+  settings.controller_port = plan_.listeners.controller.port;
   metadata::FormatOptions options;
   options.cluster_id = plan_.cluster_id.empty() ? random.uuid().to_string() : plan_.cluster_id;
   options.ignore_formatted = true;
-  if (plan_.is_secured) options.add_scram = scram_users();
+  options.add_scram = scram_users(plan_.listeners);
   if (!plan_.static_voters) {
     std::string controllers;
     for (const auto& [id, directory] : plan_.voter_directories) {
-      controllers += fmt::format("{}{}@{}:9093:{}", controllers.empty() ? "" : ",", id, address_of(id), directory);
+      controllers += fmt::format("{}{}@{}:{}:{}", controllers.empty() ? "" : ",", id, address_of(id),
+                                 plan_.listeners.controller.port, directory);
     }
     options.standalone = plan_.roles.size() == 1;
     options.no_initial_controllers = !options.standalone && (joins_ || !plan_.voter_directories.contains(id_));

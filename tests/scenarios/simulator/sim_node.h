@@ -14,6 +14,8 @@
 #include <sim/history.h>
 #include <sim/machine.h>
 
+#include "scenario.h"
+
 namespace dohle::scenarios {
 
 // What the nodes of a cluster have in common.
@@ -22,7 +24,9 @@ struct ClusterPlan {
   std::vector<std::string> roles;                         // by node id - 1: b, c or bc
   std::map<std::int32_t, std::string> voter_directories;  // the initial voters and their metadata directories' ids
   bool static_voters = false;
-  bool is_secured = false;
+  bool minimal_controllers = false;
+  bool has_authorizer = false;
+  Listeners listeners;
 
   [[nodiscard]] bool is_broker(std::int32_t id) const { return role(id).contains('b'); }
   [[nodiscard]] bool is_controller(std::int32_t id) const { return role(id).contains('c'); }
@@ -31,7 +35,6 @@ struct ClusterPlan {
 
 class SimNode {
  public:
-  static constexpr std::uint16_t kPort = 9092;
   static constexpr std::size_t kDescriptorLimit = 600;
 
   // Ids count from 1; their addresses follow from them.
@@ -43,6 +46,10 @@ class SimNode {
   [[nodiscard]] sim::Machine& machine() { return machine_; }
   [[nodiscard]] std::int32_t id() const { return id_; }
   [[nodiscard]] bool is_broker() const { return plan_.is_broker(id_); }
+  // Where clients connect to.
+  [[nodiscard]] std::uint16_t port() const {
+    return is_broker() ? plan_.listeners.client.port : plan_.listeners.controller.port;
+  }
   // The longest time that one piece of work on a shard would have waited for a real disk, while the node served.
   [[nodiscard]] runtime::Duration longest_stall() const { return longest_stall_; }
   [[nodiscard]] const std::string& address() const { return machine_.address(); }

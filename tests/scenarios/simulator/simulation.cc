@@ -48,8 +48,9 @@ Simulation::Simulation(const Scenario& scenario, std::uint64_t seed, std::set<st
     draws.all[key] = value;
     value = draws.choose(random_, key, "");
   }
-  draws.all["security"] = scenario_.sasl_mechanism;
-  if (!scenario_.sasl_mechanism.empty()) scenario_.sasl_mechanism = draws.choose(random_, "security", "");
+  Listener& client = scenario_.listeners.client;
+  draws.all["mechanism"] = client.mechanism;
+  if (client.has_sasl()) client.mechanism = draws.choose(random_, "mechanism", "");
   make_nodes(shards);
   for (const auto& line : scenario_.topics) {
     topics_.push_back({line.name, static_cast<std::int32_t>(line.arguments.draw_int(random_, "partitions", "1"))});
@@ -63,7 +64,9 @@ void Simulation::make_nodes(std::size_t shards) {
   ClusterPlan plan;
   plan.roles = scenario_.roles;
   plan.static_voters = scenario_.static_voters;
-  plan.is_secured = !scenario_.sasl_mechanism.empty();
+  plan.minimal_controllers = scenario_.minimal_controllers;
+  plan.has_authorizer = scenario_.has_authorizer;
+  plan.listeners = scenario_.listeners;
   if (plan.roles.empty()) {
     const auto drawn = scenario_.nodes == "1" ? 1 : draws.draw_int(random_, "nodes", "1");
     plan.roles.assign(static_cast<std::size_t>(drawn), "bc");
@@ -97,10 +100,10 @@ ClientSurroundings Simulation::surroundings(const std::string& name, const Line*
                          .name = name,
                          .address = fmt::format("10.1.{}.{}", next_address_ / 250, next_address_ % 250 + 1),
                          .arguments = line != nullptr ? line->arguments : Arguments{},
-                         .sasl_mechanism = scenario_.sasl_mechanism};
+                         .listeners = scenario_.listeners};
   ++next_address_;
   for (const auto& node : nodes_) {
-    if (node->is_broker()) out.bootstrap.push_back({node->address(), SimNode::kPort});
+    if (node->is_broker()) out.bootstrap.push_back({node->address(), node->port()});
   }
   if (!out.arguments.has("topics")) return out;
   const auto wanted = split(out.arguments.text("topics", ""), ',');
@@ -267,7 +270,7 @@ bool Simulation::read_back() {
 }
 
 bool Simulation::set_up() {
-  if (!scenario_.sasl_mechanism.empty()) {
+  if (scenario_.has_authorizer) {
     ClientSurroundings admin = surroundings("acls", nullptr);
     admin.arguments.all["user"] = "admin";
     if (!run_to_end(make_acl_setup(std::move(admin)), kStartLimit)) return false;

@@ -8,7 +8,7 @@ import random
 import re
 from collections.abc import Callable, Collection
 
-from . import incidents, tiering, workloads
+from . import incidents, listeners, tiering, workloads
 from .cluster import OPTIONAL_SETTINGS, PAGE_CACHE, Cluster, draw_cluster, draw_setting
 
 SHORTEST_LIFE_S = 10
@@ -114,6 +114,7 @@ def draw(seed: int) -> Plan:
         features['voter_changes'] = []  # the victim could be one of only two voters, which exceeds the budget
     features['tiered'] = tiering.draw_settings(stream('tiered'))
     features['store_faults'] = tiering.draw_faults(moments, stream('store_faults')) if features['tiered'] else []
+    features.update(listeners.draw_features(cluster, stream))
     drop_conflicts(cluster, features)
     return Plan(cluster, max(SHORTEST_LIFE_S, math.ceil(end) + 1), workloads.base(cluster, stream('base')),
                 {label: lines for label, lines in features.items() if lines})
