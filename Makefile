@@ -6,7 +6,7 @@ export JOBS
 # The Debian packages of a command: $(call install,test lint) installs those of the build and of two more lists.
 install = tools/dev/packages.sh tools/dev/debian-packages.txt $(1:%=tools/dev/debian-packages-%.txt)
 # Most process tests wait more than they compute, so there are more of them at once than cores.
-WORKERS ?= 5
+WORKERS ?= 7
 # $(call pytest,NAME,MARKERS) runs the tests with these markers side by side, and writes NAME.xml.
 pytest = tests/run --verbose --numprocesses $(WORKERS) --junitxml $(BUILD)/reports/$(1).xml -m '$(2)'
 # The same, followed by those that must have the machine to themselves. A third argument goes to pytest.
@@ -133,6 +133,7 @@ lint: lint-packages
 	@python3 -m tools.tidy --self-test --build build/lint
 
 .PHONY: sanitize
+sanitize: WORKERS = 4
 sanitize:
 	@$(call install,test servers sanitize)
 	@$(call pytest_then_alone,asan,asan and not long,--preset asan --timeout 7200)
@@ -154,7 +155,7 @@ long_fuzz          = $(MAKE) fuzz SECONDS=$(or $(DOHLE_FUZZ_SECONDS),$$((900 * $
 long_crash         = DOHLE_CRASH_SECONDS=$(or $(DOHLE_CRASH_SECONDS),3600) $(call for_hours,crash)
 long_librdkafka    = $(call for_hours,compat/librdkafka) --script-argument all
 long_releases      = $(call for_hours,compat/takeover_releases) --script-argument all
-long_upgrade       = $(call for_hours,upgrade) $(FROM:%=--script-argument %)
+long_upgrade       = DOHLE_FROM="$(FROM)" $(call for_hours,upgrade)
 long_soak          = $(call for_hours,soak)
 long_arm64         = $(call for_hours,arm64) --no-build
 long_distributions = $(call for_hours,distributions) --no-build

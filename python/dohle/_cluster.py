@@ -80,10 +80,7 @@ class Cluster(Layout):
             self.nodes = [Node(self, node_id) for node_id in self._ids]
             self.registries = self.workers = ()
             self._format()
-            for node in reversed(self.nodes):  # dedicated controllers first
-                node.start(wait=False)
-            for node in self.nodes:
-                node._wait_until_ready(self.nodes)
+            self._start_nodes()
             for option, start in ((self.registry, self.start_registry), (self.connect, self.start_connect)):
                 if isinstance(option, Mapping):
                     start(option)
@@ -241,6 +238,12 @@ class Cluster(Layout):
             node._write_config()
             quorum = ['--initial-controllers', initial] if node.id in voters else ['--no-initial-controllers']
             self.sandbox.run([binary(), 'storage', 'format', '-t', self.cluster_id, '-c', node.config_file, *quorum, *users], env=environment(self.env))
+
+    def _start_nodes(self) -> None:
+        for node in reversed(self.nodes):  # dedicated controllers first
+            node.start(wait=False)
+        for node in self.nodes:
+            node._wait_until_ready(self.nodes)
 
     def _active_nodes(self) -> list[Node]:
         return [node for node in self.nodes if node.is_running and not node.is_paused]

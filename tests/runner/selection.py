@@ -1,7 +1,6 @@
 """Marks and orders the tests by their tier, and keeps each tier on one xdist worker, so that its tests can share servers."""
-import posixpath
-
 import pytest
+from fixtures import ROOT
 from xdist.scheduler import LoadScopeScheduling
 
 from . import tiers
@@ -38,7 +37,8 @@ def pytest_collection_modifyitems(config, items):
 
 class TierScheduling(LoadScopeScheduling):
     def _split_scope(self, nodeid):
-        return posixpath.dirname(nodeid.partition('::')[0])
+        tier = tiers.tier_of(ROOT / nodeid.partition('::')[0])
+        return tiers.WORKER_OF.get(tier, tier)
 
 
 def pytest_xdist_make_scheduler(config, log):

@@ -6,41 +6,60 @@ import pytest
 from fixtures import ROOT
 
 # `make test`: unit tests, simulation, and a short end-to-end run of each component without another project's server. Most others are `make test-interop`.
-SHORT = ['unit', 'scenarios/seeds', 'scenarios/swarm', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev',
-        'node/compatibility', 'oracle/tools', 'compat/kcat', 'compat/library', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started',
-        'console/api', 'compat/mirror', 'node/secure_cluster', 'node/first_mistakes']
-# `make test-long TIER=extra`: they check that the benchmarks and a way to build still work, and CI has no time for them.
-LONG = ['bench', 'builds/fetch_content', 'compat/connect_property_mysql', 'cluster/balancer_kafka']
-# Wide matrices of servers and topologies.
-REPLICAS = ['compat/connect_replica_mariadb', 'compat/connect_replica_mysql']
-LONG += REPLICAS
+SHORT = ['unit/modules', 'scenarios/seeds', 'scenarios/swarm', 'node/start', 'node/fetch', 'node/tools', 'node/doctor', 'node/dev', 'node/compatibility',
+         'oracle/tools', 'compat/kcat', 'compat/connect_rest', 'crash/kill', 'cluster/kill', 'node/getting_started', 'console/api', 'compat/mirror',
+         'node/secure_cluster', 'node/first_mistakes']
+# `make test-long TIER=extra`: CI has no time for these. Each is followed by its short form, which CI runs.
+LONG = {
+    'bench': 'bench/instructions',
+    'builds/fetch_content': 'compat/library',
+    'cluster/balancer_kafka': 'cluster/balancer',
+    'cluster/power_cut_mixed': 'cluster/power_cut',
+    'cluster/shares_mixed': 'compat/takeover_shares',
+    'cluster/takeover': 'cluster/takeover_secured',
+    'cluster/tiered_takeover': 'compat/tiered_s3',
+    'cluster/transactions_mixed': 'compat/takeover_transactions',
+    'compat/connect': 'compat/connect_takeover',
+    'compat/connect_elasticsearch': 'compat/connect_search',
+    'compat/console_kafka': 'console/browser',
+    'compat/kafka_python': 'compat/python',
+    'compat/librdkafka': 'compat/librdkafka-c',
+    'compat/takeover_releases': 'compat/takeover',
+    'node/package': 'node/tarball',
+    'scenarios/mutants': 'unit/modules',  # which tests that the bugs still apply, and that the checkers reject wrong histories
+}
 
 # They test a worker against an external system, and the broker only stores the records.
-CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databases', 'elasticsearch', 'mysql', 'odbc', 'property', 's3', 'search',
-                                                    'snapshots', 'tables', 'values', 'health', 'property_mysql')]
-# They start no node, or choose its shards themselves.
-WITHOUT_SHARDS = ['node/options', 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/kafka_broker', 'compat/console_kafka',
-                  'node/compatibility', 'node/package', 'node/tarball', 'node/wheel', 'bench/parquet', 'bench/controller_scale', 'cluster/balancer_kafka', 'cluster/shard_affinity', 'arm64', 'distributions']
+CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databases', 'elasticsearch', 'odbc', 'property', 's3', 'search',
+                                                    'snapshots', 'tables', 'values', 'health', 'replicas', 'positions')]
+# Scripts that start no node, or choose its shards themselves.
+WITHOUT_SHARDS = ['node/options', 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/console_kafka', 'node/compatibility',
+                  'node/package', 'node/wheel', 'bench/parquet', 'bench/controller_scale', 'cluster/balancer_kafka', 'cluster/shard_affinity', 'arm64',
+                  'distributions']
 # A tier runs with one shard and with four. These lists say which of the two runs is left to `make test-long TIER=shards`.
 # The subject is a program beside the node.
-ONLY_ONE_SHARD = [*CONNECTORS, *REPLICAS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
+ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
                   'compat/mirror', 'compat/mirror_takeover', 'compat/mirror_kafka', 'compat/mirror_migration', 'compat/mirror_secured', 'bench/mirror',
                   'compat/mirror_offsets', 'compat/mirror_verify', 'node/first_mistakes',
-                  'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/kerberos', 'compat/security', 'bench/share',
+                  'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/security', 'bench/share',
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
-                  'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/streams']
+                  'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/connect_java', 'bench/streams']
 # They run with both. Every other tier runs with four, where requests both stay on a shard and cross to another.
 BOTH_SHARD_COUNTS = [*SHORT, 'bench/instructions', 'crash/power']
 
 # They measure time or memory.
 ALONE = ['bench', 'scenarios/speed', 'node/overload', 'node/hostile']
 # All other tiers run side by side, these first.
-LONGEST = ['compat/librdkafka', 'node/package', 'crash/disk', 'compat/streams_library', 'console/browser', 'compat/library', 'compat/connect_changes',
-           'node/first_mistakes', 'node/wheel', 'cluster/production',
-           'compat/transactions', 'cluster/transactions', 'compat/connect_mysql', 'cluster/takeover', 'node/metrics', 'compat/takeover_releases',
-           'crash/rot', 'console/web_lint', 'compat/mirror_migration', 'compat/console_kafka', 'oracle/share_groups', 'compat/connect_property',
-           'cluster/transactions_mixed', 'crash/kill', 'crash/clock', 'compat/connect', 'compat/connect_exactly_once', 'compat/consumer_protocol',
-           'cluster/kill', 'cluster/takeover_secured', 'crash/power', 'compat/security', 'cluster/kubernetes', 'compat/streams', 'cluster/tiered_takeover']
+LONGEST = ['unit/modules', 'builds/sanitizers', 'scenarios/mutants', 'compat/librdkafka', 'cluster/takeover', 'scenarios/seeds', 'scenarios/swarm',
+           'node/first_mistakes', 'compat/mirror', 'cluster/kill', 'crash/kill', 'compat/connect_binlog', 'compat/connect_values', 'compat/kafka_broker',
+           'compat/streams_library', 'cluster/production', 'console/browser', 'cluster/kubernetes', 'crash/disk', 'compat/library', 'compat/connect_changes',
+           'node/wheel', 'compat/connect_search', 'console/web_lint', 'compat/connect_s3', 'compat/connect_positions',
+           'compat/connect_java', 'cluster/monitoring', 'compat/transactions', 'node/metrics', 'crash/rot',
+           'compat/mirror_migration', 'compat/mirror_verify', 'oracle/share_groups', 'crash/clock', 'compat/consumer_protocol', 'cluster/takeover_secured',
+           'crash/power', 'compat/security', 'compat/streams', 'compat/takeover', 'node/tarball', 'unit/runner', 'oracle/fetch']
+# A session fixture exists once for each worker. These tiers run on the worker of another, to share its servers.
+WORKER_OF = {'compat/streams_extensions': 'compat/kafka_broker', 'compat/tiered_s3': 'compat/connect_s3', 'compat/connect_property': 'compat/connect_binlog',
+             'compat/connect_odbc': 'compat/connect_values', 'compat/connect_snapshots': 'compat/connect_values'}
 
 # The CMake targets that a tier runs, in addition to `tier_programs`. A tier's own entry replaces that of its kind.
 TARGETS = {'bench': ['all'], 'bench/instructions': ['dohle_instructions'],
@@ -55,7 +74,7 @@ TARGETS = {'bench': ['all'], 'bench/instructions': ['dohle_instructions'],
 SANITIZED = ['unit/modules', 'scenarios/seeds', 'node/start', 'node/fetch', 'node/tools', 'node/hostile', 'compat/kcat', 'crash/kill', 'crash/disk',
              'compat/transactions', 'compat/consumer_protocol', 'compat/compaction', 'compat/registry',
              *(f'compat/connect_{name}' for name in ('changes', 'databases', 'exactly_once', 'plugins', 'rest', 'schemas', 'search', 'tables', 'worker',
-                                                     'values', 'property', 'binlog', 'snapshots', 's3'))]
+                                                     'values', 'property', 'binlog', 'replicas', 'snapshots', 's3'))]
 # The thread sanitizer finds nothing in one thread, and is too slow for the time limits of node/hostile.
 NOT_FOR_THREADS = ['scenarios/seeds', 'node/hostile']
 

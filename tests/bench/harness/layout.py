@@ -41,7 +41,7 @@ def streams(name: str, title: str) -> list[Row]:
 def failover(name: str, table: str) -> list[Row]:
     clients = [f'librdkafka {version}, {settings}' for version in ('2.0.2', '2.16.0') for settings in ('default settings', 'idempotent')]
     return [*(Row(f'{name}: {client}', 'failover', f'{client}, ms', 'ms', table, is_optional=True) for client in clients),
-            Row(f'{name}: a client that hardly waits', 'failover', 'a client that hardly waits, ms', 'ms', table)]
+            Row(f'{name}: a client with minimal backoff', 'failover', 'a client that hardly waits, ms', 'ms', table)]
 
 
 def plan(situation: str, title: str) -> Row:
@@ -87,7 +87,7 @@ PERFORMANCE = [
     Block('failover', [
         *failover('A broker', '* that is not the active *'),
         *failover('The active controller', '* that is the active *'),
-        Row('10,000 partitions have new leaders after `kill -9` of theirs', 'cluster', '* have another leader *', 's'),
+        Row('10,000 partitions have new leaders after `kill -9`', 'cluster', '* have another leader *', 's'),
     ], against=None),
     Block('latency', [*latency('Plaintext', 'Plaintext*'), *latency('TLS', 'TLS*')],
           images={'latency.svg': 'The p50, p99 and p99.9 latency of Dohle and Kafka against offered load'}),

@@ -12,6 +12,8 @@ from .results import DEFAULT_PAIRS, Results
 from .table import ratios_of
 
 MACHINE = 'machine'
+NOISE = 'noise'
+NOISE_HEADER = "| Section | Disturbed runs in its suites | Kafka's warm-up |\n|---|---|---|"
 SECONDS_IN = {'s': 1, 'ms': 1e-3, 'µs': 1e-6, 'ns': 1e-9}
 
 
@@ -50,7 +52,7 @@ class Block:
     notes: Sequence[Row] = ()
     # Alternative text by file name.
     images: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    # For a table of Dohle in several configurations: the suite's columns, by heading. It has no ratios and no targets.
+    # For a table of Dohle in several configurations: the suite's columns, by heading. It has no ratios.
     columns: Mapping[str, str] = dataclasses.field(default_factory=dict)
 
     @property
@@ -82,16 +84,6 @@ def quantity(value: float, unit: str) -> str:
     return f'{number(value)} {unit}'.rstrip()
 
 
-def _target(target: dict[str, Any], row: Row, against: str | None) -> str:
-    if target['against']:
-        limit = f'{target["limit"]:.3g}' + ('' if target['against'] == against else f' × {target["against"]}')
-    elif row.unit in SECONDS_IN:
-        limit = quantity(target['limit'], row.unit)
-    else:
-        limit = f'{target["limit"]:,.4g} {row.unit}'.rstrip()
-    return f'{"≥" if target["at_least"] else "≤"} {limit}' + (', **missed**' if target['is_missed'] else '')
-
-
 def _median(figures: Sequence[float] | None, unit: str, shows_range: bool = False) -> str:
     if not figures:
         return ''
@@ -112,26 +104,28 @@ def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[lis
         cells.append((f'**{number(median)}**' if is_worse else number(median)) + spread)
     elif against:
         cells.append('')
-    return [*cells, '; '.join(_target(target, row, against) for target in measured['targets'])], is_worse
+    return cells, is_worse
+
+
+def _line(cells: Iterable[str]) -> str:
+    return ''.join(f'| {cell} ' if cell else '| ' for cell in cells) + '|'
 
 
 def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]]:
     """The table, and the labels of the rows in which Dohle is worse."""
     headings = list(block.columns) or (['Dohle', block.against, 'Ratio (range)'] if block.against else ['Measured'])
-    lines = [['', *headings, 'Target']]
+    lines = [['', *headings]]
     worse = []
     for row in block.rows:
         if not (measured := row.find(results[row.suite])):
             continue
         if block.columns:
-            lines.append([row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values()), ''])
+            lines.append([row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values())])
         else:
             cells, is_worse = _cells(row, measured, block.against)
             lines.append(cells)
             worse += [row.label] * is_worse
-    if not any(line[-1] for line in lines[1:]):
-        lines = [line[:-1] for line in lines]
-    text = [''.join(f'| {cell} ' if cell else '| ' for cell in line) + '|' for line in lines]
+    text = [_line(cells) for cells in lines]
     return '\n'.join([text[0], '|' + '---|' * len(lines[0]), *text[1:]]), worse
 
 
@@ -141,12 +135,6 @@ def render(block: Block, results: Mapping[str, Results]) -> str:
     for row in block.notes:
         for figures in ((row.find(results[row.suite]) or {}).get('figures') or {}).values():
             notes.append(row.label.format(quantity(statistics.median(figures), row.unit)))
-    if any(not warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups):
-        notes.append("**Kafka's warm-up did not converge**, so these ratios may favour Dohle.")
-    disturbed = sum((collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]())
-    if disturbed:
-        counts = '; '.join(f'{count} of {name}' for name, count in sorted(disturbed.items()))
-        notes.append(f'Runs that count although the host or a JIT compiler disturbed them, in the suites of this table: {counts}.')
     images = [f'![{text}]({file})' for file, text in block.images.items()]
     return '\n\n'.join(filter(None, [block.caption, *images, table, '\n'.join(notes)]))
 
@@ -167,6 +155,30 @@ def describe_machine(results: Iterable[Results], is_complete: bool) -> str:
     return text if is_complete else f'{text}\nOnly these suites were run: {", ".join(sorted(each.name for each in results))}. The other tables are from an earlier run.'
 
 
+def section_of(text: str, block: Block) -> str:
+    """The last heading before the block's marker."""
+    headings: list[str] = re.findall(r'(?m)^#+ (.+)$', text.partition(f'<!-- bench {block.name} -->')[0])
+    return headings[-1] if headings else block.name
+
+
+def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
+    """A row for each table with disturbed runs or an incomplete warm-up. A table without new results keeps its row from the page `text`."""
+    previous = text.partition(f'<!-- bench {NOISE} -->')[2].partition('<!-- end -->')[0].splitlines()
+    measured = measured_blocks(blocks, results)
+    lines = [NOISE_HEADER]
+    for block in blocks:
+        section = section_of(text, block)
+        if block not in measured:
+            lines += [line for line in previous if line.startswith(_line([section]))]
+            continue
+        disturbed = sum((collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]())
+        has_converged = all(warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups)
+        if disturbed or not has_converged:
+            counts = '; '.join(f'{name}: {count}' for name, count in sorted(disturbed.items()))
+            lines.append(_line([section, counts, '' if has_converged else 'did not converge']))
+    return '\n'.join(lines)
+
+
 def replace(text: str, name: str, content: str) -> str:
     pattern = re.compile(rf'^(<!-- bench {re.escape(name)} -->\n)(?:(?!<!-- bench ).*\n)*?(<!-- end -->)$', re.MULTILINE)
     replaced, count = pattern.subn(lambda match: f'{match[1]}\n{content}\n\n{match[2]}', text)
@@ -180,11 +192,13 @@ def measured_blocks(blocks: Iterable[Block], results: Mapping[str, Results]) -> 
 
 
 def update(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
-    """The page with every block replaced whose suites have results, and with the machine's description if it has a marker for it."""
+    """The page with every block replaced whose suites have results, and with the descriptions of the machine and the noise if it has markers for them."""
     measured = measured_blocks(blocks, results)
     for block in measured:
         text = replace(text, block.name, render(block, results))
     if measured and f'<!-- bench {MACHINE} -->' in text:
         used = {suite: results[suite] for block in measured for suite in block.suites}
         text = replace(text, MACHINE, describe_machine(used.values(), len(measured) == len(blocks)))
+    if f'<!-- bench {NOISE} -->' in text:
+        text = replace(text, NOISE, describe_noise(text, blocks, results))
     return text

@@ -145,13 +145,14 @@ class Pages(unittest.TestCase):
     BLOCKS = [Block('first', [CPU, Row('Throughput', 'one', '*: MiB/s', 'MiB/s', is_higher_better=True)]),
               Block('second', [CPU, dataclasses.replace(CPU, suite='two')])]
     PAGE = ''.join(f'Before {name}.\n<!-- bench {name} -->\nold {name}\n<!-- end -->\n' for name in ('machine', 'first', 'second'))
+    PAGE_WITH_NOISE = ''.join(f'## {name.title()}\n<!-- bench {name} -->\n<!-- end -->\n' for name in ('first', 'second', 'noise'))
 
-    def test_table_shows_missed_targets_and_where_dohle_is_worse(self):
+    def test_table_shows_where_dohle_is_worse_and_no_targets(self):
         self.assertEqual(page.render(self.BLOCKS[0], {'one': measured()}).splitlines(), [
-            '| | Dohle | Kafka | Ratio (range) | Target |',
-            '|---|---|---|---|---|',
-            '| CPU | 1.5 ms | 4.0 ms | 0.38 (0.25 to 0.75) | ≤ 0.3, **missed**; ≤ 2.0 ms |',
-            '| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50** (0.25 to 1.0) | |',
+            '| | Dohle | Kafka | Ratio (range) |',
+            '|---|---|---|---|',
+            '| CPU | 1.5 ms | 4.0 ms | 0.38 (0.25 to 0.75) |',
+            '| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50** (0.25 to 1.0) |',
             '',
             '**Kafka is better in:** Throughput.'])
 
@@ -164,11 +165,23 @@ class Pages(unittest.TestCase):
 
     def test_says_when_kafka_was_not_warm(self):
         for has_converged in (False, True):
-            text = page.render(self.BLOCKS[0], {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
-            self.assertEqual('did not converge' in text, not has_converged)
+            text = page.update(self.PAGE_WITH_NOISE, self.BLOCKS, {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
+            self.assertEqual('| First | | did not converge |' in text, not has_converged)
 
     def test_counts_disturbed_runs(self):
-        self.assertIn('this table: 2 of Kafka.', page.render(self.BLOCKS[0], {'one': measured(disturbed_runs={'Kafka': 2})}))
+        both = {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two', disturbed_runs={'Kafka': 1, 'Dohle': 4})}
+        self.assertEqual(page.describe_noise(self.PAGE_WITH_NOISE, self.BLOCKS, both).splitlines()[2:],
+                         ['| First | Kafka: 2 | |', '| Second | Dohle: 4; Kafka: 3 | |'])
+        self.assertEqual(page.render(self.BLOCKS[0], both), page.render(self.BLOCKS[0], {'one': measured()}))
+
+    def test_table_that_is_not_replaced_keeps_its_noise(self):
+        noisy = page.update(self.PAGE_WITH_NOISE, self.BLOCKS, {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two')})
+        self.assertIn(f'{page.NOISE_HEADER}\n| Second | Kafka: 2 | |\n\n', page.update(noisy, self.BLOCKS, {'one': measured()}))
+
+    def test_noise_in_the_manual_names_one_table_per_row(self):
+        text = (ROOT / 'docs/PERFORMANCE.md').read_text()
+        self.assertEqual(len({page.section_of(text, block) for block in layout.PERFORMANCE}), len(layout.PERFORMANCE))
+        self.assertEqual(page.replace(text, page.NOISE, page.describe_noise(text, layout.PERFORMANCE, {})), text)
 
     def test_run_without_the_other_product_is_not_published(self):
         self.assertIn('not installed', measured(has_kafka=False).why_not_publishable())

@@ -1,20 +1,16 @@
-#!/usr/bin/env python3
-"""Random tables, changes and DDL for MySQL and MariaDB, and the check of what a connector has made of them.
-
-usage: random_tables.py write FLAVOR SEED ROUND   prints the SQL of a round; round 0 comes before the snapshot
-       random_tables.py check FLAVOR SEED DUMPS   reads the records (key, tab, value) from standard input
-       random_tables.py final FLAVOR SEED DUMPS   the same for a snapshot after the last round
+"""Random tables, changes and DDL for MySQL and MariaDB, and the check of what a connector has made of them. SEED chooses the tables.
 
 Every write gives its rows a new version `v`, and the SQL dumps the table after each statement. Each row image in a record must be in a dump, each
 version in a dump must be in a record, and the records replayed by key must equal the last dumps. Writes that are rolled back have version -1.
 """
 import base64
 import json
+import os
 import random
+import re
 import struct
-import sys
 
-ROUNDS = 6
+SEED = int(os.environ.get('SEED', '1'))
 STEPS = 40
 EXACT_FLOAT = '{} * 1e0'
 TABLE_CHARSETS = ['utf8mb4', 'latin1', 'latin2', 'utf16']
@@ -145,15 +141,16 @@ def quoted(name):
 
 
 class Script:
-    def __init__(self, flavor, seed):
+    def __init__(self, flavor, seed, round_count):
         self.rng = random.Random(seed)
         self.is_mariadb = flavor == 'mariadb'
         self.tables = {}  # name: {column: Type}, in no particular order
         self.dumps = []  # (round, table, columns)
         self.counter = 0
         self.rounds = []
-        for _ in range(ROUNDS):
+        for _ in range(round_count):
             self.write_round()
+        self.add('insert into t_done values (1)')
 
     def write_round(self):
         self.rounds.append([])
@@ -171,8 +168,6 @@ class Script:
         self.add('flush binary logs')
         for table in self.tables:
             self.dump(table)
-        if len(self.rounds) == ROUNDS:
-            self.add('insert into t_done values (1)')
 
     def add(self, sql):
         self.rounds[-1].append(sql + ';')
@@ -282,54 +277,58 @@ def difference(columns, texts, image):
     return None
 
 
-def check(script, dump_lines, record_lines, needs_changes):
-    versions = {}  # (table, id, v): the forms that the row had
-    needed, last_rows = set(), {}
-    last_dump = {table: index for index, (_, table, _) in enumerate(script.dumps)}
-    for line in dump_lines:
-        index, *cells = line.rstrip('\n').split('\t')
-        round_number, table, columns = script.dumps[int(index)]
-        texts = [None if cell == 'NULL' else cell if kind.dump == EXACT_FLOAT else bytes.fromhex(cell).decode()
-                 for kind, cell in zip(columns.values(), cells)]
-        row = (table, int(texts[0]), int(texts[1]))
-        versions.setdefault(row, []).append((columns, texts))
-        if round_number > 0 and needs_changes:
-            needed.add(row)
-        if last_dump[table] == int(index):
-            last_rows[row[:2]] = row[2]
-    replayed, count = {}, 0
-    for line in record_lines:
-        key, value = line.rstrip('\n').split('\t')
-        change = json.loads(value or 'null')
-        if not change or change['source']['table'] == 't_done':
-            continue
-        table, count = change['source']['table'], count + 1
-        for image in filter(None, [change['before'], change['after']]):
-            if image['v'] < 0:
-                sys.exit(f"row {image['id']} of {table} at {change['source']['file']}:{change['source']['pos']} was rolled back")
-            # REPLACE may overwrite a row of the same statement, which no dump has then.
-            problems = [difference(*form, image) for form in versions.get((table, image['id'], image['v']), [])]
-            if problems and all(problems):
-                sys.exit(f"row {image['id']} of {table} at {change['source']['file']}:{change['source']['pos']} {problems[0]}")
-        replayed.pop((table, json.loads(key)['id']), None)
-        if change['after']:
-            replayed[table, json.loads(key)['id']] = change['after']['v']
-            needed.discard((table, change['after']['id'], change['after']['v']))
-    if needed:
-        sys.exit(f'no record has the rows (table, id, v) {sorted(needed)[:10]}')
-    if replayed != last_rows or not last_rows:
-        sys.exit(f'the records replayed differ from the tables in {sorted(set(replayed.items()) ^ set(last_rows.items()))[:10]}')
-    print(f'{count} records agree with {len(versions)} row versions')
+class RandomTables:
+    """Runs the rounds of a script in the database `prop`, and keeps their dumps."""
+
+    # All generated tables go to the topic of the table `prop.all`.
+    SETTINGS = {'table.include.list': 'prop[.]t.*', 'max.batch.size': 7, 'decimal.handling.mode': 'string', 'binary.handling.mode': 'hex',
+                'bigint.unsigned.handling.mode': 'precise', 'transforms': 'one', 'transforms.one.type': 'org.apache.kafka.connect.transforms.RegexRouter',
+                'transforms.one.regex': '(.*)[.]t[0-9]+', 'transforms.one.replacement': '$1.all'}
+
+    def __init__(self, flavor, rounds=6):
+        self._script = Script(flavor, SEED, rounds)
+        self._last_dump = {table: index for index, (_, table, _) in enumerate(self._script.dumps)}
+        self._forms = {}  # (table, id, v): the columns and texts that the row had
+        self._streamed = set()  # the (table, id, v) that exist after round 0
+        self._final = {}  # (table, id): v
+
+    def run_round(self, number, server):
+        """Round 0 comes before the snapshot, and the last round ends with a row in `t_done`."""
+        for index, *cells in server.run('\n'.join(self._script.rounds[number]), as_text=True):
+            _, table, columns = self._script.dumps[int(index)]
+            texts = [cell if cell is None or kind.dump == EXACT_FLOAT else bytes.fromhex(cell).decode() for kind, cell in zip(columns.values(), cells)]
+            row = (table, int(texts[0]), int(texts[1]))
+            self._forms.setdefault(row, []).append((columns, texts))
+            if number > 0:
+                self._streamed.add(row)
+            if self._last_dump[table] == int(index):
+                self._final[row[:2]] = row[2]
+
+    def assert_captured_by(self, connector, *, every_change=True):
+        replayed, sent = {}, set()
+        for record in connector.topic('prop.all').records():
+            if not record.value:
+                continue
+            change, key = json.loads(record.value), json.loads(record.key)['id']
+            table, after = change['source']['table'], change['after']
+            for image in filter(None, [change['before'], after]):
+                self._assert_existed(image, change['source'])
+            replayed.pop((table, key), None)
+            if after:
+                replayed[table, key] = after['v']
+                sent.add((table, after['id'], after['v']))
+        if every_change:
+            assert self._streamed <= sent, f'{connector.name} lacks the rows (table, id, v) {sorted(self._streamed - sent)[:10]}'
+        assert self._final and replayed == self._final, f'{connector.name} differs in {sorted(replayed.items() ^ self._final.items())[:10]}'
+
+    def _assert_existed(self, image, source):
+        row = '{name}: row {id} of {table} at {file}:{pos}'.format(id=image['id'], **source)
+        assert image['v'] >= 0, f'{row} was rolled back'
+        # REPLACE may overwrite a row of the same statement, which no dump has then.
+        problems = [difference(*form, image) for form in self._forms.get((source['table'], image['id'], image['v']), [])]
+        assert not problems or None in problems, f'{row} {problems[0]}'
 
 
-def main():
-    command, flavor, seed, argument = sys.argv[1:]
-    script = Script(flavor, int(seed))
-    if command == 'write':
-        print('\n'.join(script.rounds[int(argument)]))
-    else:
-        with open(argument, encoding='ascii') as dumps:
-            check(script, dumps, sys.stdin, command == 'check')
-
-
-main()
+def tables_corrected_by_catalog(worker):
+    """The tables for which the DDL parser's result differed from the server's definition."""
+    return re.findall(r"Using the server's definition of (\w+\.\w+)", worker.log)

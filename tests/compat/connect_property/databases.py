@@ -7,18 +7,14 @@ import contextlib
 import dataclasses
 import datetime
 import decimal
-import os
 import sqlite3
-import subprocess
 import zoneinfo
+
+from fixtures.sql_server import SqlError
 
 EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
 MS = datetime.timedelta(milliseconds=1)
 DAY_MS = 86_400_000
-
-
-class SqlError(Exception):
-    pass
 
 
 @dataclasses.dataclass
@@ -37,7 +33,8 @@ class Database:
     OPTIONS = ''
     SETTINGS = {}
 
-    def __init__(self, zone):
+    def __init__(self, zone, server=None):
+        self.server = server
         self.zone = zoneinfo.ZoneInfo(zone)
 
     def quoted(self, name):
@@ -80,23 +77,19 @@ class Database:
         return float(text) if kind == 'double' else decimal.Decimal({'t': 1, 'f': 0}.get(text, text))
 
     def rows(self, table, columns):
-        lines = self.run(f'select {", ".join(map(self.shown, columns))} from {self.quoted(table)};').splitlines()
-        return [tuple(None if text == 'NULL' else self.parse(column.kind, text) for column, text in zip(columns, line.split('\t'))) for line in lines]
+        found = self.run(f'select {", ".join(map(self.shown, columns))} from {self.quoted(table)};')
+        return [tuple(None if text is None else self.parse(column.kind, text) for column, text in zip(columns, row)) for row in found]
 
     def run(self, sql):
-        done = subprocess.run(self.command, input=sql, capture_output=True, encoding='utf-8', env=os.environ | {'PGPASSWORD': 'secret', 'PGCLIENTENCODING': 'UTF8'})
-        if done.returncode != 0:
-            raise SqlError(done.stderr.strip())
-        return done.stdout
+        return self.server.run(sql, as_text=True)
 
 
 class Postgres(Database):
     TYPES = Database.TYPES | {'bytes': 'bytea', 'instant': 'timestamptz(3)'}
 
-    def __init__(self, zone, port):
-        super().__init__(zone)
-        self.url = f'jdbc:postgresql://127.0.0.1:{port}/postgres'
-        self.command = ['psql', '-XqAt', '-F', '\t', '-P', 'null=NULL', '-v', 'ON_ERROR_STOP=1', '-h', '127.0.0.1', '-p', port, '-U', 'dohle', 'postgres']
+    def __init__(self, zone, server):
+        super().__init__(zone, server)
+        self.url = f'jdbc:postgresql://127.0.0.1:{server.port}/shop'
 
     def text_literal(self, digits):
         return f"convert_from('\\x{digits}', 'UTF8')"
@@ -121,8 +114,8 @@ class Postgres(Database):
 class OdbcPostgres(Postgres):
     SETTINGS = {'dialect.name': 'PostgreSqlDatabaseDialect'}
 
-    def __init__(self, zone, port):
-        super().__init__(zone, port)
+    def __init__(self, zone, server):
+        super().__init__(zone, server)
         self.url = 'jdbc:odbc:shop'
 
 
@@ -130,11 +123,9 @@ class MariaDb(Database):
     TYPES = Database.TYPES | {'timestamp': 'datetime(3)'}
     OPTIONS = 'collate utf8mb4_nopad_bin'
 
-    def __init__(self, zone, port):
-        super().__init__(zone)
-        self.url = f'jdbc:mariadb://127.0.0.1:{port}/shop?timezone=UTC'
-        self.command = ['mariadb', '--no-defaults', '-NB', '--default-character-set=utf8mb4', "--init-command=set time_zone = '+00:00'",
-                        '-h', '127.0.0.1', '-P', port, '-u', 'dohle', '-psecret', 'shop']
+    def __init__(self, zone, server):
+        super().__init__(zone, server)
+        self.url = f'jdbc:mariadb://127.0.0.1:{server.port}/shop?timezone=UTC'
 
     def quoted(self, name):
         return '`' + name.replace('`', '``') + '`'
@@ -152,9 +143,9 @@ class MariaDb(Database):
 class MySql(MariaDb):
     OPTIONS = 'collate utf8mb4_0900_bin'
 
-    def __init__(self, zone, port):
-        super().__init__(zone, port)
-        self.url = f'jdbc:mysql://127.0.0.1:{port}/shop?connectionTimeZone=UTC&forceConnectionTimeZoneToSession=true'
+    def __init__(self, zone, server):
+        super().__init__(zone, server)
+        self.url = f'jdbc:mysql://127.0.0.1:{server.port}/shop?connectionTimeZone=UTC&forceConnectionTimeZoneToSession=true'
 
 
 class Sqlite(Database):

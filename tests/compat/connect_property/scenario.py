@@ -6,46 +6,33 @@ The source follows the table in one of three ways:
   cdc    Debezium's PostgreSQL connector, which also sees deletes; to Confluent's sink, or to Debezium's
 """
 import collections
-import concurrent.futures
 import dataclasses
 import decimal
-import json
 import random
-import sys
-import time
-import urllib.error
-import urllib.request
 
-from databases import DAY_MS, EPOCH, MS, Column, MariaDb, MySql, OdbcPostgres, Postgres, SqlError, Sqlite
+from fixtures import eventually
+from fixtures.debezium import required_settings
+from fixtures.sql_server import SqlError
 
-REST, POSTGRES_PORT, MARIA_PORT, MYSQL_PORT, WORK, FIRST, COUNT, *ONLY = sys.argv[1:]
+from .databases import DAY_MS, EPOCH, MS, Column, MariaDb, MySql, OdbcPostgres, Postgres, Sqlite
+
+DIALECTS = {'postgres': Postgres, 'cdc': Postgres, 'odbc': OdbcPostgres, 'mariadb': MariaDb, 'mysql': MySql}
 PAIRS = [(source, sink) for source in ('postgres', 'mariadb', 'sqlite', 'cdc') for sink in ('postgres', 'mariadb', 'sqlite')]
 PAIRS += [('cdc', 'debezium-postgres'), ('cdc', 'debezium-mariadb'), ('odbc', 'odbc'), ('odbc', 'postgres'), ('cdc', 'odbc')]
 PAIRS += [(source, 'mysql') for source in ('mysql', 'postgres', 'mariadb', 'sqlite', 'cdc')] + [('cdc', 'debezium-mysql')]
 PAIRS += [('mysql', sink) for sink in ('postgres', 'mariadb', 'sqlite')]
-PAIRS = [pair for pair in PAIRS if all(word in ' '.join(pair) for word in ONLY)]
 ZONES = ['UTC', 'Europe/Berlin', 'America/St_Johns', 'Asia/Kathmandu', 'Pacific/Auckland']
 NAMES = ['plain', 'Mixed Case', 'select', 'größe', 'it\'s', 'a "b"', 'back`tick', '100%', 'a\\b', '$1', '?', '名前', '-- x']
 TEXTS = ['', ' ', 'NULL', '\\', '\\x00', '"', "'", '{a,b}', 'ä', '🐦', '\n', '\t', '007', '1e3', 'x']
 ROUNDS = 4
-PATIENCE_S = 180
-
-
-def rest(method, path, body=None):
-    request = urllib.request.Request(f'http://127.0.0.1:{REST}/connectors/{path}'.rstrip('/'), None if body is None else json.dumps(body).encode(),
-                                     {'Content-Type': 'application/json'}, method=method)
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
-            return response.read().decode()
-    except urllib.error.HTTPError as error:
-        raise AssertionError(f'{method} {path}: {error.read().decode()}') from error
 
 
 class Scenario:
-    def __init__(self, seed):
-        self.seed = seed
+    def __init__(self, seed, pair, worker, get_server):
+        """get_server() returns the server for 'postgres', 'mariadb' or 'mysql'."""
+        self.seed, self.worker, self.get_server = seed, worker, get_server
         self.random = draw = random.Random(seed)
-        source, sink = self.pair = PAIRS[seed % len(PAIRS)]
+        source, sink = self.pair = pair
         self.way = 'cdc' if source == 'cdc' else draw.choice(['state', 'log'])
         self.source = self.database(source, 'UTC' if source == 'cdc' else draw.choice(ZONES), 'source')
         self.has_debezium_sink = sink.startswith('debezium-')
@@ -63,12 +50,8 @@ class Scenario:
 
     def database(self, kind, zone, side):
         if kind == 'sqlite':
-            return Sqlite(zone, f'{WORK}/{side}{self.seed}.db')
-        if kind == 'odbc':
-            return OdbcPostgres(zone, POSTGRES_PORT)
-        if kind == 'mysql':
-            return MySql(zone, MYSQL_PORT)
-        return MariaDb(zone, MARIA_PORT) if kind == 'mariadb' else Postgres(zone, POSTGRES_PORT)
+            return Sqlite(zone, f'{self.worker.directory}/{side}{self.seed}.db')
+        return DIALECTS[kind](zone, self.get_server('postgres' if kind in ('cdc', 'odbc') else kind))
 
     @property
     def columns(self):
@@ -130,8 +113,8 @@ class Scenario:
         topic = f'topic{self.seed}'
         route = {'transforms': 'route', 'transforms.route.type': 'org.apache.kafka.connect.transforms.RegexRouter',
                  'transforms.route.regex': '.*', 'transforms.route.replacement': topic}
-        rest('PUT', f'source{self.seed}/config', route | (self.cdc_settings() if self.way == 'cdc' else self.polling_settings()))
-        rest('PUT', f'sink{self.seed}/config', self.sink_settings() | {
+        self.reader = self.worker.create(f'source{self.seed}', route | (self.cdc_settings() if self.way == 'cdc' else self.polling_settings()))
+        self.writer = self.worker.create(f'sink{self.seed}', self.sink_settings() | {
             'topics': topic, 'table.name.format': self.copy, 'insert.mode': 'upsert', 'delete.enabled': self.way == 'cdc',
             'batch.size': self.random.choice([1, 7, 3000]), 'consumer.override.metadata.max.age.ms': 500})
 
@@ -150,13 +133,12 @@ class Scenario:
         modes = ['incrementing', 'timestamp+incrementing'] + ['timestamp'] * (self.way == 'state')
         return self.connection(self.source) | {
             'connector.class': 'JdbcSourceConnector', 'table.whitelist': self.table, 'mode': self.random.choice(modes),
-            'incrementing.column.name': 'version', 'timestamp.column.name': 'changed', 'poll.interval.ms': 200,
+            'incrementing.column.name': 'version', 'timestamp.column.name': 'changed', 'poll.interval.ms': 100,
             'batch.max.rows': self.random.choice([1, 3, 1000])}
 
     def cdc_settings(self):
-        return {'connector.class': 'io.debezium.connector.postgresql.PostgresConnector', 'plugin.name': 'pgoutput', 'topic.prefix': 'cdc',
-                'database.hostname': '127.0.0.1', 'database.port': POSTGRES_PORT, 'database.user': 'dohle', 'database.password': 'secret',
-                'database.dbname': 'postgres', 'slot.name': f'slot{self.seed}', 'slot.drop.on.stop': True, 'publication.name': f'tables{self.seed}',
+        return {**required_settings(self.worker, self.source.server),
+                'plugin.name': 'pgoutput', 'slot.name': f'slot{self.seed}', 'slot.drop.on.stop': True, 'publication.name': f'tables{self.seed}',
                 'publication.autocreate.mode': 'filtered', 'table.include.list': f'.* {self.seed}'} | ({} if self.has_debezium_sink else {
                     'time.precision.mode': 'connect', 'transforms': 'route,row', 'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',
                     'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone'})
@@ -201,6 +183,9 @@ class Scenario:
         database.run(f'alter table {database.quoted(self.table)} {clause};')
 
     def difference(self, expected):
+        for connector in self.reader, self.writer:
+            summary = connector.summary()
+            assert summary['state'] != 'FAILED', summary
         try:
             found = collections.Counter(self.sink.rows(self.copy, self.columns))
         except SqlError as error:  # the sink has not created the table or a column yet
@@ -211,18 +196,7 @@ class Scenario:
         keys = len(self.keys)
         latest = {row[:keys]: row for row in sorted(self.source.rows(self.table, self.columns), key=lambda row: row[keys])}
         assert len(latest) == len(self.badges), 'the source table lacks rows'
-        end = time.monotonic() + PATIENCE_S
-        while difference := self.difference(collections.Counter(latest.values())):
-            status = rest('GET', f'source{self.seed}/status') + rest('GET', f'sink{self.seed}/status')
-            assert '"FAILED"' not in status and time.monotonic() < end, f'{difference[:3000]}\n{status}'
-            time.sleep(0.4)
-
-    def await_health(self):
-        end = time.monotonic() + PATIENCE_S
-        for connector in f'source{self.seed}', f'sink{self.seed}':
-            while (progress := json.loads(rest('GET', f'{connector}/status'))['tasks'][0].get('progress', {})).get('health') != 'HEALTHY' or progress.get('lag', 0):
-                assert time.monotonic() < end, f'{connector} has copied everything, but reports {progress}'
-                time.sleep(0.4)
+        eventually(lambda: self.difference(collections.Counter(latest.values())), lambda difference: not difference)
 
     def run(self):
         self.start()
@@ -230,26 +204,10 @@ class Scenario:
         for _ in range(ROUNDS):
             # A restart may repeat records, which a unique column would reject.
             if not self.unique and self.way != 'cdc' and self.random.random() < 0.2:
-                rest('POST', f'source{self.seed}/restart?includeTasks=true')
+                self.reader.request('POST', 'restart?includeTasks=true')
             self.alter()
             self.change()
             self.compare()
-        self.await_health()
-
-
-def check(seed):
-    scenario = Scenario(seed)
-    name = f'seed {seed}: {" to ".join(scenario.pair)}, {scenario.way}'
-    try:
-        scenario.run()
-        return f'ok {name}'
-    except (AssertionError, SqlError) as error:
-        return f'FAILED {name}\n  ' + str(error).replace('\n', '\n  ')
-    finally:
-        for connector in {f'source{seed}', f'sink{seed}'} & set(json.loads(rest('GET', ''))):
-            rest('DELETE', connector)
-
-
-with concurrent.futures.ThreadPoolExecutor(17) as pool:
-    for result in pool.map(check, range(int(FIRST), int(FIRST) + int(COUNT))):
-        print(result, flush=True)
+        for connector in self.reader, self.writer:
+            eventually(connector.summary, lambda summary: summary.get('health') == 'HEALTHY' and not summary.get('lag'))
+            connector.delete()

@@ -6,7 +6,7 @@ tasks have no Java class.
 import json
 import sys
 
-MORE = {'progress', 'task.class'}
+MORE = {'progress', 'source_identity', 'task.class'}
 
 
 def read(path):

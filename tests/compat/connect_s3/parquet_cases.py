@@ -1,7 +1,7 @@
 """Generated schemas and values for the S3 sink's Parquet, which PyArrow and DuckDB read back.
 
 parquet_cases.py write TOPIC              the records of `shapes` or `rows`, as JsonConverter reads them
-parquet_cases.py check TOPIC URL CODEC    compares the objects below URL with them
+parquet_cases.py check TOPIC DIR CODEC    compares the files in DIR with them
 
 DOHLE_PARQUET_SEED and DOHLE_PARQUET_SCHEMAS choose other and more cases.
 """
@@ -9,14 +9,11 @@ DOHLE_PARQUET_SEED and DOHLE_PARQUET_SCHEMAS choose other and more cases.
 import base64
 import datetime
 import decimal
-import io
 import itertools
 import json
 import os
 import random
 import sys
-import tempfile
-import urllib.request
 
 RANDOM = random.Random(int(os.environ.get("DOHLE_PARQUET_SEED", "1")))
 NUMBERS = itertools.count()
@@ -161,29 +158,24 @@ def check_statistics(file):
                 assert not values or column.physical_type == "BYTE_ARRAY", column
 
 
-def check(topic, cases, url, codec):
+def check(topic, cases, directory, codec):
     import duckdb
     import pyarrow
     import pyarrow.parquet
 
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     database = duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})
     database.execute("set timezone = 'UTC'")
     offset = 0
     for schema, rows in cases:
-        with opener.open(f"{url}/{topic}/partition%3D0/{topic}%2B0%2B{offset:010}{EXTENSIONS[codec]}.parquet", timeout=30) as response:
-            content = response.read()
-        file = pyarrow.parquet.ParquetFile(io.BytesIO(content))
+        name = f"{directory}/{topic}+0+{offset:010}{EXTENSIONS[codec]}.parquet"
+        file = pyarrow.parquet.ParquetFile(name)
         assert file.metadata.row_group(0).column(0).compression == codec.upper().replace("NONE", "UNCOMPRESSED")
         assert topic != "rows" or file.num_row_groups > 1
         if schema["fields"][0]["field"] == "legacy":
             path = file.schema.column(0).path
             assert path.startswith("legacy.list.element" if codec == "gzip" or path.endswith(".one") else "legacy.array"), path
         check_statistics(file)
-        with tempfile.NamedTemporaryFile() as copy:
-            copy.write(content)
-            copy.flush()
-            tables = {"PyArrow": file.read(), "DuckDB": pyarrow.table(database.sql(f"from read_parquet('{copy.name}')"))}
+        tables = {"PyArrow": file.read(), "DuckDB": pyarrow.table(database.sql(f"from read_parquet('{name}')"))}
         for reader, table in tables.items():
             for expected, row in zip(rows, table.to_pylist(), strict=True):
                 assert as_payload(schema, row) == expected, f"{reader}, object {offset}: {row}\ninstead of {expected}\nof {schema}"

@@ -15,7 +15,8 @@ mkdir -p "$here/../../../build"
 exec 9>"$venv.lock"
 flock 9
 if ! cmp -s "$requirements" "$venv/complete"; then
-  python3 -m venv --clear "$venv" >"$venv.log" 2>&1 || skip "python3 cannot make a venv on this machine"
+  rm -rf "$venv"  # Unlike --clear, this spares the target of a link.
+  python3 -m venv "$venv" >"$venv.log" 2>&1 || skip "python3 cannot make a venv on this machine"
   timeout 300 "$venv/bin/pip" install -q --disable-pip-version-check -r "$requirements" >"$venv.log" 2>&1 ||
     skip "pip could not fetch the clients: $(tail -1 "$venv.log" | cut -c1-150)"
   cp "$requirements" "$venv/complete"

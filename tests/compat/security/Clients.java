@@ -1,5 +1,5 @@
-// Java's clients, once for each properties file in a directory. The property `expect` names the exception; without it,
-// records are written and read back. `seconds` keeps the producer and the consumer connected for so long.
+// Clients DIRECTORY CERTIFICATE: writes and reads records with each properties file in the directory, and prints NAME=OUTCOME.
+// The property `seconds` keeps the clients connected for so long. Also prints the certificate's subject.
 import java.io.FileReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ public class Clients {
     public static void main(String[] arguments) throws Exception {
         try (var input = Files.newInputStream(Path.of(arguments[1]))) {
             var certificate = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(input);
-            Files.writeString(Path.of(arguments[1] + ".subject"), certificate.getSubjectX500Principal().getName());
+            System.out.println("subject=" + certificate.getSubjectX500Principal().getName());
         }
         for (Path file : Files.list(Path.of(arguments[0])).sorted().toList()) {
             var settings = new Properties();
@@ -45,8 +45,7 @@ public class Clients {
             } catch (Exception error) {
                 outcome = error + " / " + error.getCause();
             }
-            boolean ok = outcome.contains(settings.getProperty("expect", "success"));
-            System.out.println((ok ? "ok      " : "FAILED  ") + "Java: " + file.getFileName() + (ok ? "" : ": " + outcome));
+            System.out.println(file.getFileName() + "=" + outcome.replace('\n', ' '));
         }
     }
 }

@@ -1,4 +1,4 @@
-// KafkaJS over each mechanism that it has. Arguments: the directory of the certificates, the SSL and the SASL_SSL address.
+// KafkaJS over each mechanism that it has; prints NAME=OUTCOME. Arguments: the directory of the certificates, the SSL and the SASL_SSL address.
 const fs = require('fs')
 const { Kafka, logLevel } = require('kafkajs')
 
@@ -13,17 +13,17 @@ const cases = [
   ['SCRAM-SHA-256', password('scram-sha-256')],
   ['SCRAM-SHA-512', password('scram-sha-512')],
   ['OAUTHBEARER', token('token')],
-  ['wrong password', password('plain', 'wrong'), 'Invalid username or password'],
+  ['wrong password', password('plain', 'wrong')],
 ]
 
 async function main() {
-  for (const [name, options, expected = 'stored'] of cases) {
+  for (const [name, options] of cases) {
     const producer = new Kafka({ ssl: { ca }, logLevel: logLevel.NOTHING, connectionTimeout: 30000, reauthenticationThreshold: 500, retry: { retries: 1 }, ...options }).producer()
     const outcome = await producer.connect()
-      .then(() => producer.send({ topic: 'java', messages: [{ value: name }] }))
+      .then(() => producer.send({ topic: 'kafkajs', messages: [{ value: name }] }))
       .then(() => 'stored', error => error.message)
     await producer.disconnect()
-    console.log(outcome.includes(expected) ? `ok      KafkaJS: ${name}` : `FAILED  KafkaJS: ${name}: ${outcome}`)
+    console.log(`${name}=${outcome}`)
   }
 }
 main()

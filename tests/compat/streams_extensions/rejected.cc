@@ -1,4 +1,4 @@
-// Calls that must not compile. run defines CASE, and expects the words after `expect:` in the compiler's first error.
+// Calls that must not compile. The test defines CASE, and expects the words after `expect:` in the only error.
 #include <cstdint>
 #include <string>
 #include <string_view>

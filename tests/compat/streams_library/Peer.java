@@ -10,7 +10,7 @@ import org.apache.kafka.streams.kstream.JoinWindows;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Peer BOOTSTRAP STATE_DIR: the word count and join.cc in Java. Prints how many active tasks each has. */
+/** Peer BOOTSTRAP STATE_DIR APPLICATION_ID: the word count or join.cc in Java. Prints how many active tasks it has. */
 public class Peer {
   public static void main(String[] arguments) throws InterruptedException {
     StreamsBuilder words = new StreamsBuilder();
@@ -27,10 +27,9 @@ public class Peer {
         .join(join.<String, String>table("notes"), (paid, note) -> paid + "+" + note)
         .to("paid-orders");
 
-    KafkaStreams counting = start(words, "streams-wordcount", arguments);
-    KafkaStreams joining = start(join, "join", arguments);
+    KafkaStreams streams = start(arguments[2].equals("join") ? join : words, arguments[2], arguments);
     while (true) {
-      System.out.println("tasks " + tasks(counting) + " " + tasks(joining));
+      System.out.println("tasks " + tasks(streams));
       Thread.sleep(500);
     }
   }

@@ -1,4 +1,4 @@
-// cases BOOTSTRAP STATE_DIR REGISTRY: instances and a Producer in one process. run has created the topics.
+// cases BOOTSTRAP STATE_DIR REGISTRY CASE: instances and a Producer in one process. test_api.py creates the topics.
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -19,6 +19,7 @@
 #include <dohle/streams/json.h>
 #include <dohle/streams/kafka_streams.h>
 #include <dohle/streams/registry_serde.h>
+#include <dohle/streams/test_driver.h>
 
 namespace {
 
@@ -393,6 +394,35 @@ void resolves_avro_schemas() {
   REQUIRE(!incompatible && incompatible.error().is_fatal);
 }
 
+void reads_schema_ids_from_headers() {
+  const auto serde = serde_of<string>(order_schema());
+  const string json = R"({"id":"a"})";
+  const string bytes = serde.serialize("tagged", json).value_or("");
+  REQUIRE(bytes.size() > 5);
+  const string id = bytes.substr(0, 5);
+  const dohle::Settings settings{{"topology.optimization", "all"}};  // the table is restored from its source topic
+  for (const bool key_has_header : {false, true}) {
+    for (const bool value_has_header : {false, true}) {
+      StreamsBuilder builder;
+      builder.table<string, string>("tagged", {.name = "rows", .key_serde = serde, .value_serde = serde})
+          .to_stream()
+          .to("copied");
+      auto driver = TopologyTestDriver::open(builder.build(settings), settings);
+      REQUIRE(driver);
+      std::vector<dohle::Header> headers{{"trace", "1"}};
+      if (key_has_header) headers.push_back({"__key_schema_id", id});
+      if (value_has_header) headers.push_back({"__value_schema_id", id});
+      const auto input = driver->create_input_topic<string, string>("tagged");
+      REQUIRE(
+          input.pipe_input(bytes.substr(key_has_header ? 5 : 0), bytes.substr(value_has_header ? 5 : 0), 1, headers));
+      const auto copied = driver->create_output_topic<string, string>("copied").read_records().value_or({});
+      REQUIRE((copied == std::vector<TestRecord<string, string>>{{bytes, bytes, 1, {{"trace", "1"}}}}));
+      REQUIRE(driver->restart());
+      REQUIRE((driver->get_state_store<KeyValueStore<string, string>>("rows")->get(json) == json));
+    }
+  }
+}
+
 void writes_only_the_nulls_that_a_json_schema_allows() {
   const auto written = [](const string& topic, const string& note, const string& more = "") {
     const auto serde = serde_of<Order>(
@@ -495,7 +525,8 @@ void reports_deleted_topics() {
   send("doomed", "k", "");
   REQUIRE(fails_with(std::move(streams), "its state is lost"));
 
-  streams = start(counter("doomed"), "doomed", "a");
+  // A commit for the deleted input is retried for max.block.ms, which by default is as long as fails_with() waits.
+  streams = start(counter("doomed"), "doomed", "a", {{"producer.max.block.ms", "3000"}});
   EVENTUALLY(streams.state() == State::kRunning);
   REQUIRE(topics("--delete --topic doomed"));
   REQUIRE(fails_with(std::move(streams), "doomed"));
@@ -522,7 +553,12 @@ void reports_errors() {
       .join(uneven.table<string, string>("single"), [](const string& left, const string&) { return left; })
       .to("sales");
   REQUIRE(fails_with(start(uneven, "uneven", "a"), "partitions"));
-  REQUIRE(fails_with(start(counter("single"), "paused", "a"), "paused-counts-changelog"));
+  {
+    auto with_two_partitions = start(counter("paused"), "resized", "a");
+    EVENTUALLY(topics("--describe --topic resized-counts-changelog"));
+    REQUIRE(with_two_partitions.close());
+  }
+  REQUIRE(fails_with(start(counter("single"), "resized", "a"), "resized-counts-changelog"));
 
   send("single", "k", "not a number");
   StreamsBuilder numbers;
@@ -559,7 +595,7 @@ void closes_without_a_broker() {
   dohle::set_log(dohle::LogLevel::kInfo, [](dohle::LogLevel, std::string_view line) {
     if (line.starts_with("State changed")) has_logged = true;
   });
-  // run has reserved the port, and nothing listens on it.
+  // The test has reserved the port, and nothing listens on it.
   auto streams = start(counter("x"), "alone", "a", {{"bootstrap.servers", std::getenv("UNUSED_ADDRESS")}});
   REQUIRE(streams.close() && streams.state() == State::kNotRunning && has_logged);
 }
@@ -567,7 +603,7 @@ void closes_without_a_broker() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 4) return 2;
+  if (argc != 5) return 2;
   bootstrap = argv[1];
   state_dir = argv[2];
   registry = argv[3];
@@ -586,6 +622,7 @@ int main(int argc, char** argv) {
                                   CASE(follows_added_partitions_of_a_global_table),
                                   CASE(starts_latest_before_an_open_transaction),
                                   CASE(resolves_avro_schemas),
+                                  CASE(reads_schema_ids_from_headers),
                                   CASE(writes_only_the_nulls_that_a_json_schema_allows),
                                   CASE(keeps_protobuf_in_a_store),
                                   CASE(skips_no_record_while_the_registry_fails),
@@ -595,12 +632,14 @@ int main(int argc, char** argv) {
                                   CASE(reports_errors),
                                   CASE(warns_about_settings_without_effect),
                                   CASE(closes_without_a_broker)}) {
+    if (string(name) != argv[4]) continue;
     try {
       run();
-      std::printf("ok      %s\n", name);
+      return 0;
     } catch (const std::exception& failure) {
-      std::printf("FAILED  %s: %s\n", name, failure.what());
+      std::puts(failure.what());
+      return 1;
     }
-    std::fflush(stdout);
   }
+  return 2;
 }

@@ -123,4 +123,9 @@ def test_every_listed_tier_exists():
 def test_manual_has_a_line_for_each_tier():
     manual = (ROOT / 'docs/TESTING.md').read_text()
     found = {tiers.tier_of(path) for file in ('run', 'test_*.py') for path in ROOT.glob(f'tests/*/*/{file}')}
-    assert [tier for tier in found if f'| `{tier}` |' not in manual and not tier.startswith('bench/')] == []
+    column = {'short': ' yes ', 'interop': ' ', 'long': ' extra '}
+    assert [tier for tier in found if f'| `{tier}` |{column[tiers.suite_of(tier)]}|' not in manual and not tier.startswith('bench/')] == []
+
+
+def test_short_forms_run_in_ci():
+    assert [tier for tier in tiers.LONG.values() if tiers.suite_of(tier) == 'long' or not (ROOT / 'tests' / tier).is_dir()] == []

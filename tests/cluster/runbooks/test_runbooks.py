@@ -1,0 +1,198 @@
+"""Causes each incident of docs/RUNBOOKS.md, runs the page's commands as they are written there, and checks their effects."""
+import re
+import shutil
+import tarfile
+
+import dohle
+import pytest
+from fixtures import eventually
+from fixtures.manual import Section, commands_by_section
+from fixtures.manual_nodes import restart, start_nodes, stop_nodes
+from fixtures.probes import metric, partitions, retried, wait_until_in_sync
+
+PAGE = 'RUNBOOKS.md'
+SECTIONS = LOST_QUORUM, BACKUP, TRUNCATION, LAG, DESCRIPTORS, CRASH = (
+    'The quorum is lost', 'Restoring a backup', 'Committed records were truncated', 'Consumer lag and rebalance storms',
+    'File descriptors and kernel limits', 'After a crash')
+TRUNCATED_FILES = 'dohle_log_truncated_committed_files'
+
+
+@pytest.fixture
+def cluster(shards):
+    """Node 1 leads the topic `orders`, which has ten records."""
+    with dohle.Cluster(shards=shards, settings={'replica.high.watermark.checkpoint.interval.ms': 200, 'auto.create.topics.enable': False}) as started:
+        started.run('topics', '--create', '--topic', 'orders', '--replica-assignment', '1:2:0')
+        started.run('topics', '--create', '--topic', 'idle', '--partitions', 3)
+        wait_until_in_sync(started, 'idle')
+        write_orders(started, 0, 10)
+        yield started
+
+
+def runbook(cluster, heading):
+    return Section(PAGE, heading, cluster.sandbox, {'HOST:9092': cluster.bootstrap_servers, 'CLUSTER_ID': cluster.cluster_id})
+
+
+def on(node):
+    return {'/var/lib/dohle/data': node.log_dirs[0], 'my.properties': node.config_file, 'HOST:9093': node.addresses['CONTROLLER']}
+
+
+def orders(start, stop):
+    return ''.join(f'header:{number}\tkey{number}\t{number}\n' for number in range(start, stop))
+
+
+def write_orders(cluster, start, stop):
+    cluster.run('console-producer', '--topic', 'orders', '--message-send-max-retries', 100,
+                '--reader-property', 'parse.key=true', '--reader-property', 'parse.headers=true', input=orders(start, stop))
+
+
+def assert_has_orders(cluster, count):
+    assert cluster.run('console-consumer', '--topic', 'orders', '--from-beginning', '--max-messages', count,
+                       '--formatter-property', 'print.key=true', '--formatter-property', 'print.headers=true') == orders(0, count)
+    assert cluster.run('get-offsets', '--topic', 'orders') == f'orders:0:{count}\n'
+
+
+def wait_for_checkpoint(offset, *nodes):
+    for node in nodes:
+        node.wait_until(lambda: f'\norders 0 {offset}\n' in (node.log_dirs[0] / 'replication-offset-checkpoint').read_text())
+
+
+def restore(copy, directory):
+    shutil.rmtree(directory)
+    shutil.move(copy, directory)
+
+
+def test_page_has_no_other_section_with_commands():
+    assert set(commands_by_section(PAGE)) == set(SECTIONS)
+
+
+def test_records_that_an_unclean_election_truncated_are_restored(cluster):
+    stale, leader, voter = cluster.nodes
+    wait_for_checkpoint(10, *cluster.nodes)
+    stop_nodes(stale)
+    write_orders(cluster, 10, 40)
+    wait_for_checkpoint(40, leader, voter)
+    cluster.run('configs', '--alter', '--topic', 'orders', '--add-config', 'unclean.leader.election.enable=true')
+    stop_nodes(voter)
+    leader.kill()
+    shutil.rmtree(voter.log_dirs[0] / 'orders-0')  # It must vote, but its replica must not be elected.
+    start_nodes(stale, voter)
+    eventually(lambda: [(each.leader, len(each.isrs)) for each in partitions(stale.addresses['PLAINTEXT'], 'orders')] == [(stale.id, 2)])
+    leader.start()
+    wait_until_in_sync(cluster)
+    eventually(lambda: metric(leader, TRUNCATED_FILES) == 1)
+    assert metric(stale, TRUNCATED_FILES) == 0
+
+    with runbook(cluster, TRUNCATION) as page:
+        report = page.run('for file in', on(leader))
+        assert 'Offsets 10 to 39 of orders-0' in report
+        assert '30 to restore' in report
+        [file] = leader.log_dirs[0].glob('*.truncated')
+        assert 'Restored 30 records' in page.run('--execute', {'FILE': file})
+    assert_has_orders(cluster, 40)
+    eventually(lambda: metric(leader, TRUNCATED_FILES) == 0)
+
+
+def test_lagging_group_is_described_and_reset(cluster):
+    consume = ['console-consumer', '--topic', 'orders', '--group', 'shop']
+    cluster.run(*consume, '--from-beginning', '--max-messages', 3)
+    with runbook(cluster, LAG) as page:
+        assert re.search(r'orders +0 +7 ', page.run('--times'))
+        member = cluster.spawn(*consume, '--command-property', 'enable.auto.commit=false')
+        eventually(lambda: 'orders' in retried(page.run, '--members'))
+        assert 'Stable' in page.run('--state')
+        member.stop()
+        assert re.search(r'orders +0 +10\b', retried(page.run, '--reset-offsets'))
+
+
+def test_descriptors_are_counted_and_connections_limited(cluster):
+    leader = cluster.nodes[1]
+    with runbook(cluster, DESCRIPTORS) as page:
+        assert 'Max open files' in page.run('open files', {'PID': leader.pid})
+        assert re.search(r'(?m)^ *\d+ .*127.0.0.1', page.run('ss -', {'9092': leader.addresses['PLAINTEXT'].split(':')[1]}))
+        page.run('max.connections')
+        eventually(lambda: 'max.connections.per.ip=1000 ' in cluster.run('configs', '--describe', '--broker', leader.id, '--all'))
+        page.run('somaxconn')
+
+
+def test_evidence_is_collected_after_a_crash(cluster):
+    node, directory = cluster.nodes[0], cluster.sandbox.directory
+    node.kill()
+    with runbook(cluster, CRASH) as page:
+        for name in ('version.txt', 'doctor.txt', 'metadata.tar.gz'):
+            page.run(name, on(node))
+            assert (directory / name).read_bytes().strip()
+    with tarfile.open(directory / 'metadata.tar.gz') as archive:
+        assert '__cluster_metadata-0/quorum-state' in archive.getnames()
+    node.start()
+    wait_until_in_sync(cluster)
+
+
+def test_copies_from_different_times_are_restored_up_to_the_newest(cluster):
+    oldest, middle, newest = cluster.nodes
+    assert_has_orders(cluster, 10)
+    for node, start in zip(cluster.nodes, (10, 20, 30)):
+        cluster.run('topics', '--create', '--topic', f'before-copy-{node.id}')
+        write_orders(cluster, start, start + 10)
+        wait_until_in_sync(cluster)
+        stop_nodes(node)
+        cluster.sandbox.run(['cp', '-a', node.log_dirs[0], node.directory / 'copy'])
+        node.start()
+        wait_until_in_sync(cluster)
+    write_orders(cluster, 40, 50)
+    stop_nodes(*cluster.nodes)
+
+    with runbook(cluster, BACKUP) as page:
+        for node in cluster.nodes:
+            restore(node.directory / 'copy', node.log_dirs[0])
+            page.run('doctor', on(node))
+        newest.start(wait=False)
+        oldest.start(wait=False)
+        retried(page.run, 'describe --status', on(newest))
+    middle.start()
+    wait_until_in_sync(cluster)
+    assert 'has gone back in time' in oldest.log
+    assert f'before-copy-{newest.id}' in cluster.run('topics', '--list').split()
+    assert_has_orders(cluster, 40)
+
+
+def test_two_emptied_controllers_follow_the_intact_third(cluster):
+    *emptied, intact = cluster.nodes
+    assert_has_orders(cluster, 10)
+    wait_until_in_sync(cluster)
+    stop_nodes(*cluster.nodes)
+    with runbook(cluster, LOST_QUORUM) as page:
+        directories = re.findall(r'"voterDirectoryId": *"([^"]*)"', page.run('KRaftVoters', on(intact)))
+        voters = ','.join(f'{node.id}@{node.addresses["CONTROLLER"]}:{directory}' for node, directory in zip(cluster.nodes, directories, strict=True))
+        for node in emptied:
+            shutil.rmtree(node.log_dirs[0])
+            page.run('storage.sh format', {**on(node), 'VOTERS': voters})
+        start_nodes(intact, *emptied)
+        assert 'LeaderId' in retried(page.run, 'describe --status')
+    wait_until_in_sync(cluster)
+    assert_has_orders(cluster, 10)
+
+
+@pytest.mark.long
+def test_records_survive_a_restore_of_older_metadata(cluster):
+    copies = {node.directory / 'copy': node.log_dirs[0] / '__cluster_metadata-0' for node in cluster.nodes}
+    assert_has_orders(cluster, 10)
+    stop_nodes(*cluster.nodes)
+    for copy, metadata_log in copies.items():
+        cluster.sandbox.run(['cp', '-a', metadata_log, copy])
+    start_nodes(*cluster.nodes)
+    wait_until_in_sync(cluster)
+    # Each restart of the leader raises its epoch beyond that in the copies.
+    for number in range(10, 13):
+        [partition] = partitions(cluster.bootstrap_servers, 'orders')
+        restart(cluster.nodes[partition.leader])
+        wait_until_in_sync(cluster)
+        write_orders(cluster, number, number + 1)
+
+    stop_nodes(*cluster.nodes)
+    for copy, metadata_log in copies.items():
+        restore(copy, metadata_log)
+    start_nodes(*cluster.nodes)
+    wait_until_in_sync(cluster)
+    write_orders(cluster, 13, 15)
+    assert_has_orders(cluster, 15)
+    assert any('later leader epoch than the cluster' in node.log for node in cluster.nodes)

@@ -1,0 +1,73 @@
+"""A task that would lose a change fails, and names the setting with which it can continue."""
+import pytest
+from fixtures import eventually
+
+from .releases import releases
+
+
+@pytest.fixture
+def cdc(server, capture):
+    """A connector that has streamed the first row of `t`."""
+    server.run('create table t (id int primary key, big bigint unsigned)')
+    connector = capture(server, {'database.whitelist': 'shop'})
+    connector.wait_for_snapshot()
+    server.run('insert into t values (1, 1)')
+    connector.wait_until_in_sync('t')
+    return connector
+
+
+def purge_binlog(server):
+    def purge():
+        newest = server.column('flush binary logs; show binary logs')[-1]
+        return server.column(f"purge binary logs to '{newest}'; show binary logs") == [newest]
+
+    server.disconnect_clients()
+    eventually(purge)
+
+
+def test_overflowing_row_arrives_after_recovery_of_the_schema_history(server, cdc):
+    server.run('insert into t values (2, 2); insert into t values (3, 18446744073709551615)')
+    cdc.wait_for('shop.t.big: 18446744073709551615 does not fit INT64', state='FAILED')
+    assert cdc.live_ids('t') == [1, 2]
+
+    cdc.restart({'bigint.unsigned.handling.mode': 'precise', 'schema.history.internal.kafka.topic': 'empty-history'})
+    cdc.wait_for('snapshot.mode=recovery rebuilds it', state='FAILED')
+    cdc.restart({'snapshot.mode': 'recovery'})
+    cdc.wait_until_in_sync('t')
+
+
+@releases('mariadb', 'mysql-9')
+def test_purged_binlog_needs_a_new_snapshot(server, cdc):
+    cdc.stop()
+    server.run('insert into t values (2, 2)')
+    purge_binlog(server)
+    for mode in 'initial', 'recovery':
+        cdc.restart({'snapshot.mode': mode})
+        cdc.wait_for('snapshot.mode=when_needed', state='FAILED')
+    cdc.restart({'snapshot.mode': 'when_needed'})
+    cdc.wait_until_in_sync('t')
+
+
+def test_change_logged_as_a_statement_fails_the_task(server, cdc):
+    server.run("set binlog_format = 'STATEMENT'; delete from shop.t", database=None)
+    cdc.wait_for('a change of shop.t is logged as a statement', state='FAILED')
+
+
+def test_statements_that_write_indirectly_fail_the_task_until_ignored(server, capture):
+    server.run('''
+        create table t (id int primary key);
+        create table with_trigger (id int);
+        create trigger copies after insert on with_trigger for each row insert into t values (new.id);
+        create view a_view as select * from t;
+        create function a_function() returns int deterministic begin insert into t values (3); return 1; end''')
+    cdc = capture(server, {'table.include.list': 'shop.t'})
+    cdc.wait_for_snapshot()
+    server.run("set binlog_format = 'STATEMENT'; insert into with_trigger values (1); insert into a_view values (2); do a_function()")
+    server.run('insert into t values (4)')
+
+    ignored = []
+    for name in 'shop.with_trigger', 'shop.a_view', 'shop.a_function':
+        cdc.wait_for(f'a write through {name}', state='FAILED')
+        ignored.append(name)
+        cdc.restart({'statement.ignore.list': ','.join(ignored)})
+    cdc.topic('t').wait_for('{"id":4}')

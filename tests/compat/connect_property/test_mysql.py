@@ -1,0 +1,42 @@
+"""What the JDBC connectors meet only in MySQL."""
+import pytest
+from fixtures import eventually
+from fixtures.jdbc import UPSERT_BY_ID
+
+
+@pytest.fixture(params=['mysql-9', pytest.param('mysql-8.4', marks=pytest.mark.long)])
+def mysql(request, shared_mysql):
+    return shared_mysql(request.param)
+
+
+def test_mysqls_own_types_are_copied(mysql, jdbc, worker):
+    mysql.run('''
+        create table t (id int auto_increment primary key, j json, e enum('a', 'ö'), s set('x', 'y'), u bigint unsigned, y year, b bit(9), f float,
+            at timestamp(3) null);
+        create table copied like t;
+        insert into t values (1, '{"a": [1.5, "🐦"]}', 'ö', 'x,y', 9223372036854775807, 2026, b'100000001', 0.1, '2026-01-02 03:04:05.678'),
+            (2, 'null', 'a', '', 0, null, 0, null, null)''')
+    jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
+    jdbc.sink(mysql.jdbc(), 't', UPSERT_BY_ID | {'table.name.format': 'copied', 'table.types': 'TABLE', 'consumer.override.metadata.max.age.ms': 500})
+    mysql.wait_for('table copied', mysql.run('table t'))
+    assert worker.stop() == 0
+
+
+def test_new_columns_get_their_defaults(mysql, jdbc, topics):
+    fields = [{'field': name, 'type': kind, 'default': default}
+              for name, kind, default in [('a', 'string', ''), ('b', 'string', 'ä'), ('c', 'bytes', '/w=='), ('d', 'int32', 7), ('e', 'bytes', '')]]
+    topics['t'].write({'schema': {'type': 'struct', 'fields': fields[:count]}, 'payload': {}} for count in range(1, 6))
+    jdbc.sink(mysql.jdbc(), 't', {'auto.create': True, 'auto.evolve': True})
+    mysql.wait_for('select a, b, c, d, e from t', [('', 'ä', b'\xff', 7, b'')] * 5)
+
+
+def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc):
+    mysql.run('create table t (id int auto_increment primary key); insert into t values (1), (2), (1000000)')
+    source = jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
+    source.wait_for(records=3, health='HEALTHY')
+    mysql.run('truncate t')
+
+    def summary_after_an_insert():
+        mysql.run('insert into t () values ()')
+        return source.summary()
+    eventually(summary_after_an_insert, lambda summary: summary['health'] == 'WAITING' and 'below the stored offset' in str(summary))

@@ -1,0 +1,87 @@
+"""A sink writes each record exactly and in order, or reports it."""
+import pytest
+from fixtures.jdbc import DEAD_LETTERS, UPSERT_BY_ID, rows
+
+UUID = '00000000-0000-0000-0000-000000000001'
+GUARDED_ROWS = rows('string', (1, UUID), (-2, UUID), (3, 'soon'), (4, UUID))
+
+
+@pytest.mark.parametrize('mode', ['upsert', 'update'])
+def test_two_rows_swap_a_unique_value_in_topic_order(server, mode, jdbc, topics):
+    server.run("create table t (id int primary key, v varchar(9) unique); insert into t values (1, 'a'), (2, 'b')")
+    topics['swap'].write(rows('string', (1, 'aside'), (2, 'a'), (1, 'b')))
+    jdbc.sink(server.jdbc(), 'swap', UPSERT_BY_ID | {'insert.mode': mode, 'table.name.format': 't'})
+    server.wait_for('select v from t order by id', ['b', 'a'])
+
+
+def test_last_record_wins_among_keys_that_only_the_database_sees_as_equal(postgres, jdbc, topics):
+    postgres.run('create table t (v numeric primary key, id int)')
+    topics['t'].write(rows('string', (1, '1.0'), (2, '1.00')))
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | {'pk.fields': 'v'})
+    postgres.wait_for('select id from t', [2])
+
+
+def test_created_table_distinguishes_keys_by_trailing_spaces(mariadb, jdbc, topics):
+    topics['t'].write(rows('string', (1, 'a'), (2, 'a ')))
+    jdbc.sink(mariadb.jdbc(), 't', UPSERT_BY_ID | {'pk.fields': 'v', 'auto.create': True})
+    mariadb.wait_for('select count(*) from t', [2])
+
+
+def test_whole_double_fits_an_integer_column(postgres, jdbc, topics):
+    postgres.run('create table t (id int, v bigint)')
+    topics['t'].write(rows('double', (1, 3.0)))
+    jdbc.sink(postgres.jdbc(), 't')
+    postgres.wait_for('select v from t', [3])
+
+
+@pytest.mark.parametrize(('domain', 'value_type', 'value', 'problem'), [
+    ('varchar(3)', 'string', 'abcdef', 'is too long'),
+    ('numeric(5,2)', 'double', 0.125, 'has too many decimal places'),
+], ids=['length', 'scale'])
+def test_value_that_does_not_fit_a_domain_fails_the_task(postgres, jdbc, topics, domain, value_type, value, problem):
+    postgres.run(f'create domain narrow as {domain}; create table t (id int, v narrow)')
+    topics['t'].write(rows(value_type, (1, value)))
+    jdbc.sink(postgres.jdbc(), 't').wait_for(f'column v: the value {problem}', state='FAILED')
+
+
+def test_decimal_is_not_rounded_to_the_scale_of_a_created_column(postgres, mariadb, jdbc):
+    postgres.run('create table bills (id serial, v numeric); insert into bills (v) values (10)')
+    jdbc.source(postgres.jdbc(), 'bills', {'mode': 'incrementing'})
+    sink = jdbc.sink(mariadb.jdbc(), 'bills', {'auto.create': True})
+    mariadb.wait_for('select cast(v as char) from bills', ['10'])
+    postgres.run('insert into bills (v) values (19.99)')
+    sink.wait_for('column v: the value has too many decimal places', state='FAILED')
+
+
+def test_rejected_rows_become_dead_letters(postgres, jdbc, topics):
+    postgres.run('''
+        create table t (id int, v uuid);
+        create function guard() returns trigger language plpgsql as
+            $$ begin if new.id < 0 then raise 'below zero' using errcode = '42501'; end if; return new; end $$;
+        create trigger guard before insert on t for each row execute function guard()''')
+    topics['t'].write(GUARDED_ROWS)
+    jdbc.sink(postgres.jdbc(), 't', DEAD_LETTERS)
+    postgres.wait_for('select id from t order by id', [1, 4])
+    topics['dead'].wait_for('"id": -2', 'below zero')
+    topics['dead'].wait_for('"id": 3', 'column v: PostgreSQL says: invalid input syntax')
+    assert topics['dead'].count() == 2
+
+
+def test_dead_letter_withholds_the_servers_message_on_request(mariadb, jdbc, topics):
+    mariadb.run('''
+        create table t (id int, v text);
+        create trigger guard before insert on t for each row if new.id < 0 then signal sqlstate '45000'; end if''')
+    topics['t'].write(GUARDED_ROWS)
+    jdbc.sink(mariadb.jdbc(), 't', DEAD_LETTERS | {'trim.sensitive.log': True})
+    mariadb.wait_for('select id from t order by id', [1, 3, 4])
+    topics['dead'].wait_for('trim.sensitive.log withholds')
+    assert topics['dead'].count() == 1
+
+
+def test_table_without_transactions_gets_each_row_once(mariadb, jdbc, topics):
+    """MyISAM keeps the rows of a statement that precede a rejected one."""
+    mariadb.run('create table t (id int, v varchar(9) not null unique) engine = MyISAM')
+    topics['t'].write(rows('string', (1, 'a'), (2, 'a'), (3, 'c')))
+    jdbc.sink(mariadb.jdbc(), 't', DEAD_LETTERS)
+    mariadb.wait_for('select id from t order by id', [1, 3])
+    topics['dead'].wait_for_count(1)

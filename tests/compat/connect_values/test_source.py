@@ -1,0 +1,102 @@
+"""A source reads each row of the chosen tables, or reports it."""
+import os
+
+import pytest
+from fixtures.jdbc import DEAD_LETTERS, ONCE, WITHOUT_V
+
+BY_ID = {'mode': 'incrementing', 'incrementing.column.name': 'id'}
+BY_TIME = {'mode': 'timestamp', 'timestamp.column.name': 'changed'}
+WITH_INFINITY = "create table t (id serial, v date not null); insert into t (v) values ('2025-01-01'), ('infinity'), ('2025-02-01')"
+WITH_NULL_ID = 'create table t (id int); insert into t values (1), (null)'
+
+
+def create_24_rows_with_3_timestamps(server):
+    server.run(f'create table t (id int, changed {"timestamp" if server.flavor == "postgres" else "datetime"})')
+    server.run('insert into t values ' + ', '.join(f"({n}, '2020-01-01 00:00:0{n // 8}')" for n in range(24)))
+
+
+def test_unrepresentable_value_fails_the_task(postgres, jdbc):
+    postgres.run(WITH_INFINITY)
+    jdbc.source(postgres.jdbc(), 't', {'mode': 'bulk'}).wait_for('column v: infinity', state='FAILED')
+
+
+def test_unrepresentable_value_becomes_a_dead_letter_but_a_new_null_does_not(postgres, jdbc, topics):
+    postgres.run(WITH_INFINITY)
+    jdbc.source(postgres.jdbc(), 't', {'mode': 'incrementing', **DEAD_LETTERS})
+    topics['t'].wait_for_count(2)
+    topics['dead'].wait_for('column v: infinity', '"v":"infinity"')
+    postgres.run('alter table t alter v drop not null; insert into t (v) values (null)')
+    topics['t'].wait_for_count(3)
+    assert topics['dead'].count() == 1
+
+
+@pytest.mark.parametrize(('settings', 'message'), [({}, 'id of public.t is NULL in a row'), ({'validate.non.null': True}, 'is nullable')],
+                         ids=['default', 'validated'])
+def test_null_in_the_cursor_column_fails_the_task(postgres, jdbc, settings, message):
+    postgres.run(WITH_NULL_ID)
+    jdbc.source(postgres.jdbc(), 't', BY_ID | settings).wait_for(message, state='FAILED')
+
+
+def test_null_in_the_cursor_column_is_skipped_without_validation(postgres, jdbc, topics):
+    postgres.run(WITH_NULL_ID)
+    source = jdbc.source(postgres.jdbc(), 't', BY_ID | {'validate.non.null': False})
+    topics['t'].wait_for_count(1)
+    postgres.run('insert into t values (2)')
+    source.wait_for(records=2)
+    assert topics['t'].count() == 2
+
+
+def test_limit_does_not_split_equal_timestamps(server, jdbc, topics):
+    create_24_rows_with_3_timestamps(server)
+    jdbc.source(server.jdbc(), 't', BY_TIME | {'query.suffix': 'LIMIT 5'})
+    topics['t'].wait_for_count(24)
+
+
+def test_servers_select_limit_is_ignored(mariadb, jdbc, topics):
+    create_24_rows_with_3_timestamps(mariadb)
+    mariadb.set_global('sql_select_limit', 20)
+    jdbc.source(mariadb.jdbc(), 't', BY_TIME)
+    topics['t'].wait_for_count(24)
+
+
+def test_table_is_read_once_its_name_exists_and_is_unambiguous(postgres, jdbc, topics):
+    source = jdbc.source(postgres.jdbc(), 'later', {'mode': 'incrementing'})
+    source.wait_for('no table later yet', state='RUNNING')
+
+    postgres.run('create table later (id serial); insert into later default values; create schema south; create table south.later (id serial)')
+    assert 'public.later and south.later' in jdbc.validation_errors(postgres.jdbc() | {'table.whitelist': 'later'})
+    source.wait_for('would share a topic', state='FAILED')
+
+    postgres.run('drop schema south cascade')
+    topics['later'].wait_for_count(1)
+
+
+def test_tables_are_chosen_by_type(postgres, jdbc, topics):
+    postgres.run('''
+        create table sales (id int) partition by range (id);
+        create table rest partition of sales default;
+        insert into sales values (1);
+        create materialized view totals as table sales''')
+    jdbc.source(postgres.jdbc(), None, ONCE | {'table.types': 'partitioned table,MATERIALIZED VIEW'})
+    topics['sales'].wait_for_count(1)
+    topics['totals'].wait_for_count(1)
+
+
+def test_table_of_another_database_is_chosen_by_name_or_pattern(mariadb, jdbc, topics):
+    mariadb.run('create database other; grant all on other.* to dohle; create table other.far (id int); insert into other.far values (1)')
+    jdbc.source(mariadb.jdbc(), 'other.far', ONCE)
+    topics['far'].wait_for_count(1)
+    jdbc.source(mariadb.jdbc(), 'far', ONCE | {'catalog.pattern': 'oth%', 'transaction.isolation.mode': 'READ_COMMITTED'})
+    topics['far'].wait_for_count(2)
+
+
+def test_memory_is_bounded_by_bytes(postgres, mariadb, jdbc, topics, worker):
+    """Each view has 190 MiB. Narrow rows come first, so that no estimate from earlier rows helps."""
+    before_mib = worker.peak_memory_mib()
+    for server, numbers in (postgres, 'generate_series(1, 1500) seq'), (mariadb, 'seq_1_to_1500'):
+        server.run(f"create view wide as select seq as id, repeat('a', case when seq > 1100 then 500000 else 1 end) as v from {numbers}")
+        jdbc.source(server.jdbc(), 'wide', ONCE | WITHOUT_V | {'table.types': 'VIEW', 'topic.prefix': f'{server.flavor}-'})
+    topics['postgres-wide'].wait_for_count(1500)
+    topics['mariadb-wide'].wait_for_count(1500)
+    if not os.environ.get('DOHLE_SANITIZER'):
+        assert worker.peak_memory_mib() - before_mib < 150

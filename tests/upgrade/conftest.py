@@ -1,0 +1,33 @@
+"""DOHLE_FROM names the commits to upgrade from. Each is built in build/upgrade/COMMIT, unless DOHLE_OLD names its binary."""
+import os
+import subprocess
+
+import pytest
+from fixtures import ROOT
+
+# Later releases must open the stored data of these commits.
+PROMISED = ['4775288', '9bcd7c80']
+COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
+
+
+@pytest.fixture(scope='session', params=COMMITS)
+def commit(request):
+    return subprocess.check_output(['git', 'rev-parse', '--verify', '--short=10', f'{request.param}^{{commit}}'], cwd=ROOT, text=True).strip()
+
+
+@pytest.fixture(scope='session')
+def old_binary(commit):
+    if given := os.environ.get('DOHLE_OLD'):
+        if len(COMMITS) != 1:
+            pytest.exit('DOHLE_OLD is the binary of one commit: name that commit.')
+        if not os.access(given, os.X_OK):
+            pytest.exit(f'DOHLE_OLD is not a program: {given}')
+        return os.path.abspath(given)
+
+    source = ROOT / 'build/upgrade' / commit
+    binary = source / 'build/dev/dohle'  # An optimized build would take three times as long.
+    if not binary.exists():
+        source.mkdir(parents=True, exist_ok=True)
+        subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True)
+        subprocess.run('cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target dohle', shell=True, cwd=source, check=True)
+    return str(binary)
