@@ -57,7 +57,7 @@ class Future {
   }
 
   // co_await gives the Result<T>. The coroutine goes on in the client's loop.
-  [[nodiscard]] bool await_ready() const { return outcome_->is_ready(); }
+  [[nodiscard]] bool await_ready() const { return false; }  // await_suspend() claims the result, also if it is there
   [[nodiscard]] bool await_suspend(std::coroutine_handle<> waiter) {
     // Another thread may resume the coroutine, and end this Future with it, before when_ready() has returned.
     const auto kept = outcome_;

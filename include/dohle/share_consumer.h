@@ -85,7 +85,7 @@ class ShareConsumer {
   // meet `max.poll.records`, so a result can have more records than that unless share.acquire.mode=record_limit.
   //
   // A poll is pending until its result is taken from the Future, with get(), then() or co_await. If the Future is
-  // dropped instead, the poll is pending until it ends, and its records count as received.
+  // dropped instead, the poll is pending until it ends. Its records are not accepted, and the next poll returns them.
   //
   // Fails with kInvalidRequest without a subscription, while another poll is pending, and in explicit mode unless every
   // previous record is acknowledged. A corrupt batch is released, and reported once with kCorruptMessage. Errors of the

@@ -1,5 +1,6 @@
 #include <dohle/consumer.h>
 
+#include <map>
 #include <utility>
 
 #include <client/cluster.h>
@@ -8,6 +9,7 @@
 
 #include "convert.h"
 #include "loop_core.h"
+#include "poll_handover.h"
 #include "polled.h"
 
 namespace dohle::v1 {
@@ -41,6 +43,12 @@ client::RebalanceListener listener_of(RebalanceListener listener) {
   return out;
 }
 
+std::map<dohle::TopicPartition, std::int64_t> first_offsets(const Records& records) {
+  std::map<dohle::TopicPartition, std::int64_t> out;
+  for (const auto& record : records) out.try_emplace({std::string(record.topic), record.partition}, record.offset);
+  return out;
+}
+
 }  // namespace
 
 // The consumer on its shard.
@@ -55,14 +63,27 @@ class OwnConsumer final : public Tenant {
   [[nodiscard]] std::int64_t patience_ms() const override { return kPatienceMs; }
   [[nodiscard]] std::int64_t timeout_ms() const { return cluster_.config().default_api_timeout_ms; }
 
-  Task<Result<Records>> poll(std::int64_t timeout_ms) {
-    if (std::exchange(polling_, true)) {
-      co_return Error{ErrorCode::kInvalidRequest, "Another poll() of this consumer is in progress"};
-    }
-    auto polled = co_await consumer_.poll(timeout_ms);
-    polling_ = false;
+  // For calls that move or commit positions: first returns to the records that the application has not received.
+  [[nodiscard]] client::Consumer& rewound() {
+    for (const auto& [partition, offset] : first_offsets(last_poll_.withdraw())) consumer_.seek(partition, offset);
+    return consumer_;
+  }
+
+  // The positions that the application had reached when its last poll was in `state`.
+  [[nodiscard]] client::Offsets positions(PollState state) const {
+    client::Offsets out = consumer_.positions();
+    if (state == PollState::kReceived) return out;
+    for (const auto& [partition, offset] : first_offsets(last_poll_.records)) out[partition] = {offset, -1, ""};
+    return out;
+  }
+
+  Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
+    auto polling = rewound().poll(timeout_ms);
+    last_poll_ = {.result = std::move(result), .records = {}};
+    auto polled = co_await std::move(polling);
     if (!polled) co_return error_of(polled.error());
     Records records = to_public(std::make_shared<const client::ConsumerRecords>(std::move(*polled)));
+    last_poll_.records = records;
     for (const auto& interceptor : interceptors_) {
       if (interceptor.on_consume && !records.empty()) {
         guarded("An interceptor", [&] { interceptor.on_consume(records); });
@@ -86,7 +107,7 @@ class OwnConsumer final : public Tenant {
     // What still waits for a node then fails.
     const auto timer =
         cluster_.shard().executor().start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
-    co_await consumer_.close();
+    co_await rewound().close();
     cluster_.shard().executor().cancel_timer(timer);
     co_await cluster_.close();
   }
@@ -94,14 +115,14 @@ class OwnConsumer final : public Tenant {
   client::Cluster cluster_;
   client::Consumer consumer_;
   std::vector<ConsumerInterceptor> interceptors_;
-  bool polling_ = false;
+  LastPoll last_poll_;
 };
 
-class ConsumerCore : public ClientCore<OwnConsumer> {
+class ConsumerCore : public PollingCore<OwnConsumer> {
  public:
   template <typename Make>
   ConsumerCore(std::shared_ptr<LoopCore> loop, client::ConsumerConfig config, Make make)
-      : ClientCore(std::move(loop), std::move(make)), config_(std::move(config)) {}
+      : PollingCore(std::move(loop), std::move(make)), config_(std::move(config)) {}
   [[nodiscard]] const client::ConsumerConfig& config() const { return config_; }
 
  private:
@@ -167,12 +188,12 @@ Result<> Consumer::subscribe_pattern(std::string pattern, RebalanceListener list
 
 void Consumer::assign(std::vector<TopicPartition> partitions) {
   core_->tell(
-      [partitions = std::move(partitions)](OwnConsumer& own) { own.consumer().assign(detail::to_own(partitions)); });
+      [partitions = std::move(partitions)](OwnConsumer& own) { own.rewound().assign(detail::to_own(partitions)); });
 }
 
 Future<> Consumer::unsubscribe() {
   return core_->launch<void>([](OwnConsumer& own) -> runtime::Task<Result<>> {
-    co_await own.consumer().unsubscribe();
+    co_await own.rewound().unsubscribe();
     co_return Result<>();
   });
 }
@@ -186,7 +207,8 @@ void Consumer::enforce_rebalance(std::string reason) {
 }
 
 Future<Records> Consumer::poll(std::chrono::milliseconds timeout) {
-  return core_->launch<Records>([timeout](OwnConsumer& own) { return own.poll(timeout.count()); });
+  if (core_->poll_state() == detail::PollState::kRunning) return core_->reject_during_poll<Records>();
+  return core_->start_poll(timeout.count());
 }
 void Consumer::wakeup() {
   core_->loop().post([own = core_->own()] { own->consumer().wakeup(); });
@@ -194,29 +216,29 @@ void Consumer::wakeup() {
 
 void Consumer::seek(TopicPartition partition, std::int64_t offset) {
   core_->tell([partition = std::move(partition), offset](OwnConsumer& own) {
-    own.consumer().seek(detail::to_own(partition), offset);
+    own.rewound().seek(detail::to_own(partition), offset);
   });
 }
 void Consumer::seek_to_beginning(std::vector<TopicPartition> partitions) {
   core_->tell([partitions = std::move(partitions)](OwnConsumer& own) {
-    own.consumer().seek_to_beginning(detail::to_own(partitions));
+    own.rewound().seek_to_beginning(detail::to_own(partitions));
   });
 }
 void Consumer::seek_to_end(std::vector<TopicPartition> partitions) {
   core_->tell([partitions = std::move(partitions)](OwnConsumer& own) {
-    own.consumer().seek_to_end(detail::to_own(partitions));
+    own.rewound().seek_to_end(detail::to_own(partitions));
   });
 }
 void Consumer::rewind() {
-  core_->tell([](OwnConsumer& own) { own.consumer().rewind(); });
+  core_->tell([](OwnConsumer& own) { own.rewound().rewind(); });
 }
 
 Future<std::int64_t> Consumer::position(TopicPartition partition) {
   return core_->launch<std::int64_t>(
-      [partition = std::move(partition)](OwnConsumer& own) -> runtime::Task<Result<std::int64_t>> {
-        const auto position = co_await own.consumer().position(detail::to_own(partition), own.timeout_ms());
+      [partition = detail::to_own(partition), state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<std::int64_t>> {
+        const auto position = co_await own.consumer().position(partition, own.timeout_ms());
         if (!position) co_return detail::error_of(position.error());
-        co_return *position;
+        co_return state == detail::PollState::kReceived ? *position : own.positions(state)[partition].offset;
       });
 }
 
@@ -236,9 +258,9 @@ std::optional<std::int64_t> Consumer::lag(const TopicPartition& partition) const
 }
 
 Future<> Consumer::commit() {
-  return core_->launch<void>([](OwnConsumer& own) -> runtime::Task<Result<>> {
+  return core_->launch<void>([state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<>> {
     Offsets offsets;
-    for (const auto& [partition, offset] : own.consumer().positions()) {
+    for (const auto& [partition, offset] : own.positions(state)) {
       offsets[detail::to_public(partition)] = detail::to_public(offset);
     }
     co_return co_await own.commit(std::move(offsets));

@@ -102,6 +102,30 @@ class Pending final : public Outcome<T> {
   }
 
   [[nodiscard]] Result<> wait(std::optional<std::chrono::milliseconds> at_most) override {
+    Result<> waited = wait_until_ready(at_most);
+    const auto hold = monitor_.enter();
+    is_claimed_ = is_claimed_ || static_cast<bool>(waited);
+    return waited;
+  }
+
+  [[nodiscard]] bool when_ready(std::function<void()> go_on) override {
+    const auto hold = monitor_.enter();
+    is_claimed_ = true;
+    if (ready_) return false;
+    go_on_ = std::move(go_on);
+    return true;
+  }
+
+  // Replaces a successful result with an empty one, unless the application has it or is about to get it.
+  [[nodiscard]] bool withdraw() {
+    const auto hold = monitor_.enter();
+    if (!ready_ || is_claimed_ || this->is_taken || !*this->value) return false;
+    this->value.emplace(T());
+    return true;
+  }
+
+ private:
+  [[nodiscard]] Result<> wait_until_ready(std::optional<std::chrono::milliseconds> at_most) {
     if (is_ready()) return {};
     const auto loop = loop_.lock();
     if (loop == nullptr) return Error{ErrorCode::kInvalidRequest, "The client is gone"};
@@ -115,14 +139,6 @@ class Pending final : public Outcome<T> {
     return Error{ErrorCode::kRequestTimedOut, "Timed out waiting for the result"};
   }
 
-  [[nodiscard]] bool when_ready(std::function<void()> go_on) override {
-    const auto hold = monitor_.enter();
-    if (ready_) return false;
-    go_on_ = std::move(go_on);
-    return true;
-  }
-
- private:
   bool wait_here(LoopCore& loop, std::optional<std::chrono::milliseconds> at_most) {
     const auto hold = monitor_.enter();
     const runtime::Clock& clock = loop.shard().clock();
@@ -142,6 +158,7 @@ class Pending final : public Outcome<T> {
   std::weak_ptr<LoopCore> loop_;
   runtime::Monitor monitor_;
   bool ready_ = false;
+  bool is_claimed_ = false;
   std::function<void()> go_on_;
 };
 

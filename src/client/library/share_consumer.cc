@@ -8,6 +8,7 @@
 
 #include "convert.h"
 #include "loop_core.h"
+#include "poll_handover.h"
 #include "polled.h"
 
 namespace dohle::v1 {
@@ -30,22 +31,33 @@ class OwnShareConsumer final : public Tenant {
   }
 
   [[nodiscard]] client::ShareConsumer& consumer() { return consumer_; }
-  [[nodiscard]] bool is_explicit() const { return is_explicit_; }
   [[nodiscard]] std::int64_t patience_ms() const override { return kCloseTimeoutMs; }
 
-  runtime::Task<Result<Records>> poll(std::int64_t timeout_ms) {
+  runtime::Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
+    last_poll_ = {.result = std::move(result), .records = last_poll_.withdraw()};
+    if (!last_poll_.records.empty()) co_return last_poll_.records;
     auto polled = co_await consumer_.poll(timeout_ms);
     if (!polled) co_return error_of(polled.error());
-    co_return to_public(std::move(*polled));
+    last_poll_.records = to_public(std::move(*polled));
+    co_return last_poll_.records;
   }
 
-  runtime::Task<Result<Each<TopicPartition>>> commit(std::optional<std::chrono::milliseconds> timeout) {
+  // In implicit mode a commit accepts the records of the last poll. That poll has sent all earlier acknowledgements.
+  [[nodiscard]] bool may_commit(PollState state) const {
+    if (is_explicit_ || state == PollState::kReceived) return true;
+    return state == PollState::kDropped && last_poll_.records.empty();
+  }
+
+  runtime::Task<Result<Each<TopicPartition>>> commit(PollState state,
+                                                     std::optional<std::chrono::milliseconds> timeout) {
+    if (!may_commit(state)) co_return Each<TopicPartition>();
     const std::int64_t timeout_ms = timeout ? timeout->count() : cluster_.config().default_api_timeout_ms;
     co_return each_of<void>(co_await consumer_.commit_sync(timeout_ms), 0);
   }
 
   runtime::Task<Result<>> unsubscribe() {
     co_await consumer_.unsubscribe();
+    static_cast<void>(last_poll_.withdraw());  // they are released
     co_return Result<>();
   }
 
@@ -63,45 +75,16 @@ class OwnShareConsumer final : public Tenant {
   client::Cluster cluster_;
   client::ShareConsumer consumer_;
   bool is_explicit_;
+  LastPoll last_poll_;
 };
 
-// In implicit mode, a commit or poll accepts the records of the last poll, so it must not run before the application
-// has taken them. That is checked on the calling thread: the shard may have finished the poll long before.
-class ShareConsumerCore : public ClientCore<OwnShareConsumer> {
+class ShareConsumerCore : public PollingCore<OwnShareConsumer> {
  public:
-  using ClientCore::ClientCore;
+  using PollingCore::PollingCore;
 
-  [[nodiscard]] bool has_pending_poll() {
-    const auto hold = monitor_.enter();
-    const auto poll = last_poll_.lock();
-    return poll != nullptr && !poll->is_taken;
+  [[nodiscard]] static bool is_pending(PollState state) {
+    return state == PollState::kRunning || state == PollState::kInFuture;
   }
-
-  [[nodiscard]] Future<Records> poll(std::int64_t timeout_ms) {
-    if (has_pending_poll()) return reject<Records>("Another poll() of this consumer is in progress");
-    auto pending = std::make_shared<Pending<Records>>(loop().weak_from_this());
-    {
-      const auto hold = monitor_.enter();
-      last_poll_ = pending;
-    }
-    return launch<Records>(std::move(pending), [timeout_ms](OwnShareConsumer& own) { return own.poll(timeout_ms); });
-  }
-
-  [[nodiscard]] Future<Each<TopicPartition>> commit(std::optional<std::chrono::milliseconds> timeout) {
-    if (has_pending_poll()) return reject<Each<TopicPartition>>("A poll() of this consumer is under way");
-    return launch<Each<TopicPartition>>([timeout](OwnShareConsumer& own) { return own.commit(timeout); });
-  }
-
- private:
-  template <typename T>
-  [[nodiscard]] Future<T> reject(const char* message) {
-    auto pending = std::make_shared<Pending<T>>(loop().weak_from_this());
-    pending->set(Error{ErrorCode::kInvalidRequest, message});
-    return Future<T>(std::move(pending));
-  }
-
-  runtime::Monitor monitor_;  // the acknowledgement callback may commit from the consumer's thread
-  std::weak_ptr<Pending<Records>> last_poll_;
 };
 
 }  // namespace detail
@@ -142,7 +125,10 @@ Future<> ShareConsumer::unsubscribe() {
   return core_->launch<void>([](OwnShareConsumer& own) { return own.unsubscribe(); });
 }
 
-Future<Records> ShareConsumer::poll(std::chrono::milliseconds timeout) { return core_->poll(timeout.count()); }
+Future<Records> ShareConsumer::poll(std::chrono::milliseconds timeout) {
+  if (detail::ShareConsumerCore::is_pending(core_->poll_state())) return core_->reject_during_poll<Records>();
+  return core_->start_poll(timeout.count());
+}
 
 void ShareConsumer::wakeup() {
   core_->loop().post([own = core_->own()] { own->consumer().wakeup(); });
@@ -156,12 +142,14 @@ Result<> ShareConsumer::acknowledge(const ConsumerRecord& record, AcknowledgeTyp
 }
 
 Future<Each<TopicPartition>> ShareConsumer::commit_sync(std::optional<std::chrono::milliseconds> timeout) {
-  return core_->commit(timeout);
+  const detail::PollState state = core_->poll_state();
+  if (detail::ShareConsumerCore::is_pending(state)) return core_->reject_during_poll<Each<TopicPartition>>();
+  return core_->launch<Each<TopicPartition>>([=](OwnShareConsumer& own) { return own.commit(state, timeout); });
 }
 
 void ShareConsumer::commit_async() {
-  core_->tell([is_polling = core_->has_pending_poll()](OwnShareConsumer& own) {
-    if (!own.is_closing() && (!is_polling || own.is_explicit())) own.consumer().commit_async();
+  core_->tell([state = core_->poll_state()](OwnShareConsumer& own) {
+    if (!own.is_closing() && own.may_commit(state)) own.consumer().commit_async();
   });
 }
 

@@ -715,6 +715,8 @@ int main(int argc, char** argv) {
   is("shares jobs", shares_jobs);
   is("acknowledges implicitly in a share group", acknowledges_implicitly);
   is("accepts only received records in a share group", accepts_only_received_records);
+  is("returns the records of a dropped poll in a share group", returns_records_of_dropped_share_poll);
+  is("commits only received records", commits_only_received_records);
   is("acknowledges explicitly in a share group", acknowledges_explicitly);
   is("limits records and skips markers in a share group", limits_records_and_skips_markers);
   is("manages share groups", manages_share_groups);

@@ -86,6 +86,56 @@ inline void accepts_only_received_records() {
   commit_all(successor);  // the Future still exists, but its result is taken
 }
 
+// The application drops the Future of a poll that has records, as after a get() that timed out.
+template <typename Consumer>
+void drop_poll(Consumer& consumer) {
+  const auto polled = consumer.poll(seconds(60));
+  CHECK(eventually([&] { return polled.is_ready(); }));
+}
+
+inline void returns_records_of_dropped_share_poll() {
+  prepare_queue("dropped", 3);
+  auto consumer = share_member("dropped");
+  for (int i = 0; i < 2; ++i) {
+    drop_poll(consumer);
+    consumer.commit_async();
+    CHECK(value_of(consumer.commit_sync().get()).empty());
+  }
+  CHECK(deliveries(next_records(consumer)) == "0:1 1:1 2:1");
+  fill("dropped", 3, 4);
+  drop_poll(consumer);
+  value_of(consumer.close().get());
+  auto successor = share_member("dropped");
+  CHECK(deliveries(next_records(successor)) == "3:2");
+}
+
+inline void commits_only_received_records() {
+  const dohle::TopicPartition partition{"own-dropped", 0};
+  const auto committed = [&] {
+    return value_of(admin().list_group_offsets(partition.topic).get()).at(partition).offset;
+  };
+  fill(partition.topic, 0, 10);
+  auto consumer = consumer_with({{"group.id", partition.topic}, {"max.poll.records", "2"}});
+  value_of(consumer.subscribe({partition.topic}));
+  CHECK(read(consumer, 2) == numbers(0, 2));
+  drop_poll(consumer);
+  value_of(consumer.commit().get());
+  CHECK(committed() == 2 && value_of(consumer.position(partition).get()) == 2);
+  CHECK(read(consumer, 2) == numbers(2, 4));
+
+  auto polled = consumer.poll(seconds(60));
+  CHECK(eventually([&] { return polled.is_ready(); }));
+  value_of(consumer.commit().get());
+  CHECK(committed() == 4 && value_of(polled.get()).size() == 2);
+
+  drop_poll(consumer);
+  consumer.seek(partition, 1);
+  CHECK(read(consumer, 2) == numbers(1, 3));
+  drop_poll(consumer);
+  value_of(consumer.close().get());  // commits automatically
+  CHECK(committed() == 3);
+}
+
 inline void acknowledges_explicitly() {
   using dohle::AcknowledgeType;
   prepare_queue("explicit", 4);

@@ -1,0 +1,74 @@
+// A poll ends on the shard, but its records count as received only when the application takes them from the Future.
+// Until then they are neither committed nor accepted, and the next poll returns them if the Future does not.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include <dohle/consumer.h>
+#include <runtime/live/monitor.h>
+
+#include "loop_core.h"
+
+namespace dohle::v1::detail {
+
+// A consumer's last poll, on its shard.
+struct LastPoll {
+  std::shared_ptr<Pending<Records>> result;
+  Records records;  // empty until the poll has ended
+
+  // The records, if the application has not asked for them. Its Future then has none.
+  [[nodiscard]] Records withdraw() {
+    return result != nullptr && result->withdraw() ? std::exchange(records, {}) : Records();
+  }
+};
+
+enum class PollState : std::uint8_t {
+  kReceived,  // also before the first poll
+  kRunning,
+  kInFuture,  // it has ended, and the application has its Future
+  kDropped,   // it has ended, and its Future is gone
+};
+
+// The application's side of a consumer. `Own` has poll(result, timeout_ms).
+template <typename Own>
+class PollingCore : public ClientCore<Own> {
+ public:
+  using ClientCore<Own>::ClientCore;
+
+  // Call it on the application's thread: by the time that a commit reaches the shard, the records may be received.
+  [[nodiscard]] PollState poll_state() {
+    const auto hold = monitor_.enter();
+    if (result_ == nullptr || result_->is_taken) return PollState::kReceived;
+    if (!result_->is_ready()) return PollState::kRunning;
+    return future_.expired() ? PollState::kDropped : PollState::kInFuture;
+  }
+
+  [[nodiscard]] Future<Records> start_poll(std::int64_t timeout_ms) {
+    auto result = std::make_shared<Pending<Records>>(this->loop().weak_from_this());
+    const auto owner = std::make_shared<std::shared_ptr<Pending<Records>>>(result);
+    {
+      const auto hold = monitor_.enter();
+      result_ = result;
+      future_ = owner;
+    }
+    const auto work = [result, timeout_ms](Own& own) { return own.poll(result, timeout_ms); };
+    static_cast<void>(this->template launch<Records>(result, work));
+    return Future<Records>(std::shared_ptr<Outcome<Records>>(owner, result.get()));
+  }
+
+  template <typename T>
+  [[nodiscard]] Future<T> reject_during_poll() {
+    auto result = std::make_shared<Pending<T>>(this->loop().weak_from_this());
+    result->set(Error{ErrorCode::kInvalidRequest, "Another poll() of this consumer is in progress"});
+    return Future<T>(std::move(result));
+  }
+
+ private:
+  runtime::Monitor monitor_;  // a callback may commit from the consumer's thread
+  std::shared_ptr<Pending<Records>> result_;
+  std::weak_ptr<const void> future_;  // expires with the application's Future
+};
+
+}  // namespace dohle::v1::detail
