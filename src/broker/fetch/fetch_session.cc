@@ -17,8 +17,8 @@ FetchPlan refused(ErrorCode error) {
 }
 
 bool is_worth_telling(const FetchedState& told, const FetchedState& state, bool fresh) {
-  return fresh || state.has_records || state.diverging || state.error != ErrorCode::kNone ||
-         told.error != state.error || told.high_watermark != state.high_watermark ||
+  return fresh || state.has_records || state.diverging || state.has_preferred_replica ||
+         state.error != ErrorCode::kNone || told.error != state.error || told.high_watermark != state.high_watermark ||
          told.log_start_offset != state.log_start_offset;
 }
 

@@ -46,6 +46,7 @@ struct FetchedState {
   protocol::ErrorCode error = protocol::ErrorCode::kNone;
   bool has_records = false;
   bool diverging = false;
+  bool has_preferred_replica = false;  // the leader withholds the records, so every response must name that replica
 };
 
 struct FetchSessionRequest {

@@ -343,6 +343,7 @@ FetchedState state_of(const Found& found) {
   state.log_start_offset = read->log_start;
   state.has_records = read->bytes > 0;
   state.diverging = read->diverging.has_value();
+  state.has_preferred_replica = read->better_replica != kNoBroker;
   return state;
 }
 

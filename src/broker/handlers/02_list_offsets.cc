@@ -100,10 +100,11 @@ runtime::Task<FoundOffset> search_within_timeout(runtime::Executor* executor, Pa
 }
 
 runtime::Task<Outcome> look_up(BrokerShard& shard, Item item) {
-  const auto known = item.leader_only ? shard.leader_of(item.id) : shard.replica_of(item.id);
+  const auto known = shard.replica_of(item.id);
   if (!known) co_return Outcome{known.error(), {}};
   const PartitionRef partition = (*known)->shared_from_this();
-  if (auto agrees = partition->check_epoch(item.current_leader_epoch); !agrees) {
+  const LeaderEpoch epoch = item.current_leader_epoch;
+  if (auto agrees = item.leader_only ? partition->check_leader(epoch) : partition->check_epoch(epoch); !agrees) {
     co_return Outcome{protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition), {}};
   }
   if (item.timestamp == replication::kCleanedEndTimestamp) {

@@ -25,7 +25,7 @@ struct Outcome {
 };
 
 runtime::Task<Outcome> find_end(BrokerShard& shard, Item item) {
-  const auto partition = shard.leader_of(item.id);
+  const auto partition = shard.replica_of(item.id);
   if (!partition) co_return Outcome{partition.error(), {}};
   if (auto leader = (*partition)->check_leader(item.current_leader_epoch); !leader) {
     co_return Outcome{protocol::error_code_of(leader.error(), protocol::ErrorFamily::kPartition), {}};
