@@ -11,6 +11,7 @@
 #include <client/audit_topic.h>
 #include <runtime/future.h>
 #include <runtime/live/descriptor_reserve.h>
+#include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 #include <storage/log_manager.h>
@@ -116,6 +117,8 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   runtime::reserve_descriptors();
   options.is_short_of_descriptors = runtime::is_short_of_descriptors;
   options.on_bound = report_bound;
+  options.working_directory = runtime::real_path(".").value_or("");
+  options.look_up_host = runtime::addresses_of_host;
   options.unwanted = &ending->asked;
   options.on_load_progress = [ending, show = progress_on_terminal()](const storage::LoadProgress& progress) {
     note_recovery(*ending, progress);

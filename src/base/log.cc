@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include <base/log_text.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -46,22 +47,36 @@ Level from_spdlog(spdlog::level::level_enum level) {
   }
 }
 
+// The level of this name applies to all modules that have none of their own.
+constexpr std::string_view kRoot = "root";
+
 // One spdlog logger a module, all on one sink.
 class Loggers {
  public:
   void configure(Level level, Format format) {
     const std::lock_guard lock(mutex_);
-    default_ = level;
+    configured_ = default_ = level;
     json_ = format == Format::kJson;
     loggers_.clear();
+    with_own_level_.clear();
   }
-  void set_level(std::string_view module, Level level) { find(module)->set_level(to_spdlog(level)); }
-  void reset_level(std::string_view module) { find(module)->set_level(to_spdlog(default_)); }
+  void set_level(std::string_view module, Level level) {
+    const auto logger = find(module);
+    const std::lock_guard lock(mutex_);
+    if (module == kRoot) return set_default(level);
+    with_own_level_.emplace(module);
+    logger->set_level(to_spdlog(level));
+  }
+  void reset_level(std::string_view module) {
+    const std::lock_guard lock(mutex_);
+    with_own_level_.erase(std::string(module));
+    set_default(module == kRoot ? configured_ : default_);
+  }
   [[nodiscard]] std::vector<std::pair<std::string, Level>> levels() {
     const std::lock_guard lock(mutex_);
-    std::vector<std::pair<std::string, Level>> out;
-    for (const auto& [name, logger] : loggers_) out.emplace_back(name, from_spdlog(logger->level()));
-    return out;
+    std::map<std::string, Level> out{{std::string(kRoot), default_}};
+    for (const auto& [name, logger] : loggers_) out.emplace(name, from_spdlog(logger->level()));
+    return {out.begin(), out.end()};
   }
   std::shared_ptr<spdlog::logger> find(std::string_view module) {
     const std::lock_guard lock(mutex_);
@@ -76,8 +91,17 @@ class Loggers {
   [[nodiscard]] bool json() const { return json_; }
 
  private:
+  void set_default(Level level) {
+    default_ = level;
+    for (const auto& [name, logger] : loggers_) {
+      if (!with_own_level_.contains(name)) logger->set_level(to_spdlog(level));
+    }
+  }
+
   std::mutex mutex_;
+  Level configured_ = Level::kWarn;
   Level default_ = Level::kWarn;
+  std::set<std::string> with_own_level_;
   bool json_ = false;
   std::shared_ptr<spdlog::sinks::stderr_sink_mt> sink_ = std::make_shared<spdlog::sinks::stderr_sink_mt>();
   std::map<std::string, std::shared_ptr<spdlog::logger>, std::less<>> loggers_;

@@ -97,6 +97,7 @@ bool RecordWalker::varint_done(std::int64_t value) {
     case Field::kLength:
       if (seen_.index == expected_) return refuse(kTooMany);
       if (value < 0) return refuse("a bad record length");
+      if (value > max_record_bytes_) return refuse(kRecordAboveLimit);
       body_left_ = value;
       field_ = Field::kAttributes;
       return true;

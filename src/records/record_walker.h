@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <utility>
 
 #include <base/bytes.h>
@@ -34,6 +35,9 @@ inline constexpr std::ptrdiff_t kShortVarintBytes = 3;
   return true;
 }
 
+inline constexpr const char* kRecordAboveLimit =
+    "a decompressed record exceeds the configured maximum record size, max.decompressed.message.bytes";
+
 class RecordWalker {
  public:
   struct Seen {
@@ -45,7 +49,9 @@ class RecordWalker {
 
   enum class Lengths : std::uint8_t { kExact, kIgnored };
   // `expected` records must come, no more and no fewer.
-  RecordWalker(std::int32_t expected, Lengths lengths) : expected_(expected), lengths_(lengths) {}
+  RecordWalker(std::int32_t expected, Lengths lengths,
+               std::int32_t max_record_bytes = std::numeric_limits<std::int32_t>::max())
+      : expected_(expected), lengths_(lengths), max_record_bytes_(max_record_bytes) {}
 
   // Walks all of `chunk`, calling `on_record(const Seen&)` at the end of each record. False when it is malformed.
   template <typename OnRecord>
@@ -53,7 +59,8 @@ class RecordWalker {
     const std::uint8_t* at = chunk.data();
     const std::uint8_t* const end = at + chunk.size();
     while (at != end) {
-      if (field_ == Field::kLength && shift_ == 0) {
+      // Only step() compares a record's length with the limit.
+      if (field_ == Field::kLength && shift_ == 0 && end - at <= max_record_bytes_) {
         at = plain_records(at, end, on_record);
         if (at == end) break;
         if (whole_record(at, end)) {
@@ -131,6 +138,7 @@ class RecordWalker {
 
   std::int32_t expected_;
   Lengths lengths_;
+  std::int32_t max_record_bytes_;
   Field field_ = Field::kLength;
   std::uint64_t value_ = 0;
   unsigned shift_ = 0;

@@ -187,11 +187,16 @@ class BatchValidator::Impl {
     return in_place ? begin_walk() : begin_rewrite();
   }
 
+  [[nodiscard]] std::int32_t max_record_bytes() const {
+    const bool is_limited = source_ != CompressionType::kNone && config_.origin == AppendOrigin::kClient;
+    return is_limited ? config_.max_compressed_record_bytes : std::numeric_limits<std::int32_t>::max();
+  }
+
   Result<> begin_walk() {
     phase_ = Phase::kWalk;
-    walker_.emplace(std::max(*batch_->record_count(), 0), source_ == CompressionType::kNone
-                                                              ? RecordWalker::Lengths::kExact
-                                                              : RecordWalker::Lengths::kIgnored);
+    walker_.emplace(std::max(*batch_->record_count(), 0),
+                    source_ == CompressionType::kNone ? RecordWalker::Lengths::kExact : RecordWalker::Lengths::kIgnored,
+                    max_record_bytes());
     return decompressor().open(source_, batch_->records_section(), kMagicV2);
   }
 
@@ -261,10 +266,12 @@ class BatchValidator::Impl {
 
   Result<bool> rewrite(std::size_t budget) {
     const Offset base = batch_->base_offset();
+    const std::int64_t max_size_bytes = std::int64_t{max_record_bytes()} + varlong_size(max_record_bytes());
     for (std::size_t walked = 0; walked < budget;) {
       DOHLE_ASSIGN(const bool more, reader_->next());
       if (!more) return end_of_rewrite();
       const RecordView& record = reader_->record();
+      if (std::cmp_greater(record.size_bytes, max_size_bytes)) return fail(Errc::kInvalidRecord, kRecordAboveLimit);
       walked += record.size_bytes;
       DOHLE_TRY(count_decompressed(record.size_bytes));
       const std::int32_t index = index_++;

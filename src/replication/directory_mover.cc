@@ -41,7 +41,7 @@ Task<ErrorCode> DirectoryMover::move(TopicIdPartition id, Uuid directory) {
   if (stop_.stopped()) co_return ErrorCode::kKafkaStorageError;
   const auto found = here_.replicas().find(id);
   if (found == here_.replicas().end()) {
-    wishes_.insert_or_assign(id, directory);
+    if (const auto* topic = here_.image()->topics().find(id.topic)) add_wish({topic->name, id.partition}, directory);
     co_return ErrorCode::kReplicaNotAvailable;
   }
   const PartitionRef partition = found->second;
@@ -141,8 +141,14 @@ Task<Result<>> DirectoryMover::finish(Move& move) {
   co_return Result<>{};
 }
 
-std::optional<Uuid> DirectoryMover::take_wish(const TopicIdPartition& id) {
-  const auto node = wishes_.extract(id);
+void DirectoryMover::add_wish(TopicPartition name, const Uuid& directory) {
+  constexpr std::size_t kMaxWishes = 100'000;  // the replicas may never be created
+  if (wishes_.size() == kMaxWishes) wishes_.erase(wishes_.begin());
+  wishes_.insert_or_assign(std::move(name), directory);
+}
+
+std::optional<Uuid> DirectoryMover::take_wish(const TopicPartition& name) {
+  const auto node = wishes_.extract(name);
   return node ? std::optional(node.mapped()) : std::nullopt;
 }
 
@@ -157,7 +163,6 @@ void DirectoryMover::resume(const TopicIdPartition& id, const Uuid& directory) {
 }
 
 void DirectoryMover::forget(const TopicIdPartition& id) {
-  wishes_.erase(id);
   if (const auto at = moves_.find(id); at != moves_.end()) at->second->stop.stop();
 }
 

@@ -142,7 +142,9 @@ runtime::Task<Result<PartitionRef>> ReplicaManager::replica(const metadata::Meta
   if (directory == metadata::kDirectoryLost && !manager.failed_directories().empty()) wanted = directory;
   // A log in an offline directory cannot be moved: an empty one would take its place.
   const bool is_offline = wanted && (assigned == nullptr || assigned->offline());
-  if (const auto wish = directory_mover_.take_wish(id); wish && !is_offline) wanted = wish;
+  const auto wish = directory_mover_.take_wish({topic, id.partition});
+  const storage::LogDirectory* const wished = wish ? manager.directory(*wish) : nullptr;
+  if (wished != nullptr && !wished->offline() && !wished->is_cordoned() && !is_offline) wanted = wish;
   const storage::LogConfig config = log_config(image, topic);
   // Unfinished moves are known by name, and concern only the logs that were found at startup.
   const bool was_loaded = logs_.find({topic, id.partition}) != nullptr;

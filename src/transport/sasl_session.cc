@@ -7,6 +7,7 @@
 #include <protocol/api_table.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/api_versions_request.h>
+#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/sasl_authenticate_request.h>
 #include <protocol/messages/sasl_authenticate_response.h>
 #include <protocol/messages/sasl_handshake_request.h>
@@ -30,6 +31,18 @@ runtime::Fragments sasl_response(const protocol::RequestHeader& header, const Re
   protocol::ResponseHeader{.correlation_id = header.correlation_id}.encode(writer, header.api_key, header.api_version);
   response.encode(writer, header.api_version);
   return writer.finish_frame();
+}
+
+// ILLEGAL_SASL_STATE for a client that starts over in the middle of an exchange. Other requests get no response.
+runtime::Fragments illegal_state_response(protocol::RequestHeader header) {
+  const auto respond = [&header]<typename Response>(Response response) {
+    header.api_version = std::clamp(header.api_version, Response::kMinVersion, Response::kMaxVersion);
+    response.error_code = number(protocol::ErrorCode::kIllegalSaslState);
+    return sasl_response(header, response);
+  };
+  if (header.api_key == protocol::ApiVersionsRequest::kApiKey) return respond(protocol::ApiVersionsResponse());
+  if (header.api_key == protocol::SaslHandshakeRequest::kApiKey) return respond(protocol::SaslHandshakeResponse());
+  return {};
 }
 
 runtime::Fragments bare_frame(std::string_view message) {
@@ -84,6 +97,7 @@ runtime::Task<SaslSession::Outcome> SaslSession::handle(Slice frame) {
   } else {
     out.failure = fmt::format("the client sent {} instead of {}", protocol::find_api(header->api_key)->name,
                               in_handshake ? "SaslHandshake; check its security.protocol" : "SaslAuthenticate");
+    if (!in_handshake) out.response = illegal_state_response(*header);
   }
   co_return out;
 }

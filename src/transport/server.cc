@@ -49,9 +49,13 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
       warn_of_limit(accepting->options.name);
       room_.reset();
       const auto blocked_at = shards_->at(0).clock().now();
+      counts.is_blocked = true;
       co_await room_.wait();
+      counts.is_blocked = false;
       counts.blocked += shards_->at(0).clock().now() - blocked_at;
     }
+    const auto delay = peer && options_.accept_delay ? options_.accept_delay(accepting->options) : runtime::Duration(0);
+    if (delay.count() > 0) co_await runtime::sleep_for(delay, &stop_);
     const bool may_evict = peer && options_.is_short_of_descriptors && limits_.total() > kMinConnectionsKept;
     if (may_evict && options_.is_short_of_descriptors()) {
       evict_connections();

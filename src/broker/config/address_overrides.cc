@@ -24,7 +24,7 @@ AddressOverrides address_overrides(const std::string& text) {
       out.limits.emplace("127.0.0.1", count);
       out.limits.emplace("0:0:0:0:0:0:0:1", count);
     } else {
-      out.host_names.emplace_back(host);
+      out.by_host.insert_or_assign(std::string(host), count);
     }
   }
   return out;

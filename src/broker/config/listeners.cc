@@ -100,7 +100,7 @@ std::optional<SecurityProtocol> security_protocol(std::string_view name) {
 
 Result<ProtocolMap> parse_protocol_map(std::string_view key, std::string_view text) {
   ProtocolMap out;
-  for (const auto& item : split_list(text)) {
+  for (const auto& item : split_map(text)) {
     const auto colon = item.rfind(':');
     if (colon == std::string::npos) return bad(key, item, "expected NAME:PROTOCOL");
     const std::string name = ascii_upper(trim(std::string_view(item).substr(0, colon)));

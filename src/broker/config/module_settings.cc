@@ -47,6 +47,7 @@ storage::LogConfig log_config(const Values& topic) {
   out.retention_bytes = topic.get_long("retention.bytes");
   out.retention_ms = topic.get_long("retention.ms");
   out.max_message_bytes = topic.get_int("max.message.bytes");
+  out.max_decompressed_message_bytes = topic.get_int("max.decompressed.message.bytes");
   out.index_interval_bytes = topic.get_int("index.interval.bytes");
   out.file_delete_delay_ms = topic.get_long("file.delete.delay.ms");
   out.delete_retention_ms = topic.get_long("delete.retention.ms");

@@ -85,7 +85,7 @@ Result<> check_limits(const ServerConfig& config) {
 
 Result<> check_connection_overrides(const ServerConfig& config) {
   constexpr std::string_view kKey = "max.connections.per.ip.overrides";
-  for (const auto& item : split_list(config.values().get_string(kKey))) {
+  for (const auto& item : split_map(config.values().get_string(kKey))) {
     const auto colon = item.rfind(':');
     const auto digits = colon == std::string::npos ? std::string() : item.substr(colon + 1);
     const bool number =
@@ -213,6 +213,7 @@ Result<> check_across(const ServerConfig& config) {
   DOHLE_TRY(check_groups(config.values()));
   DOHLE_TRY(check_connection_overrides(config));
   DOHLE_TRY(integers_by_listener(config, "max.connections"));
+  DOHLE_TRY(integers_by_listener(config, "max.connection.creation.rate"));
   DOHLE_TRY(check_quorum(config));
   DOHLE_TRY(check_controller_listeners(config));
   DOHLE_TRY(check_broker_listeners(config));

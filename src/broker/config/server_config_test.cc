@@ -195,19 +195,17 @@ TEST(ServerConfig, Warnings) {
 }
 
 TEST(ServerConfig, MisplacedSettingsAreNamedInTheFileAndWhenDynamic) {
-  const TextMap ignored = {{"listener.name.plaintext.message.max.bytes", "5"},
-                           {"max.connections.per.ip.overrides", "db.example:1,10.0.0.1:2"},
-                           {"log.retension.ms", "1"}};
+  const TextMap ignored = {{"listener.name.plaintext.message.max.bytes", "5"}, {"log.retension.ms", "1"}};
   for (const auto& [key, text] : ignored) {
     const auto warnings = good(with({{key, text}})).warnings();
     ASSERT_EQ(warnings.size(), 1U) << key;
     EXPECT_NE(warnings[0].find(key), std::string::npos);
-    EXPECT_EQ(dynamic_setting_warning(key, text), warnings[0]);
+    EXPECT_EQ(dynamic_setting_warning(key), warnings[0]);
   }
   EXPECT_EQ(good(with({{"leader.replication.throttled.rate", "5"}})).warnings().size(), 1U);
   for (const char* key : {"leader.replication.throttled.rate", "listener.name.plaintext.max.connections",
                           "listener.name.plaintext.plain.connections.max.reauth.ms"}) {
-    EXPECT_EQ(dynamic_setting_warning(key, "5"), std::nullopt) << key;
+    EXPECT_EQ(dynamic_setting_warning(key), std::nullopt) << key;
   }
 }
 
@@ -219,6 +217,13 @@ TEST(ServerConfig, ConnectionOverridesMatchEverySpellingOfAnAddress) {
   EXPECT_EQ(limits_of("2001:DB8::1:2, [fe80::1]:3,::ffff:10.0.0.1:4"),
             (Limits{{"2001:db8:0:0:0:0:0:1", 2}, {"fe80:0:0:0:0:0:0:1", 3}, {"10.0.0.1", 4}}));
   EXPECT_EQ(limits_of("127.0.0.1:1,LocalHost:5"), (Limits{{"127.0.0.1", 1}, {"0:0:0:0:0:0:0:1", 5}}));
+}
+
+TEST(ServerConfig, MapsMayEndInCommas) {
+  const auto config = good(with({{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT, ,"},
+                                 {"max.connections.per.ip.overrides", "10.0.0.1:4,"}}));
+  EXPECT_EQ(config.protocol_map().size(), 2U);
+  EXPECT_EQ(connection_limits(config).max_per_address_overrides.at("10.0.0.1"), 4);
 }
 
 TEST(ServerConfig, InterBrokerListenerIsProtectedOnlyBesideAnotherListener) {

@@ -8,7 +8,6 @@
 #include <broker/config/node_config.h>
 #include <broker/config/server_config.h>
 
-#include "config/address_overrides.h"
 #include "config/listener_prefix.h"
 #include "config/remote_settings.h"
 
@@ -34,23 +33,19 @@ bool is_prefixed_sasl_setting(std::string_view key) {
 bool is_per_listener(std::string_view name) {
   if (name.starts_with("sasl.mechanism.") || name == "sasl.server.max.receive.size") return false;
   return name.starts_with("ssl.") || name.starts_with("sasl.") || name.starts_with("ldap.") ||
-         name == "principal.builder.class" || name == "connections.max.reauth.ms" || name == "max.connections";
+         name == "principal.builder.class" || name == "connections.max.reauth.ms" || name == "max.connections" ||
+         name == "max.connection.creation.rate";
 }
 
 // Warns of an entry that has no effect although its setting works. `name` is that of the setting.
-std::optional<std::string> misuse_warning(std::string_view key, std::string_view name, const std::string& text) {
-  if (key != name && !is_per_listener(name)) {
-    return fmt::format("configuration {} is ignored: {} cannot be set for a single listener", key, name);
-  }
-  if (name != "max.connections.per.ip.overrides") return std::nullopt;
-  const auto names = address_overrides(text).host_names;
-  if (names.empty()) return std::nullopt;
-  return fmt::format("host names in {} are ignored; give the IP address of {}", key, fmt::join(names, ", "));
+std::optional<std::string> misuse_warning(std::string_view key, std::string_view name) {
+  if (key == name || is_per_listener(name)) return std::nullopt;
+  return fmt::format("configuration {} is ignored: {} cannot be set for a single listener", key, name);
 }
 
 }  // namespace
 
-std::optional<std::string> dynamic_setting_warning(std::string_view key, const std::string& text) {
+std::optional<std::string> dynamic_setting_warning(std::string_view key) {
   const std::string_view name = without_listener_prefix(key).value_or(key);
   const Setting* setting = find_setting(Table::kServer, name);
   if (setting == nullptr) {
@@ -60,7 +55,7 @@ std::optional<std::string> dynamic_setting_warning(std::string_view key, const s
   }
   if (setting->effect == Effect::kLater) return fmt::format("ignoring settings that are not implemented: {}", key);
   if (setting->effect == Effect::kMoot) return fmt::format("ignoring settings that do not apply to Dohle: {}", key);
-  return misuse_warning(key, name, text);
+  return misuse_warning(key, name);
 }
 
 std::optional<std::string_view> without_listener_prefix(std::string_view key) {
@@ -92,7 +87,7 @@ std::vector<std::string> ServerConfig::warnings() const {
     if (setting->dynamic_only) {
       out.push_back(fmt::format("configuration {} is ignored in the file; set it with kafka-configs.sh", key));
     } else if (setting->effect == Effect::kWorks) {
-      if (auto warning = misuse_warning(key, setting->name, text)) out.push_back(std::move(*warning));
+      if (auto warning = misuse_warning(key, setting->name)) out.push_back(std::move(*warning));
     }
     if (setting->effect == Effect::kLater) later.push_back(key);
     if (setting->effect == Effect::kMoot) moot.push_back(key);

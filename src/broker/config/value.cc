@@ -106,6 +106,12 @@ std::vector<std::string> split_list(std::string_view text) {
   return out;
 }
 
+std::vector<std::string> split_map(std::string_view text) {
+  auto items = split_list(text);
+  while (!items.empty() && items.back().empty()) items.pop_back();
+  return items;
+}
+
 std::string allowed_text(const Setting& setting) {
   std::string out(type_text(setting.type));
   for (const Rule& rule : setting.rules) {

@@ -19,6 +19,8 @@ using protocol::AlterReplicaLogDirsRequest;
 using protocol::AlterReplicaLogDirsResponse;
 using protocol::ErrorCode;
 
+constexpr std::size_t kMaxTopicNameBytes = 249;
+
 struct Item {
   TopicIdPartition id;
   Uuid directory;
@@ -28,14 +30,24 @@ runtime::Task<ErrorCode> move_there(BrokerShard& /*shard*/, Item item, replicati
   return mover.move(item.id, item.directory);
 }
 
-std::expected<Uuid, ErrorCode> find_directory(storage::LogManager& logs, std::string_view path) {
+using Wishes = std::vector<std::pair<TopicPartition, Uuid>>;
+
+runtime::Task<runtime::Unit> add_wishes(replication::DirectoryMover* mover, Wishes wishes) {
+  for (auto& [name, directory] : wishes) mover->add_wish(std::move(name), directory);
+  co_return runtime::Unit{};
+}
+
+// A directory of log.dirs is known by its absolute path, and as the setting spells it.
+std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view path) {
   while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
-  for (const auto& directory : logs.directories()) {
-    if (directory->path() != path) continue;
+  const auto is_meant = [&](const std::string& own) { return own == path || broker.absolute_path(own) == path; };
+  for (const auto& directory : broker.logs().directories()) {
+    if (!is_meant(directory->path())) continue;
     if (directory->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+    if (directory->is_cordoned()) return std::unexpected(ErrorCode::kInvalidReplicaAssignment);
     return directory->id();
   }
-  const bool has_failed = std::ranges::find(logs.failed_directories(), path) != logs.failed_directories().end();
+  const bool has_failed = std::ranges::any_of(broker.logs().failed_directories(), is_meant);
   return std::unexpected(has_failed ? ErrorCode::kKafkaStorageError : ErrorCode::kLogDirNotFound);
 }
 
@@ -48,9 +60,10 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
   AlterReplicaLogDirsResponse out;
   FirstPlaces<std::string_view> topics;
   std::vector<Item> items;
+  Wishes wishes;
   std::vector<std::pair<std::size_t, std::size_t>> rows;
   for (const auto& asked : request.dirs) {
-    const auto directory = find_directory(ctx.broker.logs(), asked.path.get());
+    const auto directory = find_directory(ctx.broker, asked.path.get());
     for (const auto& topic : asked.topics) {
       const auto [at, fresh] = topics.add(topic.name.get(), out.results.size());
       if (fresh) out.results.emplace_back().topic_name = topic.name;
@@ -63,12 +76,18 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
           row.error_code = number(directory.error());
         } else if (there == nullptr) {
           row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
+          if (topic.name.get().size() <= kMaxTopicNameBytes) wishes.push_back({{topic.name.str(), partition}, *directory});
         } else {
           items.push_back({{known->id, partition}, *directory});
           rows.emplace_back(at, out.results[at].partitions.size() - 1);
         }
       }
     }
+  }
+  // The shard of a partition depends on its topic's id, which is not known yet.
+  for (std::size_t i = 0; i < ctx.broker.shard_count() && !wishes.empty(); ++i) {
+    replication::DirectoryMover* const mover = movers.instances()[i];
+    co_await runtime::submit_to(ctx.broker.at(i).shard(), [mover, &wishes] { return add_wishes(mover, wishes); });
   }
   const auto errors = co_await call_partitions(ctx.here, std::move(items), &move_there, movers);
   for (std::size_t i = 0; i < errors.size(); ++i) {

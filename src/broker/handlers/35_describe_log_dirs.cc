@@ -76,13 +76,14 @@ Answer<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& ctx, co
   DescribeLogDirsResponse out;
   for (const auto& directory : directories) {
     auto& result = out.results.emplace_back();
-    result.log_dir = Text(directory.path);
+    result.log_dir = Text(broker.absolute_path(directory.path));
     if (!directory.online) {
       result.error_code = number(ErrorCode::kKafkaStorageError);
       continue;
     }
     result.total_bytes = static_cast<std::int64_t>(directory.total_bytes);
     result.usable_bytes = static_cast<std::int64_t>(directory.usable_bytes);
+    result.is_cordoned = directory.is_cordoned;
     add_replicas(request, directory, result);
   }
   if (placement::read_latency_report(request.unknown_tags)) {

@@ -131,12 +131,15 @@ std::optional<ConfigError> change_level(const Alteration& alteration, bool valid
   if (alteration.operation != AlterOperation::kSet && alteration.operation != AlterOperation::kDelete) {
     return invalid("a log level can be set or deleted only");
   }
+  // Nearly all of a Kafka broker's loggers are below `kafka`.
+  const std::string name = alteration.name == "kafka" ? "root" : alteration.name;
   const auto modules = log::levels();
-  if (std::ranges::find(modules, alteration.name, &std::pair<std::string, log::Level>::first) == modules.end()) {
+  if (std::ranges::find(modules, name, &std::pair<std::string, log::Level>::first) == modules.end()) {
     return ConfigError{ErrorCode::kInvalidConfig, fmt::format("there is no logger {}", alteration.name)};
   }
   if (alteration.operation == AlterOperation::kDelete) {
-    if (!validate_only) log::reset_level(alteration.name);
+    if (alteration.name == "root") return invalid("the level of the root logger can be set, but not deleted");
+    if (!validate_only) log::reset_level(name);
     return std::nullopt;
   }
   const auto level = level_named(*alteration.value);
@@ -145,7 +148,7 @@ std::optional<ConfigError> change_level(const Alteration& alteration, bool valid
         ErrorCode::kInvalidConfig,
         fmt::format("'{}' is not a log level; it must be TRACE, DEBUG, INFO, WARN, ERROR or FATAL", *alteration.value)};
   }
-  if (!validate_only) log::set_level(alteration.name, *level);
+  if (!validate_only) log::set_level(name, *level);
   return std::nullopt;
 }
 

@@ -24,6 +24,7 @@ constexpr int kMaxLooks = 12;
 RequestSettings settings_of(const BrokerPart::Parts& parts) {
   RequestSettings out = request_settings(parts.config);
   out.advertise_peer_address = parts.advertise_peer_address;
+  out.working_directory = parts.working_directory;
   return out;
 }
 

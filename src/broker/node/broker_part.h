@@ -31,6 +31,7 @@ class BrokerPart {
     const config::ServerConfig& config;
     std::string cluster_id;
     bool advertise_peer_address = false;
+    std::string working_directory{};
     TieredStorage* tiered_storage = nullptr;  // outlives the object
   };
   explicit BrokerPart(Parts parts);

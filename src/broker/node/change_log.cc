@@ -86,7 +86,7 @@ void warn_of_ignored_settings(const metadata::MetadataUpdate& update) {
     const ConfigMap& before = update.previous->configs().of(resource);
     for (const auto& [key, value] : update.image->configs().of(resource)) {
       if (const auto old = before.find(key); old != before.end() && old->second == value) continue;
-      if (const auto warning = config::dynamic_setting_warning(key, value)) {
+      if (const auto warning = config::dynamic_setting_warning(key)) {
         log::warn("config", "{} (set for {})", *warning, title(resource));
       }
     }

@@ -295,6 +295,46 @@ TEST_P(DynamicConfigTest, ConnectionLimitRejectsClientsButDoesNotStopTheNode) {
   EXPECT_FALSE(accepts_connection());
 }
 
+TEST_P(DynamicConfigTest, ConnectionCreationRateDelaysClients) {
+  start();
+  const auto time_to_connect = [this](int count) {
+    const auto before = world_.now();
+    for (int i = 0; i < count; ++i) EXPECT_TRUE(accepts_connection());
+    return std::chrono::round<std::chrono::seconds>(world_.now() - before).count();
+  };
+  EXPECT_EQ(time_to_connect(50), 0);
+  alter(kCluster, "max.connection.creation.rate", "2");
+  EXPECT_EQ(time_to_connect(50), 15);  // the quota's window allows the first 20 at once
+  alter(kCluster, "max.connection.creation.rate", nullptr);
+  EXPECT_EQ(time_to_connect(50), 0);
+  alter(kThisBroker, "listener.name.plaintext.max.connection.creation.rate", "0");
+  EXPECT_EQ(time_to_connect(5), 5);
+}
+
+TEST_P(DynamicConfigTest, DecompressedRecordLimitAppliesToCompressedBatches) {
+  using records::CompressionType;
+  start();
+  ASSERT_EQ(world_.create_topic("recompressed", 1, {{"compression.type", "snappy"}}), ErrorCode::kNone);
+  // A record has 7 bytes besides a value of these sizes.
+  const auto error_for = [this](const std::string& topic, CompressionType type, std::size_t record_bytes) {
+    records::BatchBuilder builder({.compression = {type, std::nullopt}});
+    for (const std::size_t size : {std::size_t{600}, record_bytes - 7, std::size_t{600}}) {
+      builder.append(runtime::ManualClock::kStartWallMs, std::nullopt, as_bytes(std::string(size, 'v')));
+    }
+    return produce(topic, builder);
+  };
+  alter(kCluster, "max.decompressed.message.bytes", "1000");
+  for (const char* topic : {"t", "recompressed"}) {
+    EXPECT_EQ(error_for(topic, CompressionType::kNone, 1001), ErrorCode::kNone);
+    for (const auto type : {CompressionType::kGzip, CompressionType::kSnappy, CompressionType::kLz4}) {
+      EXPECT_EQ(error_for(topic, type, 1000), ErrorCode::kNone) << topic;
+      EXPECT_EQ(error_for(topic, type, 1001), ErrorCode::kInvalidRecord) << topic;
+    }
+  }
+  alter(kCluster, "max.decompressed.message.bytes", nullptr);
+  EXPECT_EQ(error_for("t", CompressionType::kGzip, 1001), ErrorCode::kNone);
+}
+
 TEST_P(DynamicConfigTest, ListenerConnectionLimitDelaysClientsUntilItIsRaised) {
   start();
   alter(kThisBroker, "listener.name.plaintext.max.connections", "1");  // the connection of alter() is open
@@ -302,7 +342,10 @@ TEST_P(DynamicConfigTest, ListenerConnectionLimitDelaysClientsUntilItIsRaised) {
   auto waiting = world_.raw_connection();
   wait(1);
   EXPECT_EQ(world_.scrape().at("dohle_connections"), open);
+  const std::string problem = R"(dohle_node_problem{condition="connections_full"})";
+  EXPECT_EQ(world_.scrape().at(problem), 1);
   alter(kThisBroker, "listener.name.plaintext.max.connections", nullptr);
+  EXPECT_EQ(world_.scrape().at(problem), 0);
   EXPECT_EQ(world_.scrape().at("dohle_connections"), open + 1);
   const auto scope = world_.shards.enter(0);
   waiting.reset();

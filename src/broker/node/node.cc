@@ -25,6 +25,7 @@
 #include "node/change_log.h"
 #include "node/dynamic_config.h"
 #include "node/known_directories.h"
+#include "node/limit_resolver.h"
 #include "node/listener_switch.h"
 #include "node/metrics_endpoint.h"
 #include "node/node_health.h"
@@ -73,6 +74,7 @@ class NodeOfRoles final : public Node {
   Result<> open_directories();
   void connect_audit_log();
   Result<> open_listeners();
+  void follow_connection_limits();
   Result<> listen(const transport::ListenerOptions& listener);
   Result<> listen_for_clients();
   void watch_health(const Uuid& incarnation);
@@ -81,6 +83,8 @@ class NodeOfRoles final : public Node {
   runtime::Task<Result<>> join_quorum(Uuid incarnation);
   void register_controller(const Uuid& incarnation);
   runtime::Task<Result<>> register_broker(Uuid incarnation);
+  void apply_cordons(const config::ServerConfig& current);
+  void report_cordons();
   runtime::Task<Result<>> report_lost_records();
   [[nodiscard]] bool knows_nobody_else() const;
   // The metadata log lies where this node will look for it, and nowhere else.
@@ -111,6 +115,7 @@ class NodeOfRoles final : public Node {
   std::vector<std::unique_ptr<ListenerSwitch>> sinks_;
   std::unique_ptr<ConnectionQuotas> connection_quotas_;
   std::unique_ptr<transport::Server> server_;
+  std::unique_ptr<LimitResolver> limit_resolver_;
   std::unique_ptr<DynamicConfig> connection_limits_;
   std::vector<transport::ListenerOptions> for_clients_;  // known to be free, and not open yet
   std::unique_ptr<ElectionCounts> elections_;
@@ -121,6 +126,7 @@ class NodeOfRoles final : public Node {
   std::unique_ptr<ChangeLog> change_log_;
   std::unique_ptr<metadata::ControllerRegistrar> registrar_;
   std::unique_ptr<metadata::BrokerLifecycle> lifecycle_;
+  std::unique_ptr<DynamicConfig> cordons_;
 };
 
 Result<> NodeOfRoles::open_directories() {
@@ -255,6 +261,9 @@ Result<> NodeOfRoles::open_listeners() {
   server_options.refusal = [this](const std::string& address) {
     return connection_quotas_->refusal(address, shards_.at(0).clock().now());
   };
+  server_options.accept_delay = [this](const transport::ListenerOptions& listener) {
+    return connection_quotas_->accept_delay(listener.name, listener.privileged, shards_.at(0).clock().now());
+  };
   server_ = std::make_unique<transport::Server>(
       shards_,
       [this](std::size_t shard) -> transport::RequestSink& {
@@ -262,9 +271,7 @@ Result<> NodeOfRoles::open_listeners() {
         return *sinks_[shard];
       },
       std::move(server_options));
-  connection_limits_ = std::make_unique<DynamicConfig>(
-      broker_->broker().config(), quorum_->metadata(0),
-      [this](const config::ServerConfig& current) { server_->update_limits(config::connection_limits(current)); });
+  follow_connection_limits();
   for (auto& listener : config::listener_options(config_, config_.listeners())) {
     listener.security = security_->of_listener(listener.name);
     // A client that was let in before this broker serves would wait here for as long as the logs take to load, while
@@ -280,6 +287,15 @@ Result<> NodeOfRoles::open_listeners() {
     for_clients_.push_back(std::move(listener));
   }
   return {};
+}
+
+void NodeOfRoles::follow_connection_limits() {
+  limit_resolver_ = std::make_unique<LimitResolver>(shards_, *server_, options_.look_up_host);
+  const auto apply = [this](const config::ServerConfig& current) {
+    limit_resolver_->apply(current);
+    connection_quotas_->set_rates(current);
+  };
+  connection_limits_ = std::make_unique<DynamicConfig>(broker_->broker().config(), quorum_->metadata(0), apply);
 }
 
 Result<> NodeOfRoles::listen(const transport::ListenerOptions& listener) {
@@ -468,6 +484,7 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                                            .config = config_,
                                                            .cluster_id = cluster_id_,
                                                            .advertise_peer_address = options_.advertise_peer_address,
+                                                           .working_directory = options_.working_directory,
                                                            .tiered_storage = tiered_storage_.get()});
   broker_->broker().set_node_security(*security_);
   broker_->broker().set_peer_security(security_->to_brokers());
@@ -477,6 +494,8 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
   for (std::size_t i = 0; i < shards_.size(); ++i) images.push_back(&quorum_->metadata(i));
   DOHLE_CO_TRY(security_->start(images, logs_->metadata_directory().path()));
   DOHLE_CO_TRY(open_listeners());
+  cordons_ = std::make_unique<DynamicConfig>(broker_->broker().config(), quorum_->metadata(0),
+                                             [this](const config::ServerConfig& current) { apply_cordons(current); });
   watch_health(incarnation);
   DOHLE_CO_TRY(open_metrics());
   // From here on the metadata log is written to: what a power loss tears there is not to be taken for rot.
@@ -542,6 +561,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   co_await detector.begin();
   lifecycle_ = std::make_unique<metadata::BrokerLifecycle>(std::move(lifecycle), shards_.at(0), quorum_->channel(),
                                                            quorum_->metadata(0));
+  report_cordons();
   lifecycle_->start();
   if (given_up_) lifecycle_->give_up();
   const auto registered = co_await lifecycle_->wait_caught_up();
@@ -549,6 +569,25 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   DOHLE_CO_TRY(registered);
   broker_->broker().set_epoch(lifecycle_->broker_epoch());
   co_return Result<>{};
+}
+
+void NodeOfRoles::apply_cordons(const config::ServerConfig& current) {
+  const auto& cordoned = current.values().get_list("cordoned.log.dirs");
+  for (const auto& directory : logs_->directories()) {
+    // A separate metadata directory is registered too, and must not make the broker look open for new replicas.
+    const bool is_for_replicas = config::contains(current.log_dirs(), directory->path());
+    const bool is_named = config::contains(cordoned, "*") || config::contains(cordoned, directory->path());
+    directory->set_cordoned(is_named || (!cordoned.empty() && !is_for_replicas));
+  }
+  if (lifecycle_) report_cordons();
+}
+
+void NodeOfRoles::report_cordons() {
+  std::vector<Uuid> ids;
+  for (const auto& directory : logs_->directories()) {
+    if (directory->is_cordoned()) ids.push_back(directory->id());
+  }
+  lifecycle_->set_cordoned_directories(std::move(ids));
 }
 
 // While the broker is still fenced, so that no election relies on a replica that may lack committed records.
@@ -591,13 +630,15 @@ runtime::Task<void> NodeOfRoles::stop() {
   if (audit_log_) co_await audit_log_->flush();  // its topic may depend on this broker
   // A controller whose log has failed moves nothing.
   if (lifecycle_) {
-    if (!logs_->metadata_directory().offline()) {
+    if (!logs_->metadata_directory().offline() && config_.values().get_bool("controlled.shutdown.enable")) {
       co_await lifecycle_->controlled_shutdown(given_up_ ? kUnwantedShutdownLimit : kControlledShutdownLimit);
     }
     if (server_) server_->stop_accepting();
   }
   change_log_.reset();
+  if (cordons_) cordons_->close();
   if (connection_limits_) connection_limits_->close();
+  if (limit_resolver_) co_await limit_resolver_->stop();
   if (security_) co_await security_->stop();
   if (quorum_) quorum_->begin_stop();
   if (metrics_) co_await metrics_->stop();

@@ -141,6 +141,9 @@ metadata::NodeEvidence Watchdog::evidence() const {
   evidence.blocked_shard = blocked_shard_;
   const NodeSecurity* security = parts_.broker.broker().node_security();
   evidence.has_closed_listener = security != nullptr && !security->why_closed().empty();
+  for (const auto& [listener, counts] : parts_.server.listener_counts()) {
+    if (counts.is_blocked) evidence.full_listener = listener;
+  }
   const auto evicted_at = parts_.server.last_eviction();
   evidence.is_short_of_descriptors =
       evicted_at && parts_.shards.at(0).clock().now() - *evicted_at < kDescriptorShortageMemory;

@@ -11,6 +11,7 @@
 #include <broker/config/node_config.h>
 #include <metadata/image.h>
 #include <replication/local_broker.h>
+#include <runtime/file_system.h>
 #include <runtime/network.h>
 #include <runtime/per_shard.h>
 #include <security/authorizer.h>
@@ -42,6 +43,7 @@ struct RequestSettings {
   QuotaWindow quota_window;
   bool prefer_near_replicas = false;    // readers are sent to a replica in their rack (KIP-392)
   bool advertise_peer_address = false;  // dohle dev: answer with the address that the client used
+  std::string working_directory{};      // empty: unknown
   security::AuthorizerConfigRef authorizer{};
   std::string token_secret_key{};  // empty: delegation tokens are disabled
 };
@@ -59,6 +61,11 @@ class Broker : public replication::LocalBroker {
 
   [[nodiscard]] const std::string& cluster_id() const { return cluster_id_; }
   [[nodiscard]] const RequestSettings& settings() const { return settings_; }
+  // The name of a log directory in requests and responses.
+  [[nodiscard]] std::string absolute_path(const std::string& path) const {
+    const std::string& base = settings_.working_directory;
+    return path.starts_with('/') || base.empty() ? path : runtime::join_path(base, path);
+  }
   [[nodiscard]] BrokerShard& at(std::size_t shard) { return shards_.at(shard); }
 
   // The address under which clients of a listener reach a broker. With advertise_peer_address this node is where the

@@ -9,6 +9,7 @@
 #include <controller/core/controller_messages.h>
 #include <controller/security/authorization_rules.h>
 #include <metadata/error_responses.h>
+#include <metadata/features.h>
 #include <metadata/refusals.h>
 #include <metadata/security_requests.h>
 #include <protocol/error_code.h>
@@ -151,6 +152,12 @@ runtime::Task<protocol::DescribeClusterResponse> ControllerApis::respond(
     const Request& request, const protocol::DescribeClusterRequest& decoded) {
   protocol::DescribeClusterResponse response;
   response.endpoint_type = decoded.endpoint_type;
+  const std::int16_t level = around_.loader.image()->features().metadata_version();
+  if (level > 0 && !MetadataVersion(level).has_controller_registration()) {
+    response.error_code = number(ErrorCode::kUnsupportedVersion);
+    response.error_message = "Clients can connect to controllers only from metadata.version 3.7-IV0 on.";
+    co_return response;
+  }
   if (request.header.api_version == 0 || decoded.endpoint_type != kControllerEndpoints) {
     response.error_code = number(ErrorCode::kMismatchedEndpointType);
     response.error_message = "The request was sent to an endpoint of the wrong type: this one is a controller.";

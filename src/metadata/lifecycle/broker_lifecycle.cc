@@ -260,6 +260,12 @@ runtime::Duration BrokerLifecycle::heard(bool caught_up, bool fenced, bool shoul
   }
 }
 
+void BrokerLifecycle::set_cordoned_directories(std::vector<Uuid> directories) {
+  if (directories == config_.cordoned_directories) return;
+  config_.cordoned_directories = std::move(directories);
+  send_soon();
+}
+
 void BrokerLifecycle::give_up() {
   if (broker_epoch_ < 0) stopped_ = true;
   if (pausing_ != nullptr) pausing_->stop();

@@ -106,6 +106,12 @@ std::vector<HealthProblem> assess_health(const NodeEvidence& evidence) {
     problems.push_back(health_problem(HealthCondition::kDescriptorsLow,
                                       "it has closed connections because few file descriptors are left"));
   }
+  if (!evidence.full_listener.empty()) {
+    problems.push_back(
+        health_problem(HealthCondition::kConnectionsFull,
+                       fmt::format("new connections to listener {} wait, because max.connections is reached",
+                                   evidence.full_listener)));
+  }
   // Serious problems first, because a report is cut off after kMaxHealthProblems.
   std::vector<HealthProblem> ordered;
   for (const bool is_serious : {true, false}) {

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 
+#include <runtime/live/host_addresses.h>
 #include <runtime/live/system.h>
 
 namespace dohle::runtime {
@@ -52,6 +53,13 @@ Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint) {
   }
   freeaddrinfo(found);
   return addresses;
+}
+
+Result<std::vector<std::string>> addresses_of_host(const std::string& host) {
+  DOHLE_ASSIGN(const auto addresses, resolve({host, 0}));
+  std::vector<std::string> out;
+  for (const SocketAddress& address : addresses) out.push_back(address.endpoint().host);
+  return out;
 }
 
 Result<> look_up_host(const std::string& host) {

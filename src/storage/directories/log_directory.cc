@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -140,6 +141,7 @@ class LogDirectory::State {
   std::optional<Incarnations> incarnations;
   std::string_view incarnations_file = kIncarnationsFile;
   bool clean = false;
+  std::atomic<bool> is_cordoned = false;
   std::shared_ptr<const JournalContents> journal;
   std::int64_t broker_epoch = -1;
   std::optional<Error> failure;
@@ -276,6 +278,8 @@ void LogDirectory::keep_room_to_start(std::uint64_t bytes) { state_->start_reser
 
 DirectoryCounts LogDirectory::counts() const { return state_->commit_log.counts(); }
 CommitLog& LogDirectory::commit_log() { return state_->commit_log; }
+void LogDirectory::set_cordoned(bool is_cordoned) { state_->is_cordoned = is_cordoned; }
+bool LogDirectory::is_cordoned() const { return state_->is_cordoned; }
 bool LogDirectory::offline() const { return state_->commit_log.offline(); }
 
 runtime::Task<runtime::Unit> LogDirectory::forget_callbacks() {

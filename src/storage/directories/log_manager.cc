@@ -162,6 +162,7 @@ runtime::Task<std::vector<DirectoryDescription>> LogManager::describe() {
     out[i].path = directory.path();
     out[i].id = directory.id();
     out[i].online = !directory.offline();
+    out[i].is_cordoned = directory.is_cordoned();
     if (directory.commit_log().is_stalled()) continue;  // the call could block this shard
     if (const auto space = directory.space()) {
       out[i].total_bytes = space->total_bytes;

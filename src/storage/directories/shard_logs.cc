@@ -74,12 +74,13 @@ std::size_t ShardLogsImpl::index_of(const DirectorySlot* slot) const {
 }
 
 // Where the partition lies already; else where it is asked to be; else the directory with the fewest logs, among
-// those that can take writes if there are any.
+// those that can take writes and are not cordoned if there are any.
 Result<DirectorySlot*> ShardLogsImpl::choose(const TopicPartition& partition, const std::optional<Uuid>& id) {
   const std::string name = partition_directory_name(partition);
   const auto rank = [](const DirectorySlot& slot) {
     const CommitLog& disk = slot.directory->commit_log();
-    return std::tuple(disk.is_stalled(), disk.refuses() || disk.lives_on_reserve(), slot.logs.load());
+    return std::tuple(disk.is_stalled(), disk.refuses() || disk.lives_on_reserve(), slot.directory->is_cordoned(),
+                      slot.logs.load());
   };
   DirectorySlot* best = nullptr;
   for (const auto& slot : directories_) {

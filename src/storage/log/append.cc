@@ -46,7 +46,8 @@ records::ValidationConfig validation_config(const LogConfig& config, const Appen
           .origin = options.origin == AppendOrigin::kClient ? records::AppendOrigin::kClient
                                                             : records::AppendOrigin::kCoordinator,
           .leader_epoch = epoch,
-          .next_offset = next};
+          .next_offset = next,
+          .max_compressed_record_bytes = config.max_decompressed_message_bytes};
 }
 
 std::expected<Append, AppendFailure> append_of_validated(Validation validated, LeaderEpoch epoch,

@@ -12,7 +12,7 @@ from fixtures import WAIT_S, eventually
 from node import wire
 
 METADATA, HANDSHAKE, API_VERSIONS, AUTHENTICATE = 3, 17, 18, 36
-AUTHENTICATION_FAILED = 58
+ILLEGAL_SASL_STATE, AUTHENTICATION_FAILED = 34, 58
 
 
 class Connection:
@@ -62,6 +62,13 @@ def scram(node, change_nonce):
 def test_nothing_is_served_before_authentication(node):
     assert not Connection(node).is_served()
     assert not Connection(node, b'PLAIN').is_served()
+
+
+def test_starting_over_in_a_login_is_an_illegal_state(node):
+    for request in (API_VERSIONS, 0, b''), (HANDSHAKE, 1, wire.text('PLAIN')):
+        connection = Connection(node, b'PLAIN')
+        assert connection.call(*request)[:2] == struct.pack('>h', ILLEGAL_SASL_STATE)
+        assert not connection.is_served()
 
 
 def test_bare_tokens_after_handshake_v0(node):

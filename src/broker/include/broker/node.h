@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <base/properties.h>
 #include <base/result.h>
@@ -50,6 +51,9 @@ struct NodeOptions {
   // On shard 0, when the directories are locked and each listener's address could be bound, before the node waits for
   // the quorum. May be empty.
   std::function<void()> on_bound = {};
+  std::string working_directory = {};  // of relative log directories; empty: unknown
+  // The IP addresses of a host name. Blocks; from any thread. May be empty.
+  std::function<Result<std::vector<std::string>>(const std::string& host)> look_up_host = {};
 };
 
 class Node {

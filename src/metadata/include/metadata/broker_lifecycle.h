@@ -73,6 +73,8 @@ class BrokerLifecycle final : public MetadataListener {
   void set_unfit(bool is_unfit);
   // From the heartbeat on that is sent now, the controller moves leaderships away from it.
   void report_offline_directory(const Uuid& directory);
+  // Replaces BrokerLifecycleConfig::cordoned_directories, and reports a change at once.
+  void set_cordoned_directories(std::vector<Uuid> directories);
 
   // The start is not wanted any more: whoever waits for it goes on at once, and a registration is not tried again.
   void give_up();

@@ -66,6 +66,7 @@ struct NodeEvidence {
   std::optional<std::size_t> blocked_shard;
   bool is_short_of_descriptors = false;
   bool has_closed_listener = false;
+  std::string full_listener;         // one on which new connections wait because of max.connections, or empty
   std::optional<RoleEvidence> role;  // omitted from reports, whose readers have the metadata themselves
 };
 

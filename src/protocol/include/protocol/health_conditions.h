@@ -26,6 +26,7 @@ enum class HealthCondition : std::uint8_t {
   kFenced,
   kOutOfSync,
   kDescriptorsLow,
+  kConnectionsFull,
 };
 
 struct ConditionTraits {
@@ -52,6 +53,7 @@ inline constexpr auto kHealthConditions = std::to_array<ConditionTraits>({
     {HealthCondition::kFenced, "fenced", true, true, false},
     {HealthCondition::kOutOfSync, "out_of_sync", true, true, false},
     {HealthCondition::kDescriptorsLow, "descriptors_low", false, false, false},
+    {HealthCondition::kConnectionsFull, "connections_full", false, false, false},
 });
 
 // In the order of HealthCondition.

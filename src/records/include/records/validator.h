@@ -38,6 +38,8 @@ struct ValidationConfig {
   Offset next_offset{0};  // the log end: what the first record gets
   // A batch that decompresses to more is refused; Kafka would walk it for as long as it takes.
   std::uint64_t max_decompressed_bytes = std::numeric_limits<std::int32_t>::max();
+  // max.decompressed.message.bytes: of one record in a client's compressed batch, without its length field.
+  std::int32_t max_compressed_record_bytes = std::numeric_limits<std::int32_t>::max();
 };
 
 struct Validated {

@@ -30,8 +30,10 @@ class DirectoryMover {
   // The replica is to lie in that directory. Answered once its copy is there, or when there is nothing to do; a move to
   // elsewhere ends. One that is still to be made is made there: kReplicaNotAvailable until then.
   [[nodiscard]] runtime::Task<protocol::ErrorCode> move(TopicIdPartition id, Uuid directory);
+  // Remembers where to create a replica that this broker does not have yet. Its topic need not exist.
+  void add_wish(TopicPartition name, const Uuid& directory);
   // Where a replica that is being made was asked to be.
-  [[nodiscard]] std::optional<Uuid> take_wish(const TopicIdPartition& id);
+  [[nodiscard]] std::optional<Uuid> take_wish(const TopicPartition& name);
   // Goes on with what a stop of the node interrupted.
   void resume(const TopicIdPartition& id, const Uuid& directory);
   // The replica is about to go.
@@ -59,7 +61,7 @@ class DirectoryMover {
   DirectoryAssigner& assigner_;
   runtime::Mutex& in_order_;
   std::map<TopicIdPartition, MoveRef> moves_;
-  std::map<TopicIdPartition, Uuid> wishes_;
+  std::map<TopicPartition, Uuid> wishes_;
   runtime::Mutex begins_;
   runtime::StopSource stop_;
   runtime::Gate gate_;

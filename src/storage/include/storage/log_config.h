@@ -34,6 +34,7 @@ struct LogConfig {
   std::int64_t retention_bytes = -1;  // -1: no limit
   std::int64_t retention_ms = 7LL * 24 * 3600 * 1000;
   std::int32_t max_message_bytes = 1024 * 1024 + 12;
+  std::int32_t max_decompressed_message_bytes = std::numeric_limits<std::int32_t>::max();
   std::int32_t index_interval_bytes = 4096;
   std::int64_t file_delete_delay_ms = 60'000;
   std::int64_t delete_retention_ms = 24LL * 3600 * 1000;

@@ -73,6 +73,10 @@ class LogDirectory final : public CheckpointStore {
   // Usable from every shard.
   [[nodiscard]] CommitLog& commit_log();
 
+  // cordoned.log.dirs: new logs go to other directories if possible. From any shard.
+  void set_cordoned(bool is_cordoned);
+  [[nodiscard]] bool is_cordoned() const;
+
   [[nodiscard]] bool offline() const;
   // Every callback is called on the owner shard, once, when the directory fails.
   void on_offline(std::function<void(const Error&)> callback);

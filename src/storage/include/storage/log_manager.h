@@ -130,6 +130,7 @@ struct DirectoryDescription {
   std::string path;
   Uuid id;
   bool online = true;
+  bool is_cordoned = false;
   std::uint64_t total_bytes = 0;
   std::uint64_t usable_bytes = 0;
   struct Replica {

@@ -24,6 +24,8 @@ class AuditLog;
 
 namespace dohle::transport {
 
+struct ListenerOptions;
+
 struct ServerOptions {
   std::uint32_t max_frame_bytes = 104'857'600;  // socket.request.max.bytes
   // Memory for frames, on each shard: of all clients; before authentication; of privileged listeners. A larger frame is
@@ -57,6 +59,8 @@ struct ServerOptions {
   // On shard 0, for each new connection from an address: zero lets it in. Else it is closed without a word once that
   // time has passed; none: all are let in.
   std::function<runtime::Duration(const std::string& address)> refusal;
+  // On shard 0, for each new connection: how long its listener pauses before it serves it. May be empty.
+  std::function<runtime::Duration(const ListenerOptions& listener)> accept_delay;
 };
 
 struct ListenerOptions {
@@ -99,6 +103,7 @@ struct ListenerCounts {
   std::uint64_t opened = 0;  // connections
   std::uint64_t closed = 0;
   runtime::Duration blocked{0};  // by max.connections
+  bool is_blocked = false;       // a new connection waits for that reason now
 };
 
 // Of one shard.

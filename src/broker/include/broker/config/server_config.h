@@ -91,7 +91,7 @@ class ServerConfig {
 [[nodiscard]] Result<> check_served(const ServerConfig& config);
 
 // A sentence for the log if this entry of a dynamic broker configuration has no effect.
-[[nodiscard]] std::optional<std::string> dynamic_setting_warning(std::string_view key, const std::string& text);
+[[nodiscard]] std::optional<std::string> dynamic_setting_warning(std::string_view key);
 
 // `listener.name.<listener>.` and what follows; none for other keys.
 [[nodiscard]] std::optional<std::string_view> without_listener_prefix(std::string_view key);

@@ -37,6 +37,8 @@ using Value =
 [[nodiscard]] std::string_view trim(std::string_view text);
 // Kafka's LIST split: at commas with the blanks around them; the empty text is the empty list.
 [[nodiscard]] std::vector<std::string> split_list(std::string_view text);
+// The KEY:VALUE items of a setting that is a map. Unlike a list, a map may end in commas.
+[[nodiscard]] std::vector<std::string> split_map(std::string_view text);
 [[nodiscard]] bool contains(const std::vector<std::string>& items, std::string_view item);
 
 // All values of one table.
