@@ -106,8 +106,8 @@ class Consumer {
   void enforce_rebalance(std::string reason);
 
   // Up to max.poll.records; none when `timeout` is over first. A member of a group calls it at least every
-  // max.poll.interval.ms. Records are committed only once they are taken from the Future. If they are still in it at the
-  // next poll(), seek or close(), it becomes empty and they are read again.
+  // max.poll.interval.ms. Records are committed only once they are taken from the Future. If they are still in it at
+  // the next poll(), seek or close(), it becomes empty and they are read again.
   [[nodiscard]] Future<Records> poll(std::chrono::milliseconds timeout);
   // Ends a poll() that waits, or the next one, without records. From any thread.
   void wakeup();

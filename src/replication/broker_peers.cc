@@ -10,7 +10,8 @@ BrokerPeers::BrokerPeers(ShardReplicas& here, std::string purpose) : here_(here)
 
 std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
   const auto address = here_.endpoint_of(*here_.image(), BrokerId(broker));
-  if (!address || closed_) return nullptr;
+  if (!address || closed_ || !here_.live(BrokerId(broker))) return nullptr;
+  if (peers_.empty()) here_.peers_.push_back(this);
   auto& peer = peers_[broker];
   if (peer != nullptr && peer->endpoint() == *address) return peer;
   if (peer != nullptr) runtime::spawn(leave(std::move(peer), gate_.enter()));
@@ -21,12 +22,18 @@ std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
   return peer;
 }
 
+void BrokerPeers::disconnect(std::int32_t broker) {
+  const auto at = peers_.find(broker);
+  if (at != peers_.end() && at->second != nullptr) runtime::spawn(leave(std::move(at->second), gate_.enter()));
+}
+
 runtime::Task<void> BrokerPeers::leave(std::shared_ptr<transport::Peer> peer, runtime::Gate::Pass /*pass*/) {
   co_await peer->close();
 }
 
 runtime::Task<void> BrokerPeers::close() {
   closed_ = true;
+  std::erase(here_.peers_, this);
   for (auto& [id, peer] : std::exchange(peers_, {})) {
     if (peer != nullptr) co_await peer->close();
   }

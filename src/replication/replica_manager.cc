@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <replication/broker_peers.h>
 #include <replication/cleaned_end_query.h>
 #include <runtime/start_all.h>
 #include <storage/log_manager.h>
@@ -46,7 +47,13 @@ ReplicaManager::ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHea
 
 void ReplicaManager::start() { here_.metadata_.add_listener(this); }
 
-void ReplicaManager::on_metadata_update(const metadata::MetadataUpdate& update) { runtime::spawn(carry_out(update)); }
+void ReplicaManager::on_metadata_update(const metadata::MetadataUpdate& update) {
+  for (const std::int32_t broker : update.changes->brokers) {
+    if (here_.live(BrokerId(broker))) continue;
+    for (BrokerPeers* const peers : here_.peers_) peers->disconnect(broker);
+  }
+  runtime::spawn(carry_out(update));
+}
 
 runtime::Task<void> ReplicaManager::carry_out(metadata::MetadataUpdate update) {
   const auto pass = here_.gate_.enter();

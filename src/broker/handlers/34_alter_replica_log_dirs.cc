@@ -76,7 +76,8 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
           row.error_code = number(directory.error());
         } else if (there == nullptr) {
           row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
-          if (topic.name.get().size() <= kMaxTopicNameBytes) wishes.push_back({{topic.name.str(), partition}, *directory});
+          if (topic.name.get().size() > kMaxTopicNameBytes) continue;
+          wishes.push_back({{topic.name.str(), partition}, *directory});
         } else {
           items.push_back({{known->id, partition}, *directory});
           rows.emplace_back(at, out.results[at].partitions.size() - 1);

@@ -28,7 +28,8 @@ class ConnectionQuotas {
   void set_rates(const config::ServerConfig& config);
   // Counts a new connection, and returns how long its listener waits before it serves it. The inter-broker listener
   // and a `privileged` one have only their own rate, so that clients cannot delay replicas.
-  [[nodiscard]] runtime::Duration accept_delay(const std::string& listener, bool privileged, runtime::MonotonicTime now);
+  [[nodiscard]] runtime::Duration accept_delay(const std::string& listener, bool privileged,
+                                               runtime::MonotonicTime now);
 
  private:
   const metadata::ShardMetadata& metadata_;

@@ -235,7 +235,8 @@ void Consumer::rewind() {
 
 Future<std::int64_t> Consumer::position(TopicPartition partition) {
   return core_->launch<std::int64_t>(
-      [partition = detail::to_own(partition), state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<std::int64_t>> {
+      [partition = detail::to_own(partition),
+       state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<std::int64_t>> {
         const auto position = co_await own.consumer().position(partition, own.timeout_ms());
         if (!position) co_return detail::error_of(position.error());
         co_return state == detail::PollState::kReceived ? *position : own.positions(state)[partition].offset;

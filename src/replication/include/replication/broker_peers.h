@@ -19,9 +19,11 @@ class BrokerPeers {
   // `purpose` becomes part of the client id.
   BrokerPeers(ShardReplicas& here, std::string purpose);
 
-  // Null while nobody knows where it listens.
+  // Null while the broker is fenced, or nobody knows where it listens.
   [[nodiscard]] std::shared_ptr<transport::Peer> to(std::int32_t broker);
-  // Fails what is under way.
+  // Fails the calls to a broker that has been fenced. It may have lost power, and would leave them to time out.
+  void disconnect(std::int32_t broker);
+  // Fails what is under way. Must be awaited before destruction.
   [[nodiscard]] runtime::Task<void> close();
 
  private:

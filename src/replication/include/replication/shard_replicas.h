@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include <base/ids.h>
 #include <metadata/image.h>
@@ -40,6 +41,8 @@ struct ReplicaTraffic {
   std::uint64_t repaired_offsets = 0;
   std::uint64_t lost_offsets = 0;
 };
+
+class BrokerPeers;
 
 class ShardReplicas {
  public:
@@ -79,6 +82,7 @@ class ShardReplicas {
                                                              BrokerId broker) const;
 
  private:
+  friend class BrokerPeers;
   friend class ReplicaManager;
 
   runtime::Shard& shard_;
@@ -89,6 +93,7 @@ class ShardReplicas {
   ThrottledReplicas throttled_;
   ReplicaTable partitions_;
   std::set<TopicIdPartition> without_log_;  // most likely for lack of space; retried
+  std::vector<BrokerPeers*> peers_;  // those that have been used, until they close
   ReplicaTraffic traffic_;
   ReadVerifier read_verifier_;
   RemoteTier* remote_tier_ = nullptr;
