@@ -132,7 +132,7 @@ std::optional<ConfigError> change_level(const Alteration& alteration, bool valid
     return invalid("a log level can be set or deleted only");
   }
   // Nearly all of a Kafka broker's loggers are below `kafka`.
-  const std::string name = alteration.name == "kafka" ? "root" : alteration.name;
+  const std::string_view name = alteration.name == "kafka" ? "root" : alteration.name;
   const auto modules = log::levels();
   if (std::ranges::find(modules, name, &std::pair<std::string, log::Level>::first) == modules.end()) {
     return ConfigError{ErrorCode::kInvalidConfig, fmt::format("there is no logger {}", alteration.name)};
