@@ -44,7 +44,7 @@ void JavaTaskRun::observe(const Value& status) {
   const runtime::MonotonicTime now = run_.services_.clock.now();
   if (!started_at_) started_at_ = now;
   for (const Value& topic : json_items(json_member(status, "topics"))) {
-    run_.services_.uses_topic(run_.id_, to_text({{}, topic}));
+    run_.services_.uses_topic(run_.id_, to_text(SchemaAndValue{{}, topic}));
   }
   const std::uint64_t records = increase(status, "records");
   const std::uint64_t skipped = increase(status, "skipped");
