@@ -8,7 +8,7 @@ import dohle
 import pytest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
-from fixtures import WAIT_S, eventually
+from fixtures import WAIT_S, eventually, eventually_equal
 
 from .requests_by_hand import LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH, call, connect, fetch, topic_t
 
@@ -36,13 +36,14 @@ class Session:
     def seek(self, partition, offset):
         self.offsets[partition] = self.moved[partition] = offset
 
-    def check(self):
+    def differences(self):
+        """The rows of the view and of a full fetch, where they differ. A follower or another shard may need a moment to catch up."""
         _, news = fetch(self.connection, self.moved, self.rack, self.isolation, (self.id, next(self.epochs)))
         self.moved = {}
         # A client keeps the offsets of a partition that the response omits, and nothing else.
         self.view = {partition: row._replace(error=0, aborted=b'', preferred_replica=-1, records=b'') for partition, row in self.view.items()} | news
-        assert self.view == fetch(self.connection, self.offsets, self.rack, self.isolation)[1]
-        return True
+        _, full = fetch(self.connection, self.offsets, self.rack, self.isolation)
+        return [(self.view[partition], row) for partition, row in full.items() if self.view[partition] != row]
 
 
 def test_incremental_view_equals_full_fetch(cluster):
@@ -81,7 +82,7 @@ def test_incremental_view_equals_full_fetch(cluster):
     for _ in range(80):
         generator.choice([produce, produce, produce, seek, seek, end_transaction, delete_records])(generator.choice(PARTITIONS))
         for session in sessions:
-            eventually(session.check)
+            eventually_equal(session.differences, [])
             seen |= {field for row in session.view.values() for field, value in row._asdict().items() if value not in (0, -1, b'')}
     assert seen == set(sessions[0].view[0]._fields), f'seed {seed} did not cover every field'
 
@@ -94,4 +95,4 @@ def test_follower_checks_the_leader_epoch_first(cluster, epoch, error):
         offsets = call(follower, LIST_OFFSETS, 4, struct.pack('>ib', -1, 0) + topic_t([partition + struct.pack('>q', -1)]))
         epochs = call(follower, OFFSET_FOR_LEADER_EPOCH, 2, topic_t([partition + struct.pack('>i', 0)]))
         return struct.unpack_from('>h', offsets, 19) + struct.unpack_from('>h', epochs, 15)
-    eventually(lambda: errors() == (error, error))
+    eventually_equal(errors, (error, error))
