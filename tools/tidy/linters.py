@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 
+from .clean_batches import CleanBatches
 from .compile_commands import TranslationUnit, translation_units
 from .includes import Headers
 from .repository import Finding, Repository
@@ -71,6 +72,8 @@ def _sources_to_compile(repository: Repository, paths: list[str], built: set[str
 def _batches(repository: Repository, sources: list[str], out: pathlib.Path) -> list[str]:
     """Most of clang-tidy's time goes into parsing headers, so it reads the sources of a target together."""
     root = repository.root.resolve()
+    if len(sources) == 1:
+        return [str(root / sources[0])]
     folder = root.joinpath(*pathlib.PurePath(sources[0]).parts[:-1][:2])
     planned = subprocess.run([sys.executable, str(PLANNER), '--root', str(root), '--folder', str(folder), '--out', str(out), '--size', '40',
                               *(str(root / source) for source in sources)], capture_output=True, text=True, check=True)
@@ -91,7 +94,38 @@ def _parser_flags(unit: TranslationUnit) -> tuple[str, ...]:
     return (*(flag for flag in unit.flags if flag.startswith(_PARSER_FLAGS)), *precompiled)
 
 
+def _without_precompilation(flags: list[str], root: pathlib.Path) -> list[str]:
+    """Includes the precompiled header as text, because its compiled form differs between checkouts. Without -Xclang, Clang would load that form."""
+    return [*flags[:-3], '-include', '-Xclang', flags[-1].removesuffix('.pch'), f'-I{root}/cmake'] if '-include-pch' in flags else flags
+
+
+def _identity_of_checks(root: pathlib.Path) -> str:
+    program = os.stat(shutil.which(CLANG_TIDY) or CLANG_TIDY)
+    return '\n'.join([f'{program.st_size} {program.st_mtime}', *(file.read_text() for file in (root / '.clang-tidy', SCOPE_PLUGIN, pathlib.Path(__file__)))])
+
+
+def _tidy_batches(repository: Repository, batches: dict[str, list[str]], paths: list[str], exempt: set[str]) -> set[Finding]:
+    """`batches` has the flags of each batch. An `exempt` source is only read for its header, and has no findings unless it does not compile."""
+    def check(batch: str) -> list[Finding]:
+        found = _run(repository, 'clang-tidy', [*tidy, batch, '--', *batches[batch]], dict(os.environ, DOHLE_LINT_FILES=only_these))
+        found = [finding for finding in found if finding.path not in exempt or 'clang-diagnostic-error' in finding.message]
+        if not found:
+            clean.add(batch)
+        return found
+
+    root = repository.root.resolve()
+    only_these = '(^|/)(' + '|'.join(path.replace('.', r'\.') for path in paths) + ')$'
+    clean = CleanBatches(root, {batch: _without_precompilation(flags, root) for batch, flags in batches.items()}, only_these, _identity_of_checks(root))
+    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config-file={root}/.clang-tidy', f'--header-filter={only_these}']
+    changed = [batch for batch in batches if batch not in clean]
+    print(f'clang-tidy: checking {len(changed)} batches; {len(batches) - len(changed)} others have passed before', flush=True)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as workers:
+        return {finding for found in workers.map(check, changed) for finding in found}
+
+
 def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) -> list[Finding]:
+    if shutil.which(CLANG_TIDY) is None:
+        return _run(repository, 'clang-tidy', [CLANG_TIDY])
     paths = _cpp(paths)
     unit_of: dict[str, TranslationUnit] = {}
     for unit in translation_units(repository.root, build):
@@ -108,15 +142,8 @@ def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) ->
     for source in sorted(chosen):
         # Each fuzz target, like each program, defines the same entry point.
         groups.setdefault((_parser_flags(unit_of[source]), source if source.endswith('_fuzz.cc') or not unit_of[source].target else ''), []).append(source)
-    only_these = '(^|/)(' + '|'.join(path.replace('.', r'\.') for path in paths) + ')$'
-    root = repository.root.resolve()
-    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config-file={root}/.clang-tidy', f'--header-filter={only_these}']
-    environment = dict(os.environ, DOHLE_LINT_FILES=only_these)
-    commands = [[*tidy, batch, '--', f'-iquote{root}', *flags]
-                for number, ((flags, _), sources) in enumerate(groups.items())
-                for batch in _batches(repository, sources, build.resolve() / 'lint' / str(number))]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as workers:
-        results = list(workers.map(lambda command: _run(repository, 'clang-tidy', command, environment), commands))
-    # An exempt source that is only read for its header has no findings of its own, unless it does not compile.
-    findings = {finding for found in results for finding in found if finding.path not in chosen - set(paths) or 'clang-diagnostic-error' in finding.message}
+    batches = {batch: [f'-iquote{repository.root.resolve()}', *flags]
+               for number, ((flags, _), sources) in enumerate(groups.items())
+               for batch in _batches(repository, sources, build.resolve() / 'lint' / str(number))}
+    findings = _tidy_batches(repository, batches, paths, exempt=chosen - set(paths))
     return sorted(findings, key=str) + [Finding(path, 1, 'clang-tidy', 'the build compiles no source that holds or includes it') for path in unreached]

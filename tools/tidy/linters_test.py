@@ -1,10 +1,14 @@
 """A finding planted in a new file fails the lint; the same finding in an old file does not."""
+import contextlib
+import io
 import json
+import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 from . import linters
 from .new_files import new_files
@@ -19,7 +23,9 @@ class Linters(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        self.root = pathlib.Path(folder.name)
+        self.enterContext(unittest.mock.patch.dict(os.environ, XDG_CACHE_HOME=f'{folder.name}/cache'))
+        self.root = pathlib.Path(folder.name, 'checkout')
+        self.root.mkdir()
         for name in ('.clang-tidy', '.clang-format', '.shellcheckrc', '.gitignore'):
             shutil.copy(ROOT / name, self.root)
         self.git('init')
@@ -42,11 +48,13 @@ class Linters(unittest.TestCase):
 
     def findings(self):
         commands = [{'directory': str(self.root / 'build'), 'file': str(source),
-                     'command': f'clang++ -std=c++2b -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source}'} for source in self.root.glob('src/*/*.cc')]
+                     'command': f'clang++ -std=c++2b -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source.name}'} for source in self.root.glob('src/*/*.cc')]
         self.write({'build/compile_commands.json': json.dumps(commands)})
         repository = Repository(self.root)
         paths = new_files(repository, self.baseline)
-        found = linters.clang_format(repository, paths) + linters.shellcheck(repository, paths) + linters.clang_tidy(repository, paths, self.root / 'build')
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            found = linters.clang_format(repository, paths) + linters.shellcheck(repository, paths) + linters.clang_tidy(repository, paths, self.root / 'build')
+        self.progress = output.getvalue()
         return {(finding.path, finding.rule) for finding in found}
 
     def test_clean_new_files_and_old_files_pass(self):
@@ -82,3 +90,32 @@ class Linters(unittest.TestCase):
         self.commit()
         self.write({'src/base/moved.cc': 'int   quite_different ;\n'})
         self.assertEqual(self.findings(), set())
+
+    def test_batch_that_has_passed_in_another_checkout_is_not_checked_again(self):
+        self.write({'src/base/new.cc': CLEAN, 'src/base/neighbour.cc': CLEAN.replace('twice', 'double_of')})
+        self.assertEqual(self.findings(), set())
+        self.root = self.root.rename(self.root.with_name('another checkout'))
+        self.assertEqual(self.findings(), set())
+        self.assertIn('checking 0 batches; 1 others', self.progress)
+
+    def test_batch_is_checked_again_after_a_change_of_any_input(self):
+        self.write({'src/base/old.h': 'using Number = double;\n'})
+        self.baseline = self.commit()
+        passing = {'src/base/old.h': 'using Number = double;\n', '.clang-tidy': (ROOT / '.clang-tidy').read_text(),
+                   'src/base/new.cc': f'#include "old.h"\n{DIVIDES.replace("int ", "Number ")}// NOLINTNEXTLINE\n{DIVIDES.replace("half", "other")}'}
+        self.write(passing)
+        self.assertEqual(self.findings(), set())
+        for path, before, after in (('src/base/old.h', 'double', 'int'), ('src/base/new.cc', 'NOLINTNEXTLINE', 'A comment'),
+                                    ('.clang-tidy', 'modernize-use-override', 'modernize-use-trailing-return-type')):
+            self.write(passing | {path: passing[path].replace(before, after)})
+            for _ in range(2):  # A finding is not remembered as a pass.
+                self.assertEqual(self.findings(), {('src/base/new.cc', 'clang-tidy')}, path)
+
+    def test_batch_is_checked_again_when_one_of_its_files_is_no_longer_exempt(self):
+        before_the_header = self.baseline
+        self.write({'src/base/divides.h': DIVIDES})
+        self.baseline = self.commit()
+        self.write({'src/base/new.cc': '#include "divides.h"\n'})
+        self.assertEqual(self.findings(), set())
+        self.baseline = before_the_header
+        self.assertEqual(self.findings(), {('src/base/divides.h', 'clang-tidy')})
