@@ -2,7 +2,6 @@
 import contextlib
 import os
 import re
-import signal
 import subprocess
 import types
 
@@ -16,8 +15,14 @@ SKIP_STATUS = 77
 COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
 FAILURE = re.compile(r'FAIL|not ok|Failure$|Error: |ERROR: |error: |Assertion|^RED: |NOT CAUGHT')
 LAST_LINES = 15
-# A script stops its database servers in its exit trap, because they leave its process group.
-CLEAN_UP_S = 15
+# Ends a script's process group once its input ends, which the kernel ensures when pytest dies. The script has 15 s for its exit trap, in which it stops
+# database servers that have left the group. It gets only one SIGTERM, because a second one would end that trap.
+WATCHDOG = '''
+read -r _
+kill -TERM "-$1"
+for _ in $(seq 150); do kill -0 "$1" || break; sleep 0.1; done
+kill -KILL "-$1"
+'''
 
 
 def pytest_addoption(parser):
@@ -61,18 +66,16 @@ def check_script(request, reports, shards):
 def execute(command, environment, log, is_shown):
     """Returns the exit status. No process of the command's group remains, however this function or pytest ends."""
     with log.open('wb') as output:
-        # timeout passes a signal on to the whole group.
-        process = subprocess.Popen(['setpriv', '--pdeathsig', 'TERM', 'timeout', '--kill-after', str(CLEAN_UP_S), '0', *command], cwd=ROOT, env=environment,
-                                   stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
+        process = subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
+    watchdog = subprocess.Popen(['sh', '-c', WATCHDOG, 'watchdog', str(process.pid)], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                                stderr=subprocess.DEVNULL, start_new_session=True)
     viewer = subprocess.Popen(['tail', '--lines=+1', '--follow', f'--pid={process.pid}', log]) if is_shown else contextlib.nullcontext()
-    with viewer:
+    with viewer, watchdog:
         try:
             return process.wait()
         finally:
-            process.terminate()
+            watchdog.stdin.close()
             process.wait()
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
 
 
 def judge(status, output):
