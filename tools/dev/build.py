@@ -12,6 +12,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import threading
 import time
 import typing
 
@@ -87,7 +88,15 @@ def run_ninja(folder: pathlib.Path, targets: list[str], job_count: int) -> int:
     """Passes on what the steps print, and replaces Ninja's line for each step with an occasional estimate."""
     commands = subprocess.run(['ninja', '-t', 'commands', *targets], cwd=folder, capture_output=True, text=True, check=False).stdout
     progress = build_progress.Progress(build_progress.missing_objects(commands, folder, ROOT))
-    started = shown = time.monotonic()
+    started, estimate = time.monotonic(), 'Building: no step has finished yet'
+
+    # On a slow machine, one step can take minutes.
+    def show_progress() -> None:
+        while True:
+            time.sleep(PROGRESS_EVERY_S)
+            os.write(sys.stdout.fileno(), f'{estimate}\n'.encode())
+
+    threading.Thread(target=show_progress, daemon=True).start()
     with subprocess.Popen(['ninja', '-j', str(job_count), *targets], cwd=folder, env=dict(os.environ, NINJA_STATUS=NINJA_STATUS),
                           stdout=subprocess.PIPE, text=True, errors='replace') as ninja:
         assert ninja.stdout is not None
@@ -95,14 +104,10 @@ def run_ninja(folder: pathlib.Path, targets: list[str], job_count: int) -> int:
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, lambda *_: ninja.terminate())
         for line in ninja.stdout:
-            if not (step := FINISHED_STEP.match(line)):
+            if step := FINISHED_STEP.match(line):
+                estimate = progress.step_finished(step[3], int(step[2]) - int(step[1]), time.monotonic() - started)
+            else:
                 print(line, end='', flush=True)
-                continue
-            now = time.monotonic()
-            text = progress.step_finished(step[3], int(step[2]) - int(step[1]), now - started)
-            if now - shown >= PROGRESS_EVERY_S and step[1] != step[2]:
-                shown = now
-                print(text, flush=True)
     return ninja.returncode
 
 

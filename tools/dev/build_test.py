@@ -44,3 +44,15 @@ class Permissions(unittest.TestCase):
         result = subprocess.run([sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', capture_output=True, text=True)
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stderr, r'^.* is not writable.*sudo chown -R .*$')
+
+
+class Output(unittest.TestCase):
+    def test_progress_is_shown_during_a_long_step(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / 'build.ninja').write_text('rule wait\n  command = timeout 60 sh -c "until [ -e seen ]; do sleep 0.05; done"\nbuild step: wait\n')
+        program = f'import build, pathlib, sys; build.PROGRESS_EVERY_S = 0.05; sys.exit(build.run_ninja(pathlib.Path({str(folder)!r}), ["step"], 1))'
+        with subprocess.Popen([sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', stdout=subprocess.PIPE, text=True) as running:
+            first_line = running.stdout.readline()
+            (folder / 'seen').touch()
+            running.communicate()
+        self.assertEqual((first_line, running.returncode), ('Building: no step has finished yet\n', 0))
