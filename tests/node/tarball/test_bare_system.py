@@ -1,4 +1,5 @@
 """The tarball's programs, and its start and stop scripts, on a system that has only BusyBox."""
+import os
 import re
 import sys
 
@@ -7,6 +8,8 @@ import pytest
 from fixtures import ROOT, eventually
 from fixtures.manual import commands_by_section, page_text
 from fixtures.probes import failure_of, outcome_of
+from runner.report import MACHINE_LIMITS
+from runner.scripts import SKIP_STATUS
 
 FORMAT = 'bin/kafka-storage.sh format -t 7S9lHyMEQlmAVZKi7h1jVQ'
 START, STOP = 'bin/kafka-server-start.sh -daemon', 'bin/kafka-server-stop.sh'
@@ -152,7 +155,12 @@ def test_start_script_prints_its_version_and_has_a_daemon_log(machine, sandbox, 
 
 
 def test_tiers_that_mount_are_skipped_where_root_may_not(privileges, sandbox):
-    """As in the container of the GitHub workflow."""
-    tests = [f'{__file__}::test_steps_of_the_manual', 'tests/node/package', 'tests/crash/disk']
-    command = ['setpriv', '--bounding-set=-sys_admin', sys.executable, '-m', 'pytest', '--no-build', '-m', 'not other_shards', *tests]
-    assert '\n0 passed, 0 failed, 3 skipped' in outcome_of(sandbox.run, command, cwd=ROOT)[1]
+    """As in the container of the GitHub workflow. Under a second pytest, the scripts would overwrite the logs of their real runs."""
+    def run_unprivileged(*command):
+        return outcome_of(sandbox.run, ['setpriv', '--bounding-set=-sys_admin', *command], cwd=ROOT, env={**os.environ, 'CI': 'true', 'DOHLE_SHARDS': '1'})
+
+    for tier in ('node/package', 'crash/disk'):
+        status, output = run_unprivileged(ROOT / 'tests' / tier / 'run')
+        assert status == SKIP_STATUS and MACHINE_LIMITS.search(output), output
+    _, output = run_unprivileged(sys.executable, '-m', 'pytest', '--no-build', '-p', 'no:cacheprovider', f'{__file__}::test_steps_of_the_manual')
+    assert '\n0 passed, 0 failed, 1 skipped' in output

@@ -1,4 +1,4 @@
-"""The files of the tarball and of `make release`. CI builds the other packages in node/package and node/wheel."""
+"""The files of the tarball and of `make release`. node/package and node/wheel install the other packages."""
 import re
 import subprocess
 import sys
