@@ -67,7 +67,8 @@ if(DOHLE_CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()
 
-set(DOHLE_UNIT_TIMEOUT_S 300)
+# It only detects a hang. Beside the other tiers of `make test`, a test program gets a seventh of a core on a machine with two.
+set(DOHLE_UNIT_TIMEOUT_S 900)
 if(DOHLE_SANITIZE)
   set(DOHLE_UNIT_TIMEOUT_S 1800)
 endif()

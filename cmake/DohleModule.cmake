@@ -123,7 +123,7 @@ function(dohle_fuzz_target stem source lib)
   endif()
   # What the code under test prints is of no interest.
   add_test(NAME ${stem} COMMAND sh -c "exec $<TARGET_FILE:${stem}> ${arguments} >/dev/null")
-  set_tests_properties(${stem} PROPERTIES TIMEOUT 120 LABELS fuzz)
+  set_tests_properties(${stem} PROPERTIES TIMEOUT ${DOHLE_UNIT_TIMEOUT_S} LABELS fuzz)
   target_include_directories(${stem} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   target_link_libraries(${stem} PRIVATE ${lib})
   dohle_precompile(${stem} product)
