@@ -172,7 +172,6 @@ def test_two_emptied_controllers_follow_the_intact_third(cluster):
     assert_has_orders(cluster, 10)
 
 
-@pytest.mark.long
 def test_records_survive_a_restore_of_older_metadata(cluster):
     copies = {node.directory / 'copy': node.log_dirs[0] / '__cluster_metadata-0' for node in cluster.nodes}
     assert_has_orders(cluster, 10)

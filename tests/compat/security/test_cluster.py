@@ -1,4 +1,4 @@
-"""Three static voters with SASL_SSL, SCRAM and client certificates between them. In CI, cluster/production has such a cluster."""
+"""Three static voters with SASL_SSL, SCRAM and client certificates between them."""
 import pytest
 from fixtures import require
 from fixtures.certificates import keystore
@@ -19,7 +19,6 @@ def nodes(sandbox, stores, shards):
     return members
 
 
-@pytest.mark.long
 def test_transactions_commit_before_and_after_a_restart_with_a_changed_password(nodes, pki):
     first, certificate = nodes[0], keystore(pki / 'alice.p12')
     alice = first.client('SASL', certificate | login('SCRAM-SHA-512'))
