@@ -29,12 +29,18 @@ def pytest_configure(config):
             signal.signal(number, signal.default_int_handler)
     if hasattr(config, 'workerinput'):
         os.setsid()  # Linux shares the CPU among sessions, so a tier with many threads cannot starve the others.
-    else:  # Workers inherit the options and the environment.
+        config.option.no_build = config.workerinput['no_build']
+    else:  # Workers inherit the environment.
         given = os.environ.get('DOHLE_BINARY') or os.environ.get('DOHLE')
         config.option.no_build |= bool(given)
         os.environ['DOHLE'] = os.environ['DOHLE_BINARY'] = os.path.abspath(given or ROOT / 'build' / config.option.preset / 'dohle')
         isolate_from_aws()
     os.environ['DOHLE_PORTS'] = f'{reserve_port_range(config)} {PORT_RANGES.step}'
+
+
+def pytest_configure_node(node):
+    """A worker parses the command line again, and cannot tell whether the user has set DOHLE_BINARY."""
+    node.workerinput['no_build'] = node.config.option.no_build
 
 
 def isolate_from_aws():

@@ -94,6 +94,13 @@ def test_workers_start_after_one_build_and_have_their_own_ports(checkout):
     assert len(set((checkout.path / 'ports').read_text().splitlines())) == 2
 
 
+@pytest.mark.parametrize('workers', ['0', '1'])
+def test_nothing_is_built_for_a_given_program(checkout, workers):
+    checkout.script(SAMPLE, '[ "$DOHLE" = "$PWD/dohle" ]')
+    assert checkout.pytest('-n', workers, DOHLE_BINARY='dohle')[0] == 0
+    assert not (checkout.path / 'builds').exists()
+
+
 def test_no_test_runs_after_a_failed_build(checkout):
     checkout.script('tools/dev/build.py', 'echo "the compiler error"; exit 1')
     checkout.script(SAMPLE, 'touch ran')
