@@ -127,6 +127,7 @@ public final class Probes {
     }
 
     @Override public Map<TopicPartition, OffsetAndMetadata> preCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+      if (Files.exists(file.resolveSibling("broken"))) throw new DataException("cannot flush");
       return offsets.keySet().stream().collect(Collectors.toMap(partition -> partition, partition -> new OffsetAndMetadata(2)));
     }
 

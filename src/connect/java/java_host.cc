@@ -93,11 +93,13 @@ Result<Value> JavaHost::call(std::string_view method, Value args) {
 }
 
 void JavaHost::stop_idle_jvm() {
+  // A start takes long, so it must not precede each request of someone who edits a configuration.
+  constexpr int kIdleTimeouts = 10;
   std::shared_ptr<Jvm> idle;  // destroyed outside the lock
   const auto hold = monitor_.enter();
   if (!jvm_) return;
   if (jvm_.use_count() > 1) last_use_ = options_->clock.now();
-  if (options_->clock.now() - last_use_ > options_->timeout) idle = std::move(jvm_);
+  if (options_->clock.now() - last_use_ > kIdleTimeouts * options_->timeout) idle = std::move(jvm_);
 }
 
 Result<const std::vector<JavaClass>*> JavaHost::classes(runtime::Cancellation* interruption) {

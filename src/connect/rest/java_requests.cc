@@ -40,7 +40,7 @@ Value concealed_config_value(const Value& value, const PropertyMap& config, cons
   if (value.is_null()) return {};
   Value::List errors;
   for (const Value& error : json_items(json_member(value, "errors"))) {
-    errors.emplace_back(resolved.concealed(to_text({{}, error})));
+    errors.emplace_back(resolved.concealed(to_text(SchemaAndValue{{}, error})));
   }
   const auto given = config.find(value.text_at("name"));
   const bool is_safe = given == config.end() || value.text_at("value") == kHidden;
@@ -119,7 +119,7 @@ ConfigErrors check_java_connector(const PropertyMap& config, const ConfigLookup&
     const Value& value = json_member(info, "value");
     const std::string key(value.text_at("name"));
     for (const Value& error : json_items(json_member(value, "errors"))) {
-      out.push_back({key, key + ": " + to_text({{}, error})});
+      out.push_back({key, key + ": " + to_text(SchemaAndValue{{}, error})});
     }
   }
   return out;

@@ -44,7 +44,7 @@ void JavaTaskRun::observe(const Value& status) {
   const runtime::MonotonicTime now = run_.services_.clock.now();
   if (!started_at_) started_at_ = now;
   for (const Value& topic : json_items(json_member(status, "topics"))) {
-    run_.services_.uses_topic(run_.id_, to_text({{}, topic}));
+    run_.services_.uses_topic(run_.id_, to_text(SchemaAndValue{{}, topic}));
   }
   const std::uint64_t records = increase(status, "records");
   const std::uint64_t skipped = increase(status, "skipped");
@@ -68,11 +68,16 @@ void JavaTaskRun::observe(const Value& status) {
 SourceHealth JavaTaskRun::sink_health(const Value& status, runtime::MonotonicTime now) {
   if (increase(status, "fetches") > 0) fetched_at_ = now;
   SourceHealth out{.lag = json_integer(status, "lag"), .measured_at = fetched_at_};
+  out.unknown_because = status.text_at("unknown_because");
   if (out.lag) *out.lag += json_integer(status, "held").value_or(0);
-  if (json_integer(status, "paused") > 0) {
+  if (out.lag > 0) out.backlog = Backlog::kSome;
+  const std::int64_t failures = json_integer(status, "commit_failures").value_or(0);
+  if (failures > 0 && json_integer(status, "partitions") > 0) {
+    // Apache's runtime rewinds and delivers the records again, without a limit. A rebalance can cause a single failure.
+    (failures == 1 ? out.trouble : out.incomplete_because) =
+        "The connector cannot flush its records or commit their offsets; the worker's log has the cause";
+  } else if (json_integer(status, "paused") > 0) {
     out.trouble = "The connector has paused partitions";
-  } else if (json_integer(status, "partitions") == 0) {
-    out.unknown_because = "The task has no partitions";
   }
   return out;
 }

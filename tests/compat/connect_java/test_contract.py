@@ -102,7 +102,7 @@ def test_sink_seeks_pauses_reports_and_commits(kafka, worker, tmp_path):
     eventually(lambda: worker.offsets('calls') == [{'kafka_offset': 2}])
     assert file_lines(journal, 2) == ['open', 'first']
     (tmp_path / 'resume').touch()
-    worker.wait_for_task('calls', health='HEALTHY', lag=0, records=4)
+    worker.wait_for_task('calls', health='HEALTHY', lag=0, records=3, errors=1)
     worker.call('PUT', '/connectors/calls/stop')
     assert file_lines(journal, 4) == ['open', 'first', 'second', 'close']
     worker.call('DELETE', '/connectors/calls/offsets')
@@ -114,6 +114,27 @@ def test_blocked_sink_is_stalled(kafka, worker, tmp_path):
     worker.put('blocked', SINK, {'topics': 'is.blocked', 'file': tmp_path / 'journal', **STRINGS, 'task.stall.timeout.ms': 500,
                                  'consumer.override.max.poll.records': 1})
     worker.wait_for_task('blocked', health='STALLED', records=0, lag=3)
+
+
+def test_sink_with_a_missing_topic_is_not_healthy(kafka, worker, tmp_path):
+    produce(kafka, 'present', ['skipped', 'first'])
+    worker.put('typo', SINK, {'topics': 'present,missing', 'file': tmp_path / 'journal', **STRINGS, 'consumer.override.allow.auto.create.topics': 'false'})
+    assert 'The topic missing does not exist' in str(worker.wait_for_task('typo', health='UNKNOWN', records=1))
+
+
+def test_sink_that_cannot_flush_is_failing(kafka, worker, tmp_path):
+    produce(kafka, 'unflushed', ['skipped', 'first'])
+    (tmp_path / 'broken').touch()
+    worker.put('unflushed', SINK, {'topics': 'unflushed', 'file': tmp_path / 'journal', **STRINGS})
+    assert 'cannot flush' in str(worker.wait_for_task('unflushed', health='FAILING'))
+    (tmp_path / 'broken').unlink()
+    worker.wait_for_task('unflushed', health='HEALTHY')
+
+
+def test_sink_that_reports_every_record_is_failing(kafka, worker, tmp_path):
+    produce(kafka, 'errant', ['skipped'] + ['bad'] * 10)
+    worker.put('errant', SINK, {'topics': 'errant', 'file': tmp_path / 'journal', **STRINGS, 'errors.tolerance': 'all', 'errors.log.enable': 'true'})
+    worker.wait_for_task('errant', health='FAILING', records=0, errors=10)
 
 
 def test_java_connectors_use_the_built_in_avro_converter(kafka, worker, tmp_path_factory):

@@ -44,6 +44,14 @@ def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):
 
 
 @pytest.mark.long
+def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings, input_file):
+    input_file.write_text(f'{"x" * 2000}\n' * 10)
+    worker = Worker(dohle_broker.start_connect(settings))
+    worker.put('large', SOURCE, {'directory': input_file.parent, 'topic': 'large', 'errors.tolerance': 'all', 'producer.override.max.request.size': 1000})
+    worker.wait_for_task('large', health='FAILING', records=0, errors=10)
+
+
+@pytest.mark.long
 def test_jvm_ends_when_it_hangs_or_its_worker_does_or_it_is_idle(dohle_broker, settings, input_file):
     worker = Worker(dohle_broker.start_connect(settings | {'java.timeout.ms': 8000}))
     # No jar has this transform.
