@@ -106,6 +106,12 @@ def test_variables_select_the_program(engine, variables, check):
         engine.shell(node, check)
 
 
+def test_debezium_entry_point_starts_a_worker(engine):
+    variables = '--env=BOOTSTRAP_SERVERS=localhost:9092', '--env=CONFIG_STORAGE_TOPIC=mine'
+    with engine.running(IMAGE) as node, engine.running('--network', f'container:{node}', *variables, IMAGE, '/docker-entrypoint.sh', 'start', until=''):
+        engine.shell(node, 'cub connect-ready localhost 8083 60')
+
+
 @pytest.fixture
 def testcontainers(engine, sandbox):
     """Runs a program that starts the image. For each broker, it calls the command in ROUND_TRIP with the published address."""
