@@ -93,7 +93,7 @@ class ShardReplicas {
   ThrottledReplicas throttled_;
   ReplicaTable partitions_;
   std::set<TopicIdPartition> without_log_;  // most likely for lack of space; retried
-  std::vector<BrokerPeers*> peers_;  // those that have been used, until they close
+  std::vector<BrokerPeers*> peers_;         // those that have been used, until they close
   ReplicaTraffic traffic_;
   ReadVerifier read_verifier_;
   RemoteTier* remote_tier_ = nullptr;
