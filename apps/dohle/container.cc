@@ -36,17 +36,9 @@ constexpr const char* kUsage =
 // As in the image apache/kafka: nodes that are told none find each other.
 constexpr std::string_view kClusterId = "5L6g3nShT-eMCtK--X86sw";
 
-// Where the image apache/kafka keeps its data by default, a volume may lie. This image has neither directory.
-std::string log_dir(runtime::FileSystem& files, const std::string& default_value) {
-  for (const char* directory : {"/tmp/kraft-combined-logs", "/tmp/kafka-logs"}) {
-    if (files.exists(directory)) return directory;
-  }
-  return default_value;
-}
-
 Result<> configure(runtime::FileSystem& files, const std::string& defaults, const std::string& mounted,
                    const std::string& properties, const std::string& default_log_dir) {
-  ContainerInput input{.environment = environment_variables(), .log_dir = log_dir(files, default_log_dir)};
+  ContainerInput input{.environment = environment_variables(), .log_dir = default_log_dir};
   input.config_dirs = {mounted.substr(0, mounted.rfind('/')), properties.substr(0, properties.rfind('/'))};
   input.secret = runtime::make_system_random()->uuid().to_string();
   input.warn = [](const std::string& text) { fmt::print("Warning: {}.\n", text); };

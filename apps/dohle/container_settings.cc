@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/java_regex.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <broker/config/properties.h>
@@ -162,6 +163,27 @@ void drop_ignored_names(const ContainerInput& input, DraftSettings& settings) {
   }
 }
 
+// Prometheus scrapes the address of jmx_exporter's agent, -javaagent:JAR=[HOST:]PORT:CONFIG.
+void replace_jmx_exporter(const ContainerInput& input, DraftSettings& settings) {
+  const auto agent = JavaRegex::compile(R"(-javaagent:\S*(?:jmx|prometheus)[^\s=]*=(\S+:)?(\d+):([^\s"']+))", "i");
+  for (const char* variable : {"KAFKA_OPTS", "KAFKA_JMX_OPTS", "EXTRA_ARGS"}) {
+    const auto groups = agent->find(setting_text(input.environment, variable)).value_or(JavaRegex::Groups());
+    if (groups.empty() || settings.has("metrics.listener")) continue;
+    const std::string address = groups[1].value_or("0.0.0.0:") + groups[2].value_or("");
+    // That section may require TLS or a password.
+    if (input.read_file(groups[3].value_or("")).value_or("").contains("httpServer")) {
+      input.warn(fmt::format("the jmx_exporter of {} has httpServer options, so nothing serves metrics at {}: set "
+                             "KAFKA_METRICS_LISTENER, and protect it as docs/SECURITY.md describes",
+                             variable, address));
+      return;
+    }
+    settings.variables["metrics.listener"] = address;
+    input.warn(fmt::format("metrics.listener={} replaces the jmx_exporter of {}, and KAFKA_METRICS_NAMING its rules: "
+                           "check your dashboards and alerts with `dohle doctor --queries`",
+                           address, variable));
+  }
+}
+
 // Translates what Kafka 3 and 4 have removed.
 void add_legacy_settings(const ContainerInput& input, DraftSettings& settings) {
   if (settings.get("broker.id") == "-1") settings.variables["broker.id"] = settings.get("node.id", "1");
@@ -284,6 +306,7 @@ Result<std::string> container_properties(const ContainerInput& input) {
   settings.set_default("listeners", listeners_behind(settings.get("advertised.listeners")));
   if (single && !settings.has("listeners")) DOHLE_TRY(check_default_listener(input, settings));
   drop_ignored_names(input, settings);
+  replace_jmx_exporter(input, settings);
   if (!settings.has("log.dir")) settings.set_default("log.dirs", input.log_dir);
   if (single) {
     add_legacy_settings(input, settings);
