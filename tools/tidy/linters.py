@@ -99,9 +99,9 @@ def _without_precompilation(flags: list[str], root: pathlib.Path) -> list[str]:
     return [*flags[:-3], '-include', '-Xclang', flags[-1].removesuffix('.pch'), f'-I{root}/cmake'] if '-include-pch' in flags else flags
 
 
-def _identity_of_checks(root: pathlib.Path) -> str:
+def _identity_of_checks(config: str) -> str:
     program = os.stat(shutil.which(CLANG_TIDY) or CLANG_TIDY)
-    return '\n'.join([f'{program.st_size} {program.st_mtime}', *(file.read_text() for file in (root / '.clang-tidy', SCOPE_PLUGIN, pathlib.Path(__file__)))])
+    return '\n'.join([f'{program.st_size} {program.st_mtime}', config, SCOPE_PLUGIN.read_text(), pathlib.Path(__file__).read_text()])
 
 
 def _tidy_batches(repository: Repository, batches: dict[str, list[str]], paths: list[str], exempt: set[str]) -> set[Finding]:
@@ -115,8 +115,9 @@ def _tidy_batches(repository: Repository, batches: dict[str, list[str]], paths: 
 
     root = repository.root.resolve()
     only_these = '(^|/)(' + '|'.join(path.replace('.', r'\.') for path in paths) + ')$'
-    clean = CleanBatches(root, {batch: _without_precompilation(flags, root) for batch, flags in batches.items()}, only_these, _identity_of_checks(root))
-    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config-file={root}/.clang-tidy', f'--header-filter={only_these}']
+    config = (root / '.clang-tidy').read_text()  # Read once, so that an edit during the run cannot separate the checks from their hash.
+    clean = CleanBatches(root, {batch: _without_precompilation(flags, root) for batch, flags in batches.items()}, only_these, _identity_of_checks(config))
+    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config={config}', f'--header-filter={only_these}']
     changed = [batch for batch in batches if batch not in clean]
     print(f'clang-tidy: checking {len(changed)} batches; {len(batches) - len(changed)} others have passed before', flush=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as workers:

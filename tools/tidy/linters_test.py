@@ -46,9 +46,10 @@ class Linters(unittest.TestCase):
             (self.root / path).parent.mkdir(parents=True, exist_ok=True)
             (self.root / path).write_text(text)
 
-    def findings(self):
+    def findings(self, flags=''):
         commands = [{'directory': str(self.root / 'build'), 'file': str(source),
-                     'command': f'clang++ -std=c++2b -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source.name}'} for source in self.root.glob('src/*/*.cc')]
+                     'command': f'clang++ -std=c++2b {flags} -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source.name}'}
+                    for source in self.root.glob('src/*/*.cc')]
         self.write({'build/compile_commands.json': json.dumps(commands)})
         repository = Repository(self.root)
         paths = new_files(repository, self.baseline)
@@ -56,6 +57,13 @@ class Linters(unittest.TestCase):
             found = linters.clang_format(repository, paths) + linters.shellcheck(repository, paths) + linters.clang_tidy(repository, paths, self.root / 'build')
         self.progress = output.getvalue()
         return {(finding.path, finding.rule) for finding in found}
+
+    def before_clang_tidy(self, command):
+        """Runs the shell command each time that clang-tidy starts."""
+        wrapper = self.root.parent / linters.CLANG_TIDY
+        wrapper.write_text(f'#!/bin/sh\n{command}\nexec {shutil.which(linters.CLANG_TIDY)} "$@"\n')
+        wrapper.chmod(0o755)
+        self.enterContext(unittest.mock.patch.dict(os.environ, PATH=f'{wrapper.parent}:{os.environ["PATH"]}'))
 
     def test_clean_new_files_and_old_files_pass(self):
         self.write({'src/base/new.cc': CLEAN, 'new.sh': '#!/bin/sh\necho "$1"\n'})
@@ -119,3 +127,23 @@ class Linters(unittest.TestCase):
         self.assertEqual(self.findings(), set())
         self.baseline = before_the_header
         self.assertEqual(self.findings(), {('src/base/divides.h', 'clang-tidy')})
+
+    def test_batch_is_checked_again_with_other_flags(self):
+        self.write({'src/base/new.cc': f'#ifdef HALF\n{DIVIDES}#endif\n'})
+        self.assertEqual(self.findings(), set())
+        self.assertEqual(self.findings('-DHALF'), {('src/base/new.cc', 'clang-tidy')})
+
+    def test_batch_is_checked_again_after_clang_tidy_was_killed(self):
+        self.write({'src/base/new.cc': DIVIDES})
+        self.before_clang_tidy('mkdir ../killed && kill -9 $$')
+        self.assertEqual(self.findings(), {('.', 'clang-tidy')})
+        self.assertEqual(self.findings(), {('src/base/new.cc', 'clang-tidy')})
+
+    def test_edit_during_the_run_does_not_pass_the_earlier_text(self):
+        original = {'src/base/new.cc': DIVIDES, '.clang-tidy': (ROOT / '.clang-tidy').read_text()}
+        self.before_clang_tidy('sh ../edit')
+        for edit in (': >src/base/new.cc', 'sed -i s/bugprone-/other-/ .clang-tidy'):
+            self.write(original | {'../edit': edit})
+            self.findings()
+            self.write(original | {'../edit': ''})
+            self.assertEqual(self.findings(), {('src/base/new.cc', 'clang-tidy')}, edit)
