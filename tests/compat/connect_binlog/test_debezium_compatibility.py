@@ -44,7 +44,7 @@ def test_connector_resumes_from_an_offset_in_debeziums_format(server, capture):
     assert cdc.topic('t').count() == 1
 
 
-@releases(long=['mariadb', 'mysql-9'])
+@releases('mariadb', long=['mysql-9'])
 def test_debezium_resumes_from_our_offset_and_we_from_its(server, capture, private_broker, sandbox):
     classpath = f'{jars("binlog")}/*:{jars("tools")}/*'
     server.run((INPUTS / 'before.sql').read_text())  # Debezium must parse all tables of the schema history.
