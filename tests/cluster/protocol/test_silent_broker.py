@@ -19,5 +19,6 @@ def test_share_group_continues_with_a_new_coordinator(shards):
             eventually(lambda: len(consumer.log.splitlines()) > target)
         wait_for_records(20)
         cluster.nodes[2].pause()
-        eventually(lambda: 'Leader: 2' not in cluster.sandbox.run([dohle.binary(), 'topics', '--describe', '--topic', '__share_group_state', *server]))
+        # A tool could send its request to the frozen broker, and wait there.
+        eventually(lambda: 'Fencing broker 2' in cluster.nodes[3].log)
         wait_for_records(100)
