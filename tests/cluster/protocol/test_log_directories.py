@@ -59,6 +59,17 @@ def test_relative_directories_have_absolute_names(broker):
         eventually_equal(lambda directory=directory: replicas_in(directory), 4)
 
 
+def test_directories_may_end_in_a_slash(broker):
+    node = broker.nodes[0]
+    create(broker)
+    node.stop()
+    node.settings['log.dirs'] = [f'{directory}/' for directory in node.log_dirs]
+    node.start()
+    for directory, suffix in zip(node.log_dirs, ['', '/'], strict=True):
+        eventually_equal(lambda name=f'{directory}{suffix}': move(node, name, range(4)), {0})
+        eventually_equal(lambda directory=directory: replicas_in(directory), 4)
+
+
 def test_cordoned_directory_gets_no_replicas(broker):
     node = broker.nodes[0]
     first, second = node.log_dirs

@@ -421,15 +421,15 @@ def registry_and_connect_are_partial_while_down_and_then_work(api):
         assert 'editable' not in api.records('typed', search='12.34', plain=True)[0]['value']
         records_with_schemas_are_edited_and_resent(api)
         assert api.status_of('GET', '/registry/subjects/%2E%2E/versions') == 400
-        config = {'connector.class': 'FileStreamSink', 'topics': 'typed', 'file': str(WORK / 'sink'), 'my.passwd': 's3cret'}  # the worker does not hide this name; the console does
+        config = {'connector.class': 'FileStreamSink', 'topics': 'typed', 'file': str(WORK / 'sink'), 'my.secret.value': 's3cret'}  # the worker does not hide this name; the console does
         eventually(lambda: api.call('PUT', '/connect/connectors/sink/config', **config))
         assert 's3cret' not in json.dumps(api.get('/connect/connectors?expand=info'))
         api.call('PUT', '/connect/connectors/sink/config', **api.get('/connect/connectors/sink')['config'])
         assert 's3cret' in subprocess.check_output(['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True)
         eventually(lambda: problems(api).get('failed_connectors') == ['sink'])
-        api.call('PUT', '/connect/connectors/sink/config', **{**config, 'my.passwd': ''})
+        api.call('PUT', '/connect/connectors/sink/config', **{**config, 'my.secret.value': ''})
         assert 's3cret' in subprocess.check_output(['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True)
-        masked = {**config, 'my.passwd': '[hidden]'}
+        masked = {**config, 'my.secret.value': '[hidden]'}
         assert 'mask' in rejection(api, 'POST', '/connect/connectors', name='copy', config=masked)
         assert 'mask' in rejection(api, 'PUT', '/connect/connectors/copy/config', **masked)
         assert 'mask' in rejection(api, 'PUT', '/connect/connectors/sink/config', **config, **{'other.password': '[hidden]'})
