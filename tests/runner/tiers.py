@@ -80,6 +80,8 @@ NOT_FOR_THREADS = ['scenarios/seeds', 'node/hostile']
 
 # It counts instructions, so it is quick and independent of other load, unlike the rest of its kind.
 COUNTING_BENCHMARK = 'bench/instructions'
+# With an empty compiler cache and a seventh of two slow cores, it needs more than the usual time limit.
+COMPILING_TIER = 'builds/sanitizers'
 
 
 def tier_of(file):
@@ -100,7 +102,7 @@ def marks_of(tier):
         return []
     mark = pytest.mark
     conditions = [(mark.alone, is_in(tier, ALONE)), (mark.connectors, tier in CONNECTORS), (mark.asan, tier in SANITIZED),
-                  (mark.tsan, tier in SANITIZED and tier not in NOT_FOR_THREADS)]
+                  (mark.tsan, tier in SANITIZED and tier not in NOT_FOR_THREADS), (mark.timeout(3600), tier == COMPILING_TIER)]
     shards = [1] if is_in(tier, ONLY_ONE_SHARD) else [1, 4] if is_in(tier, BOTH_SHARD_COUNTS) else [4]
     targets = TARGETS.get(tier, TARGETS.get(tier.partition('/')[0], []))
     return [mark.shards(*shards), mark.builds(*targets), *(each for each, applies in conditions if applies)]
