@@ -6,7 +6,7 @@ from pathlib import Path
 import dohle
 from fixtures import ROOT
 
-IMAGE_PATHS = re.compile(r'(?<![\w/.-])/(opt/kafka|etc/kafka|mnt/shared|var/lib/kafka|bitnami|kafka(?![\w-])|docker-entrypoint-initdb)')
+IMAGE_PATHS = re.compile(r'(?<![\w/.-])/(opt/kafka|etc/kafka|mnt/shared|var/lib/kafka|tmp/kafka-logs|tmp/kraft-combined-logs|bitnami|kafka(?![\w-])|docker-entrypoint-initdb)')
 
 
 class Container:
@@ -28,6 +28,11 @@ class Container:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         return path
+
+    def configure(self, variables):
+        """The settings that a node would start with."""
+        self.sandbox.run([self.scripts / 'configure'], env={'PATH': '/usr/bin:/bin'} | variables)
+        return dict(re.findall(r'(?m)^([\w.-]+)=(.*)', (self.root / 'opt/kafka/config/server.properties').read_text()))
 
     def spawn(self, variables):
         self.starts += 1

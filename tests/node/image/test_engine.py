@@ -59,7 +59,11 @@ def version():
 def test_version_and_size(engine, version):
     label, size = engine('image', 'inspect', '--format', '{{index .Config.Labels "org.opencontainers.image.version"}} {{.Size}}', f'{IMAGE}:{version}').split()
     assert label == version
-    assert int(size) < 140_000_000
+    assert int(size) < 131_000_000
+
+
+def test_size_of_our_own_files(engine):
+    assert int(engine('run', '--rm', IMAGE, 'du', '-sb', '/opt/kafka').split()[0]) < 25_000_000
 
 
 def test_health_checks_find_their_commands(engine):
@@ -76,7 +80,8 @@ def test_variables_survive_sh_and_override_a_mounted_file(engine, tmp_path):
         assert 'num.partitions=7' in engine('logs', node) and 'log.retention.hours=5' in engine('logs', node)
 
 
-@pytest.mark.parametrize(('path', 'user'), [('/var/lib/kafka/data', 1000), ('/bitnami', 1000), ('/bitnami/kafka', 1001), ('/kafka', 0)])
+@pytest.mark.parametrize(('path', 'user'), [('/var/lib/kafka/data', 1000), ('/bitnami', 1000), ('/bitnami/kafka', 1001), ('/kafka', 0),
+                                            ('/tmp/kafka-logs', 1000), ('/tmp/kraft-combined-logs', 1000)])
 def test_volume_keeps_the_data(engine, request, path, user):
     volume = engine('volume', 'create')
     request.addfinalizer(lambda: engine('volume', 'rm', volume))
@@ -129,6 +134,32 @@ def testcontainers(engine, sandbox):
     engine('tag', IMAGE, f'{IMAGE}:8.0.0')
     sandbox.timeout_s = 300
     return lambda *command, **more: sandbox.run(command, env=os.environ | variables | more).split().count('delivered')
+
+
+def test_starts_as_testcontainers_for_go_starts_it(engine, sandbox):
+    """That module copies a script into a waiting container, and the script edits and calls the scripts of Confluent's image."""
+    address, script, target = f'127.0.0.1:{sandbox.reserve_port()}', sandbox.directory / 'start.sh', '/usr/sbin/testcontainers_start.sh'
+    script.write_text(f"""source /etc/confluent/docker/bash-config
+export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://{address},BROKER://localhost:9092
+sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure
+echo 'kafka-storage format --ignore-formatted -t "$(kafka-storage random-uuid)" -c /etc/kafka/kafka.properties' >> /etc/confluent/docker/configure
+echo '' > /etc/confluent/docker/ensure
+/etc/confluent/docker/configure
+/etc/confluent/docker/launch
+""")
+    script.chmod(0o755)
+    variables = {'LISTENERS': 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094', 'INTER_BROKER_LISTENER_NAME': 'BROKER',
+                 'LISTENER_SECURITY_PROTOCOL_MAP': 'BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT', 'BROKER_ID': 1, 'NODE_ID': 1,
+                 'PROCESS_ROLES': 'broker,controller', 'CONTROLLER_LISTENER_NAMES': 'CONTROLLER', 'CONTROLLER_QUORUM_VOTERS': '1@localhost:9094',
+                 'OFFSETS_TOPIC_REPLICATION_FACTOR': 1, 'OFFSETS_TOPIC_NUM_PARTITIONS': 1, 'LOG_FLUSH_INTERVAL_MESSAGES': 2**63 - 1,
+                 'GROUP_INITIAL_REBALANCE_DELAY_MS': 0}
+    with engine.running('-p', f'{address}:9093', '--entrypoint', 'sh', *(f'--env=KAFKA_{name}={value}' for name, value in variables.items()), IMAGE,
+                        '-c', f'while [ ! -f {target} ]; do sleep 0.1; done; bash {target}', until='') as node:
+        engine('cp', script, f'{node}:{target}')
+        eventually(lambda: engine('logs', node), lambda log: 'Transitioning from RECOVERY to RUNNING' in log)
+        topic = '--bootstrap-server', address, '--topic', 't'
+        sandbox.run([dohle.binary(), 'console-producer', *topic], input='delivered\n')
+        assert 'delivered' in sandbox.run([dohle.binary(), 'console-consumer', *topic, '--from-beginning', '--group', 'g', '--max-messages', 1])
 
 
 def test_testcontainers_for_python(testcontainers):

@@ -1,6 +1,7 @@
 """The entry point applies or reports the variables of Apache's, Confluent's and Bitnami's images."""
 import dohle
 import pytest
+import requests
 from fixtures import eventually
 
 from .scripts import login
@@ -89,6 +90,40 @@ def test_bitnami_certificates(container, pem, directory, variables):
 
 def test_contradicting_security_variables_stop_the_start(container):
     assert 'different values for ssl.client.auth' in container.rejection({'KAFKA_SSL_CLIENT_AUTH': 'none', 'KAFKA_CFG_SSL_CLIENT_AUTH': 'required'})
+
+
+def jmx_exporter(container, config='rules: []'):
+    """The address of a Java agent, and the option that starts it."""
+    address = f'127.0.0.1:{container.sandbox.reserve_port()}'
+    return address, f'-javaagent:/opt/jmx_prometheus_javaagent-1.0.1.jar={address}:{container.write("agent.yml", config)}'
+
+
+def test_metrics_are_served_at_the_address_of_jmx_exporter(container):
+    address, option = jmx_exporter(container)
+    container.start({'KAFKA_OPTS': f'-Xss1m {option} -Duser.timezone=UTC'})
+    assert 'kafka_server_replicamanager_leadercount' in requests.get(f'http://{address}/metrics', timeout=60).text
+
+
+@pytest.mark.parametrize(('variables', 'listener'), [
+    ({'EXTRA_ARGS': '-javaagent:/prometheus/agent.jar=7071:/kafka.yml'}, '0.0.0.0:7071'),
+    ({'KAFKA_JMX_OPTS': '"-javaagent:/JMX.jar=[::1]:7071:/kafka.yml"'}, '[::1]:7071'),
+    ({'KAFKA_OPTS': '-javaagent:/jmx.jar=7071:/kafka.yml', 'KAFKA_METRICS_LISTENER': 'https://:9404'}, 'https://:9404'),
+    ({'KAFKA_OPTS': '-javaagent:/tracer.jar=7071:/kafka.yml'}, None)])
+def test_metrics_listener_for_agent_options(container, variables, listener):
+    assert container.configure(variables).get('metrics.listener') == listener
+
+
+def test_protected_jmx_exporter_does_not_become_an_open_listener(container):
+    _, option = jmx_exporter(container, 'httpServer: {authentication: {basic: {username: a, password: b}}}')
+    assert 'metrics.listener' not in container.configure({'KAFKA_OPTS': option})
+
+
+@pytest.mark.parametrize('directory', ['tmp/kafka-logs', 'tmp/kraft-combined-logs'])
+def test_directory_in_tmp_is_the_default_only_if_it_has_data(container, directory):
+    (container.root / directory).mkdir(parents=True)
+    assert container.configure({})['log.dirs'] == str(container.data)
+    container.write(f'{directory}/meta.properties', '')
+    assert container.configure({})['log.dirs'] == str(container.root / directory)
 
 
 def test_commands_init_scripts_and_topics(container):
