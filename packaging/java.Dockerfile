@@ -10,5 +10,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends maven && /opt/k
 
 FROM jre
 COPY --from=jars /opt/kafka/libs /opt/kafka/libs
-ENV CONNECT_JAVA_LIBS=/opt/kafka/libs CONNECT_PLUGIN_PATH=/opt/kafka/plugins
+# A default, because a variable would override the plugin.path of a mounted file.
+RUN echo plugin.path=/opt/kafka/plugins >>/etc/kafka/docker/connect-distributed.properties
+ENV CONNECT_JAVA_LIBS=/opt/kafka/libs
 USER appuser
