@@ -1,12 +1,15 @@
 #include "connectors/jdbc/table_identity.h"
 
+#include <algorithm>
 #include <sstream>
 #include <vector>
 
 #include <base/ascii.h>
 #include <base/crc32c.h>
+#include <base/trim.h>
 #include <connect/connector.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "api/source_identity.h"
 
@@ -18,6 +21,23 @@ std::uint32_t last_row_checksum(const SqlRows& rows, std::uint32_t sum) {
     sum = crc32c(as_bytes(rows.at(rows.size() - 1, column).value_or("")), sum + 1);
   }
   return sum;
+}
+
+// Removes what a wider column type adds to a value: spaces, and zeros at the end of a fraction.
+std::string_view without_padding(std::string_view value) {
+  value = trimmed(value);
+  if (!value.contains('.')) return value;
+  while (value.ends_with('0')) value.remove_suffix(1);
+  if (value.ends_with('.')) value.remove_suffix(1);
+  return value;
+}
+
+// Compares the columns that both versions of TableIdentity::row_ have, because ALTER TABLE may add or drop some.
+bool has_changed_value(const std::vector<std::uint32_t>& before, const std::vector<std::uint32_t>& after) {
+  return std::ranges::any_of(before, [&](std::uint32_t column) {
+    const auto has_same_name = [column](std::uint32_t other) { return other >> 16U == column >> 16U; };
+    return std::ranges::count(after, column) == 0 && std::ranges::any_of(after, has_same_name);
+  });
 }
 
 // A server rejects those that its version or the user's privileges do not allow.
@@ -50,18 +70,19 @@ Result<std::uint32_t> read_storage_checksum(Database& database, const SourceTabl
 
 TableIdentity::TableIdentity(std::string_view text) {
   std::istringstream in{std::string(text)};
-  is_known_ = static_cast<bool>(in >> cursor_ >> row_ >> columns_ >> storage_);
+  is_known_ = static_cast<bool>(in >> cursor_ >> storage_);
+  for (std::uint32_t column = 0; in >> std::hex >> column;) row_.push_back(column);
 }
 
-std::string TableIdentity::text() const { return fmt::format("{} {} {} {}", cursor_, row_, columns_, storage_); }
+std::string TableIdentity::text() const { return fmt::format("{} {} {:x}", cursor_, storage_, fmt::join(row_, " ")); }
 
 void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   is_known_ = true;
   cursor_ = cursor;
-  row_ = last_row_checksum(rows, 0);
-  columns_ = 0;
-  for (const SqlRows::Column& column : rows.columns()) {
-    columns_ = crc32c(as_bytes(column.name), columns_ + static_cast<std::uint32_t>(column.modifier));
+  row_.clear();
+  for (std::size_t i = 0; i < rows.columns().size(); ++i) {
+    const std::string_view value = without_padding(rows.at(rows.size() - 1, i).value_or(""));
+    row_.push_back((crc32c(as_bytes(rows.columns()[i].name), 0) << 16U) | (crc32c(as_bytes(value), 0) >> 16U));
   }
 }
 
@@ -95,7 +116,7 @@ Result<> TableIdentity::verify(Database& database, const SourceTable& table, con
   if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
   if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
     if (found.cursor_ < cursor_) return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
-    if (found.columns_ == columns_ && found.row_ != row_) return fail(changed("it has another row at"));
+    if (has_changed_value(row_, found.row_)) return fail(changed("it has another row at"));
   }
   *this = found;
   is_known_ = true;

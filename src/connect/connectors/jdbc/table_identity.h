@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "connectors/jdbc/source_tables.h"
 
@@ -33,10 +34,9 @@ class TableIdentity {
   static constexpr std::int64_t kNoRow = INT64_MIN;
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
-  // Checksums of that row, of its column definitions, and of what the database says about the table's storage.
-  std::uint32_t row_ = 0;
-  std::uint32_t columns_ = 0;
-  std::uint32_t storage_ = 0;
+  // For each column of that row: a 16-bit checksum of its name, followed by one of its value.
+  std::vector<std::uint32_t> row_;
+  std::uint32_t storage_ = 0;  // a checksum of what the database says about the table's storage
   bool is_known_ = false;
   bool is_expired_ = true;
 };
