@@ -69,6 +69,15 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
   return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
 }
 
+// `body` is that of the request that names `altered`, or null to reset all offsets.
+Reply change_java_offsets(Herder& herder, const std::string& connector, const PropertyMap& config, const Value& body,
+                          const OffsetList& altered, bool is_source) {
+  Reply reply = modify_java_offsets(config, herder.options().look_up, body);
+  if (is_source || reply.status != 200) return reply;
+  const auto done = acknowledge_topics(herder, connector, altered);
+  return done ? reply : refusal(500, done.error().message);
+}
+
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
@@ -193,7 +202,8 @@ Reply RestFace::alter_offsets(const http::Request& request) {
   if (!checked) return refusal(400, checked.error().message);
   if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
   if (is_java_connector(connector->config)) {
-    return modify_java_offsets(connector->config, herder_.options().look_up, *parse_json(plain_text(request.body)));
+    return change_java_offsets(herder_, name_of(request), connector->config, *parse_json(plain_text(request.body)),
+                               *offsets, is_source);
   }
   auto done =
       is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
@@ -210,7 +220,9 @@ Reply RestFace::delete_offsets(const http::Request& request) {
     return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
   const bool is_source = type_of(connector->config) == "source";
   if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
-  if (is_java_connector(connector->config)) return modify_java_offsets(connector->config, herder_.options().look_up, {});
+  if (is_java_connector(connector->config)) {
+    return change_java_offsets(herder_, name_of(request), connector->config, {}, {}, is_source);
+  }
   auto offsets = offsets_of(name_of(request), is_source);
   if (!offsets) return refusal(500, offsets.error().message);
   for (auto& [partition, offset] : *offsets) offset = Value();

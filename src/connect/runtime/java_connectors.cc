@@ -11,6 +11,7 @@
 #include <base/property_lists.h>
 #include <connect/json_text.h>
 
+#include "api/source_identity.h"
 #include "config/worker_settings.h"
 #include "java/java_host.h"
 #include "java/record_codec.h"
@@ -63,6 +64,8 @@ Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker
     const auto status = jvm->call("status", handle, kUntilJvmEnds, &interruption);
     if (!status) {
       outcome = fail(status.error());
+    } else if (const std::string_view change = status->text_at("source_changed"); !change.empty()) {
+      outcome = fail(source_changed(std::string(change)));
     } else if (const std::string_view trace = status->text_at("trace"); !trace.empty()) {
       const bool is_fenced = trace.contains("ProducerFencedException") || trace.contains("InvalidProducerEpoch");
       outcome = fail(is_fenced ? Errc::kFencedEpoch : Errc::kInternal, std::string(trace));

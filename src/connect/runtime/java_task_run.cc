@@ -6,6 +6,7 @@
 
 #include <base/property_lists.h>
 
+#include "api/source_identity.h"
 #include "java/java_host.h"
 #include "java/record_codec.h"
 #include "runtime/java_connectors.h"
@@ -79,6 +80,7 @@ SourceHealth JavaTaskRun::sink_health(const Value& status, runtime::MonotonicTim
   } else if (json_integer(status, "paused") > 0) {
     out.trouble = "The connector has paused partitions";
   }
+  if (const std::string gap(status.text_at("gap")); !gap.empty()) out.incomplete_because = source_changed(gap).message;
   return out;
 }
 

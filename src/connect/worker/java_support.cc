@@ -97,7 +97,7 @@ class BuiltInStages {
   std::int64_t last_handle_ = 0;
 };
 
-// The other end of host/WorkerOffsets.java.
+// The other end of host/WorkerOffsets.java and host/SinkPositions.java.
 Result<Value> serve_java_offsets(Herder& herder, std::string_view method, const Value& args) {
   std::string connector;
   std::vector<std::pair<Value, Value>> offsets;
@@ -109,7 +109,11 @@ Result<Value> serve_java_offsets(Herder& herder, std::string_view method, const 
     DOHLE_TRY(herder.put_offsets(connector, offsets));
     return Value();
   }
-  DOHLE_TRY(herder.catch_up_offsets(std::chrono::seconds(30)));
+  if (method == "read_sink_offsets") {  // an open transaction must not stop a sink
+    static_cast<void>(herder.catch_up_offsets(std::chrono::seconds(2)));
+  } else {
+    DOHLE_TRY(herder.catch_up_offsets(std::chrono::seconds(30)));
+  }
   Value::List out;
   herder.look([&](const Herder::View& view) {
     for (const auto& [partition, offset] : offsets) out.push_back(view.offsets.find(connector, partition));

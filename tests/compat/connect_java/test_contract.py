@@ -122,6 +122,18 @@ def test_sink_with_a_missing_topic_is_not_healthy(kafka, worker, tmp_path):
     assert 'The topic missing does not exist' in str(worker.wait_for_task('typo', health='UNKNOWN', records=1))
 
 
+def test_sink_reports_deleted_records_and_a_replaced_topic(kafka, worker, tmp_path):
+    produce(kafka, 'expired', ['a'] * 5)
+    (tmp_path / 'plan').write_text(json.dumps({'version': 1, 'partitions': [{'topic': 'expired', 'partition': 0, 'offset': 5}]}))
+    kafka.run('delete-records', '--offset-json-file', tmp_path / 'plan')
+    worker.put('expired', SINK, {'topics': 'expired', 'file': tmp_path / 'journal', **STRINGS})
+    assert 'The offsets 1 to 4 of expired-0 were deleted' in str(worker.wait_for_task('expired', health='FAILING'))
+    kafka.run('topics', '--delete', '--topic', 'expired')
+    produce(kafka, 'expired', ['new'] * 8)
+    assert 'created again' in worker.wait_for_task('expired', state='FAILED')['trace']
+    assert 'new' not in (tmp_path / 'journal').read_text()
+
+
 def test_sink_that_cannot_flush_is_failing(kafka, worker, tmp_path):
     produce(kafka, 'unflushed', ['skipped', 'first'])
     (tmp_path / 'broken').touch()

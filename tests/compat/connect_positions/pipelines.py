@@ -6,6 +6,7 @@ import time
 from fixtures import eventually
 from fixtures.connect import Connector
 from fixtures.debezium import WITHOUT_SCHEMAS, required_settings
+from fixtures.java_plugins import java_worker_settings
 
 CREATE_ITEMS = 'create table items (id int primary key, v varchar(40))'
 
@@ -84,7 +85,7 @@ class DatabaseSource(Pipeline):
         self.server.run(';\n'.join(f"insert into {self.table} values ({n}, '{value}')" for n, value in enumerate(values, first)))
 
     def source(self):
-        return set(self.server.column(f'select v from {self.table}'))
+        return set(self.server.column(f'select trim(v) from {self.table}'))
 
     def renamed(self):
         self.server.run('alter table items rename to things')
@@ -137,11 +138,20 @@ class JdbcSource(DatabaseSource):
             'connector.class': 'JdbcSourceConnector', 'mode': 'incrementing', 'incrementing.column.name': 'id', 'table.whitelist': 'items', 'poll.interval.ms': 200}
 
     def copy(self):
-        return {json.loads(value)['v'] for value in self.topics['items'].values()}
+        return {json.loads(value)['v'].rstrip() for value in self.topics['items'].values()}
 
     def replaced(self):
         let_seconds_pass(1)
         self.server.run(f'drop table items; {CREATE_ITEMS}')
+
+    def redefined(self):
+        let_seconds_pass(1)
+        self.server.run('drop table items; create table items (id int primary key, v varchar(80))')
+
+    def altered(self):
+        """The table is rebuilt with other columns and the same rows."""
+        let_seconds_pass(1)
+        self.server.run('alter table items ' + ('alter v type char(80)' if self.is_postgres else 'modify v char(80)'))
 
     def maintained(self):
         let_seconds_pass(1)
@@ -214,6 +224,17 @@ class FileSink(TopicReader):
 
     def copy(self):
         return {line.removeprefix('Struct{v=').rstrip('}') for line in self.file.read_text().split()}
+
+
+class JavaSink(FileSink):
+    def __init__(self, fixture, worker, kind):
+        super().__init__(fixture, worker, kind)
+        assert worker.stop() == 0
+        worker.settings |= java_worker_settings(worker.directory / 'plugins', 'file')
+        worker.start()
+
+    def settings(self):
+        return super().settings() | {'connector.runtime': 'java'}
 
 
 class JdbcSink(TopicReader):

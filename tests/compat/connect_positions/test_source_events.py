@@ -10,24 +10,25 @@ import re
 import pytest
 from fixtures import eventually
 
-from .pipelines import ChangeCapture, FileSink, FileSource, JdbcSink, JdbcSource, Mirror, S3Sink
+from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcSink, JdbcSource, Mirror, S3Sink
 
 # CI runs the events with a star, while the connector is stopped.
 EVENTS = {
     (FileSource, ''): 'replaced* rewound renamed maintained*',
-    (JdbcSource, 'postgres'): 'replaced* recovered moved renamed maintained* failed_over',
-    (JdbcSource, 'mariadb'): 'replaced recovered renamed maintained failed_over',
+    (JdbcSource, 'postgres'): 'replaced* redefined* recovered moved renamed maintained* altered failed_over',
+    (JdbcSource, 'mariadb'): 'replaced redefined recovered renamed maintained altered failed_over',
     (JdbcSource, 'mysql-9'): 'replaced maintained',
     (ChangeCapture, 'postgres'): 'moved rewound* recovered* renamed* expired maintained failed_over*',
     (ChangeCapture, 'mariadb'): 'moved rewound recovered reset* renamed* expired maintained* failed_over',
     (ChangeCapture, 'mysql-9'): 'moved rewound recovered reset renamed expired maintained failed_over',
     (FileSink, ''): 'replaced* expired* maintained',
+    (JavaSink, ''): 'replaced expired maintained',
     (JdbcSink, 'confluent'): 'replaced expired',
     (JdbcSink, 'debezium'): 'replaced expired',
     (S3Sink, ''): 'replaced expired maintained',
     (Mirror, ''): 'replaced expired*',
 }
-HARMLESS = ('maintained', 'failed_over')
+HARMLESS = ('maintained', 'altered', 'failed_over')
 CAUSES = re.compile('replaced|rewound|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send|no longer has')
 
 

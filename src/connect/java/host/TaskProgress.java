@@ -24,11 +24,11 @@ final class TaskProgress {
   private TaskProgress() {}
 
   static void report(Worker worker, ConnectorTaskId id, boolean isSink, ObjectNode status) throws ReflectiveOperationException {
-    Object task = ((Map<?, ?>) field(worker, "tasks")).get(id);
+    Object task = task(worker, id);
     if (task == null) return;
     if (isSink) {
       reportSink(worker, id, task, status);
-      reportConsumer((Consumer<?, ?>) field(task, "consumer"), status);
+      reportConsumer((Consumer<?, ?>) field(field(task, "context"), "consumer"), status);
       return;
     }
     long polled = metric(worker, id, "source-task-metrics", "source-record-poll-total");
@@ -86,12 +86,21 @@ final class TaskProgress {
     return metric == null ? 0 : ((Number) metric.metricValue()).longValue();
   }
 
-  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+  /** Apache's WorkerTask, or null. */
+  static Object task(Worker worker, ConnectorTaskId id) throws ReflectiveOperationException {
+    return ((Map<?, ?>) field(worker, "tasks")).get(id);
+  }
+
+  static Object field(Object owner, String name) throws ReflectiveOperationException {
+    return findField(owner, name).get(owner);
+  }
+
+  static Field findField(Object owner, String name) throws NoSuchFieldException {
     for (Class<?> type = owner.getClass(); type != null; type = type.getSuperclass()) {
       for (Field field : type.getDeclaredFields()) {
         if (!field.getName().equals(name)) continue;
         field.setAccessible(true);
-        return field.get(owner);
+        return field;
       }
     }
     throw new NoSuchFieldException(name);

@@ -17,6 +17,7 @@ import org.apache.kafka.connect.util.ConnectorTaskId;
 final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   private volatile boolean isSink;
   private volatile boolean hasStarted;
+  private volatile SinkPositions positions;
 
   TaskRun(JsonNode args) {
     super(args);
@@ -50,6 +51,7 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   void report(ObjectNode status) throws ReflectiveOperationException {
     if (!hasStarted) return;
     TaskProgress.report(host.worker, id, isSink, status);
+    if (isSink) positions.report(status);
     // The task adds a topic again with its next record, which also serves PUT /topics/reset.
     ArrayNode topics = status.putArray("topics");
     for (TopicStatus topic : host.herder.statusBackingStore().getAllTopics(id.connector())) {
@@ -67,6 +69,11 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   @Override
   public void onStartup(ConnectorTaskId task) {
     host.herder.onStartup(task);
+    try {
+      if (isSink) positions = new SinkPositions(id.connector(), TaskProgress.task(host.worker, id));
+    } catch (ReflectiveOperationException e) {
+      throw new ConnectException("This release of Apache's Connect runtime is not supported", e);
+    }
     hasStarted = true;
   }
 
