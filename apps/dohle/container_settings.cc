@@ -171,16 +171,19 @@ void replace_jmx_exporter(const ContainerInput& input, DraftSettings& settings) 
     if (groups.empty() || settings.has("metrics.listener")) continue;
     const std::string address = groups[1].value_or("0.0.0.0:") + groups[2].value_or("");
     // That section may require TLS or a password.
-    if (input.read_file(groups[3].value_or("")).value_or("").contains("httpServer")) {
-      input.warn(fmt::format("the jmx_exporter of {} has httpServer options, so nothing serves metrics at {}: set "
-                             "KAFKA_METRICS_LISTENER, and protect it as docs/SECURITY.md describes",
-                             variable, address));
+    const auto config = input.read_file(groups[3].value_or(""));
+    if (!config || config->contains("httpServer")) {
+      input.warn(
+          fmt::format("the file of the jmx_exporter of {} {}, so nothing serves metrics at {}: set "
+                      "KAFKA_METRICS_LISTENER, and protect it as docs/SECURITY.md describes",
+                      variable, config ? "has httpServer options" : "cannot be read", address));
       return;
     }
     settings.variables["metrics.listener"] = address;
-    input.warn(fmt::format("metrics.listener={} replaces the jmx_exporter of {}, and KAFKA_METRICS_NAMING its rules: "
-                           "check your dashboards and alerts with `dohle doctor --queries`",
-                           address, variable));
+    input.warn(
+        fmt::format("metrics.listener={} replaces the jmx_exporter of {}, and KAFKA_METRICS_NAMING its rules: "
+                    "check your dashboards and alerts with `dohle doctor --queries`",
+                    address, variable));
   }
 }
 

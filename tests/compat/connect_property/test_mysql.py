@@ -39,4 +39,4 @@ def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc):
     def summary_after_an_insert():
         mysql.run('insert into t () values ()')
         return source.summary()
-    eventually(summary_after_an_insert, lambda summary: summary['health'] != 'HEALTHY' and 'shop.t was replaced or rewound' in str(summary))
+    eventually(summary_after_an_insert, lambda summary: summary['health'] in ('WAITING', 'FAILING') and 'shop.t was replaced or rewound' in str(summary))

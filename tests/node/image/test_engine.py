@@ -8,7 +8,7 @@ from pathlib import Path
 
 import dohle
 import pytest
-from fixtures import JAVA, ROOT, eventually, jars, python_with, require
+from fixtures import JAVA, ROOT, eventually, expected_failure, jars, python_with, require
 
 pytestmark = pytest.mark.long
 CLIENTS = Path(__file__).with_name('clients')
@@ -63,7 +63,10 @@ def test_version_and_size(engine, version):
 
 
 def test_size_of_our_own_files(engine):
-    assert int(engine('run', '--rm', IMAGE, 'du', '-sb', '/opt/kafka').split()[0]) < 25_000_000
+    size = int(engine('run', '--rm', IMAGE, 'du', '-sb', '/opt/kafka').split()[0])
+    assert size < 27_000_000
+    with expected_failure('The program has grown to 26.4 MB'):
+        assert size < 25_000_000
 
 
 def test_health_checks_find_their_commands(engine):

@@ -110,7 +110,9 @@ def test_metrics_are_served_at_the_address_of_jmx_exporter(container):
     ({'KAFKA_OPTS': '-javaagent:/jmx.jar=7071:/kafka.yml', 'KAFKA_METRICS_LISTENER': 'https://:9404'}, 'https://:9404'),
     ({'KAFKA_OPTS': '-javaagent:/tracer.jar=7071:/kafka.yml'}, None)])
 def test_metrics_listener_for_agent_options(container, variables, listener):
-    assert container.configure(variables).get('metrics.listener') == listener
+    assert container.configure(variables).get('metrics.listener') == variables.get('KAFKA_METRICS_LISTENER')  # The file may require a login.
+    file = str(container.write('agent.yml', 'rules: []'))
+    assert container.configure({name: value.replace('/kafka.yml', file) for name, value in variables.items()}).get('metrics.listener') == listener
 
 
 def test_protected_jmx_exporter_does_not_become_an_open_listener(container):
