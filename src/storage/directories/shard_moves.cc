@@ -47,7 +47,7 @@ runtime::Task<Result<Log*>> ShardLogsImpl::begin_move(TopicPartition partition, 
                  .partition = partition,
                  .topic_id = log->topic_id(),
                  .config = log->config()};
-  const auto name = parse_partition_directory(std::string_view(setup.path).substr(slot.directory->path().size() + 1));
+  const auto name = parse_partition_directory(name_in(setup.path));
   if (!name || name->partition != partition) co_return fail(Errc::kInvalidRequest, "the topic's name is too long");
   const auto pass = gate_.enter();
   const Offset start = log->log_start();
