@@ -2,23 +2,40 @@
 
 #include <pthread.h>
 
+#include <vector>
+
+#include <runtime/concurrent_io.h>
 #include <runtime/io_pause.h>
 #include <runtime/live/io_threads.h>
+
+#include "io_workers.h"
 
 namespace dohle::runtime {
 namespace {
 constexpr std::size_t kLongestThreadName = 15;
-thread_local bool is_io_thread = false;
+thread_local IoWorkers* io_workers = nullptr;  // null unless this is an IoThread
 }  // namespace
 
 void pause_io_thread(Duration duration) {
-  if (is_io_thread && duration > Duration(0)) std::this_thread::sleep_for(duration);
+  if (io_workers != nullptr && duration > Duration(0)) std::this_thread::sleep_for(duration);
+}
+
+Result<> run_concurrently(std::size_t count, const std::function<Result<>(std::size_t)>& call) {
+  if (io_workers == nullptr || count == 1) {
+    for (std::size_t index = 0; index < count; ++index) DOHLE_TRY(call(index));
+    return {};
+  }
+  std::vector<Result<>> results(count);
+  io_workers->run(count, [&](std::size_t index) { results[index] = call(index); });
+  for (Result<>& result : results) DOHLE_TRY(std::move(result));
+  return {};
 }
 
 LiveIoThread::LiveIoThread(std::string name)
     : thread_([this, name = name.substr(0, kLongestThreadName)] {
         pthread_setname_np(pthread_self(), name.c_str());
-        is_io_thread = true;
+        IoWorkers workers;
+        io_workers = &workers;
         run();
       }) {}
 

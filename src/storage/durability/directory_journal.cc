@@ -7,6 +7,8 @@
 #include <base/log.h>
 #include <base/mark.h>
 
+#include "durability/sync_set.h"
+
 namespace dohle::storage {
 
 namespace {
@@ -92,7 +94,7 @@ void DirectoryJournal::checkpoint_sealed() {
 Result<> DirectoryJournal::checkpoint(const CommitJournal::Sealed& sealed) {
   DOHLE_MARK("storage.journal_checkpointed");
   if (sealed.too_many) DOHLE_TRY(fs_.sync_all(path_));
-  for (const auto& file : sealed.files) DOHLE_TRY(file->sync());
+  DOHLE_TRY(sync_set(fs_, path_, {.files = sealed.files}));
   return journal_.load()->clear(sealed.generation);
 }
 

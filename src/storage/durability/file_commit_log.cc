@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -12,12 +11,13 @@
 #include <fmt/format.h>
 #include <runtime/io_pause.h>
 
+#include "durability/sync_set.h"
+
 namespace dohle::storage {
 
 namespace {
 constexpr std::string_view kReserveFile = ".dohle-reserve";
-constexpr std::size_t kMaxBatch = 512;   // commits
-constexpr std::size_t kManyFiles = 128;  // from here on one syncfs is cheaper
+constexpr std::size_t kMaxBatch = 512;  // commits
 constexpr auto kQuiet = std::chrono::seconds(5);
 
 // Of the records; where a log was cut is no place for them.
@@ -140,41 +140,15 @@ void FileCommitLog::settle_journal() {
 }
 
 Result<> FileCommitLog::sync_files() {
-  std::vector<runtime::FileRef> files;
-  std::set<std::string> small_files;
-  std::vector<std::string> directories;
+  CommitSet all;
   for (const auto& commit : batch_) {
     const CommitSet& set = commit->set;
-    small_files.insert(set.small_files.begin(), set.small_files.end());
-    files.insert(files.end(), set.files.begin(), set.files.end());
-    if (commit->run && commit->run->file && commit->run->generation == 0) files.push_back(commit->run->file);
-    directories.insert(directories.end(), set.directories.begin(), set.directories.end());
+    std::ranges::copy(set.files, std::back_inserter(all.files));
+    if (commit->run && commit->run->file && commit->run->generation == 0) all.files.push_back(commit->run->file);
+    std::ranges::copy(set.small_files, std::back_inserter(all.small_files));
+    std::ranges::copy(set.directories, std::back_inserter(all.directories));
   }
-  return settled(sync_set(files, small_files, directories));
-}
-
-Result<> FileCommitLog::sync_set(const std::vector<runtime::FileRef>& files, const std::set<std::string>& small_files,
-                                 const std::vector<std::string>& directories) {
-  if (files.size() + small_files.size() + directories.size() >= kManyFiles) return fs_.sync_all(directory_);
-  // The disk then works on all of them at once, and a journaling file system commits their sizes together.
-  if (files.size() > 1) std::ranges::for_each(files, &runtime::File::start_writeback);
-  for (auto at = files.begin(); at != files.end(); ++at) {
-    if (std::find(files.begin(), at, *at) != at) continue;
-    if (auto synced = (*at)->sync(); !synced) return synced;
-  }
-  for (const auto& small : small_files) {
-    const auto file = fs_.open(small, runtime::OpenMode::kRead);
-    const auto synced = file ? (*file)->sync() : Result<>(std::unexpected(file.error()));
-    // A partition that was removed meanwhile needs no more.
-    if (!synced && synced.error().code != Errc::kNotFound) return synced;
-  }
-  for (const auto& directory : std::set<std::string>(directories.begin(), directories.end())) {
-    // A partition that was removed meanwhile needs no more.
-    if (auto synced = fs_.sync_directory(directory); !synced && synced.error().code != Errc::kNotFound) {
-      return synced;
-    }
-  }
-  return {};
+  return settled(sync_set(fs_, directory_, std::move(all)));
 }
 
 runtime::Task<Result<>> FileCommitLog::warm(runtime::FileRange range) {

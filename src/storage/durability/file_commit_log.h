@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -87,8 +86,6 @@ class FileCommitLog final : public CommitLog {
   void sync_batch();
   [[nodiscard]] Result<> journal_runs();
   [[nodiscard]] Result<> sync_files();
-  [[nodiscard]] Result<> sync_set(const std::vector<runtime::FileRef>& files, const std::set<std::string>& small_files,
-                                  const std::vector<std::string>& directories);
   [[nodiscard]] Result<> settled(Result<> done);
   void release(Commits done, const Result<>& result);
   // On reads_.

@@ -288,7 +288,7 @@ Result<> Log::State::finish_append(const Append& append) {
   const std::int64_t unflushed_before = log_end - durable.flushed();
   log_end = append.info.last_offset.next();
   Slice bytes = append.bytes;
-  if (config.flush_before_ack()) {
+  if (config.flush_before_ack() && bytes.size() <= CommitJournal::kMostRunBytes) {
     bytes = to_keep(bytes);
     uncommitted = {{segments.active().base(), batches.front().position}, bytes};
   }

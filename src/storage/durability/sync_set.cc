@@ -1,0 +1,54 @@
+#include "durability/sync_set.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include <runtime/concurrent_io.h>
+
+namespace dohle::storage {
+namespace {
+
+constexpr std::size_t kMaxSeparateSyncs = 128;  // beyond it, one syncfs is cheaper
+
+// Keeps the order, which a simulation depends on.
+template <typename T>
+void remove_duplicates(std::vector<T>& items) {
+  std::vector<T> distinct;
+  for (T& item : items) {
+    if (std::ranges::find(distinct, item) == distinct.end()) distinct.push_back(std::move(item));
+  }
+  items = std::move(distinct);
+}
+
+Result<> sync_by_path(runtime::FileSystem& fs, const std::string& path) {
+  DOHLE_ASSIGN(const auto file, fs.open(path, runtime::OpenMode::kRead));
+  return file->sync();
+}
+
+// A partition that was removed meanwhile needs no sync.
+Result<> unless_removed(Result<> synced) {
+  return !synced && synced.error().code == Errc::kNotFound ? Result<>{} : std::move(synced);
+}
+
+}  // namespace
+
+Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, CommitSet set) {
+  const auto size = [&set] { return set.files.size() + set.small_files.size() + set.directories.size(); };
+  if (size() >= kMaxSeparateSyncs) return fs.sync_all(directory);
+  remove_duplicates(set.files);
+  remove_duplicates(set.small_files);
+  remove_duplicates(set.directories);
+  // The disk then works on all of them at once, and a journaling file system commits their sizes together.
+  if (set.files.size() > 1) std::ranges::for_each(set.files, &runtime::File::start_writeback);
+  // The kernel merges the cache flushes of syncs that wait at the same time.
+  return runtime::run_concurrently(size(), [&](std::size_t index) {
+    if (index < set.files.size()) return set.files[index]->sync();
+    index -= set.files.size();
+    if (index < set.small_files.size()) return unless_removed(sync_by_path(fs, set.small_files[index]));
+    return unless_removed(fs.sync_directory(set.directories[index - set.small_files.size()]));
+  });
+}
+
+}  // namespace dohle::storage
