@@ -10,6 +10,7 @@
 #include <base/log.h>
 #include <client/audit_topic.h>
 #include <runtime/future.h>
+#include <runtime/live/allocator.h>
 #include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
@@ -102,6 +103,8 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   options.advertise_peer_address = process.advertise_peer_address;
   const auto limit = process.config.values().get_long("memory.limit");
   options.memory_bytes = limit > 0 ? static_cast<std::uint64_t>(limit) : runtime::memory_bytes();
+  // By default the memory of a large request would return to the system before the next one needs it.
+  runtime::retain_free_memory(std::chrono::seconds(1));
   look_after(shards.at(0).executor(), options.memory_bytes, process.log_file.get());
   options.jvm_options = jvm_options();
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };

@@ -16,6 +16,7 @@
 #include <runtime/live/system.h>
 
 #include "errno_error.h"
+#include "file_reuse.h"
 #include "pages_ahead.h"
 #include "resource_retry.h"
 #include "tail_window.h"
@@ -371,6 +372,14 @@ class LiveFileSystem final : public FileSystem {
     struct statvfs info{};
     if (::statvfs(path.c_str(), &info) != 0) return system_failure(path, errno);
     return SpaceInfo{info.f_blocks * info.f_frsize, info.f_bavail * info.f_frsize};
+  }
+
+  // The target of a symbolic link is somebody else's file.
+  [[nodiscard]] bool is_reusable(const std::string& path) override {
+    const int descriptor = open_quietly(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK);
+    if (descriptor < 0) return false;
+    const LiveFile file(descriptor, path);
+    return is_reusable_file(descriptor);
   }
 };
 

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -37,6 +38,7 @@ struct MemoryFileSystem::Node {
   std::vector<std::uint8_t> durable;
   std::vector<FileChange> unsynced;
   std::uint64_t allocated = 0;
+  std::multiset<std::uint64_t> opened_in;  // the generation of each open file
 
   static void apply(std::vector<std::uint8_t>& bytes, const FileChange& change);
   void apply_now(FileChange change, std::int64_t wall_ms);
@@ -49,9 +51,11 @@ class MemoryFile final : public File {
   MemoryFile(MemoryFileSystem& fs, std::shared_ptr<MemoryFileSystem::Node> node, std::string path, bool writable)
       : fs_(&fs), node_(std::move(node)), path_(std::move(path)), writable_(writable), generation_(fs.generation_) {
     ++fs.open_files_;
+    node_->opened_in.insert(generation_);
   }
   ~MemoryFile() override {
     if (generation_ == fs_->generation_) --fs_->open_files_;
+    node_->opened_in.erase(node_->opened_in.find(generation_));
   }
   [[nodiscard]] Result<std::size_t> read_at(std::uint64_t offset, MutableBytes into) const override;
   [[nodiscard]] Result<std::size_t> read_at_nowait(std::uint64_t offset, MutableBytes into) const override;

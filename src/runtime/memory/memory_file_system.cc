@@ -252,6 +252,11 @@ Result<SpaceInfo> MemoryFileSystem::space(const std::string& path) {
   return SpaceInfo{capacity_, room()};
 }
 
+bool MemoryFileSystem::is_reusable(const std::string& path) {
+  const auto node = find(path);
+  return node && !node->is_directory && !node->opened_in.contains(generation_);
+}
+
 std::shared_ptr<Node> MemoryFileSystem::make_node(bool is_directory) {
   auto node = std::make_shared<Node>(next_node_++, is_directory);
   node->modified_ms = clock_->wall_ms();

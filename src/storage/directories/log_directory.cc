@@ -274,7 +274,10 @@ void LogDirectory::make_room_to_start(std::uint64_t bytes) {
   state_->start_reserve.give(bytes);
 }
 
-void LogDirectory::keep_room_to_start(std::uint64_t bytes) { state_->start_reserve.make(bytes); }
+void LogDirectory::keep_room_to_start(std::uint64_t bytes) {
+  state_->start_reserve.make(bytes);
+  state_->commit_log.measure_space();
+}
 
 DirectoryCounts LogDirectory::counts() const { return state_->commit_log.counts(); }
 CommitLog& LogDirectory::commit_log() { return state_->commit_log; }

@@ -311,7 +311,9 @@ void ShardLogsImpl::tick() {
 void ShardLogsImpl::rest(Managed& managed) {
   const bool grows = managed.log->log_end() != std::exchange(managed.seen_end, managed.log->log_end());
   const bool rests = std::exchange(managed.has_grown, grows) && !grows;
-  if (rests && managed.log->grew_ahead()) runtime::spawn(fit_file(this, managed.log->partition()));
+  if ((rests && managed.log->grew_ahead()) || managed.log->has_expired_tail()) {
+    runtime::spawn(fit_file(this, managed.log->partition()));
+  }
 }
 
 runtime::Task<void> ShardLogsImpl::fit_file(ShardLogsImpl* self, TopicPartition partition) {

@@ -1,6 +1,8 @@
 #include <storage/commit_journal.h>
 
 #include <algorithm>
+#include <cstring>
+#include <memory>
 #include <string_view>
 
 #include <base/crc32c.h>
@@ -8,6 +10,7 @@
 #include <base/mark.h>
 #include <base/reader.h>
 #include <fmt/format.h>
+#include <runtime/live/direct_io.h>
 
 namespace dohle::storage {
 
@@ -16,6 +19,8 @@ namespace {
 // A group is what was written together. It begins at a block, so that a power loss tears nothing that was durable.
 constexpr std::uint64_t kBlockBytes = 4096;
 constexpr std::uint64_t kMostGroupBytes = 1U << 20U;
+// From this size on, a group bypasses the page cache, which saves a copy and the writeback.
+constexpr std::size_t kMinDirectBytes = 32U << 10U;
 constexpr std::size_t kZeroBytes = 1U << 20U;
 // That a checkpoint syncs one by one. With more the file system is synced: a thousand files are a thousand flushes of
 // the disk, between which the next commits wait for theirs.
@@ -58,7 +63,8 @@ Result<JournalGeneration> read_header(const runtime::FileRef& file) {
 }
 
 Result<> write_header(const runtime::FileRef& file, JournalGeneration generation) {
-  std::vector<std::uint8_t> block(kBlockBytes);
+  // Aligned, because after start_over() the sync thread may be writing directly to the file that a checkpoint clears.
+  alignas(runtime::kDirectIoBlockBytes) std::array<std::uint8_t, kBlockBytes> block{};
   store_be(block.data(), kFileMagic);
   store_be(block.data() + header::kGeneration, generation);
   const Bytes covered(block.data() + header::kGeneration, header::kFileBytes - header::kGeneration);
@@ -81,7 +87,7 @@ Result<runtime::FileRef> make_file(runtime::FileSystem& fs, const std::string& p
 
 Result<std::size_t> copy_records(const CommitRun& run, MutableBytes into) {
   if (run.records.empty()) return run.file->read_at(run.from, into);
-  std::ranges::copy(run.records.bytes(), into.begin());
+  std::memcpy(into.data(), run.records.bytes().data(), run.records.size());
   return run.records.size();
 }
 
@@ -176,7 +182,9 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
   position_ = std::max(position_, kBlockBytes);
   store_be(group_.data() + header::kGeneration, generation_);
   store_be(group_.data() + header::kCrc, crc32c(Bytes(group_).subspan(header::kGeneration)));
-  const auto written = file_of(generation_)->write_at(position_, Bytes(group_));
+  runtime::File& file = *file_of(generation_);
+  const auto written = group_.size() < kMinDirectBytes ? file.write_at(position_, Bytes(group_))
+                                                       : runtime::write_directly(file, position_, group_);
   if (!written) {
     written_.resize(written_.size() - count);
     // Of a file system that writes to new blocks always: the logs' own files may have some.
@@ -192,7 +200,7 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
 Result<std::uint32_t> CommitJournal::encode(std::span<CommitRun* const> runs) {
   std::uint64_t most = header::kGroupBytes;
   for (const auto* run : runs) most += encoded_bytes(*run);
-  group_.resize(whole_blocks(most));
+  resize_group(whole_blocks(most));
   std::uint32_t count = 0;
   auto* at = group_.data() + header::kGroupBytes;
   for (CommitRun* run : runs) {
@@ -218,12 +226,20 @@ Result<std::uint32_t> CommitJournal::encode(std::span<CommitRun* const> runs) {
     ++count;
   }
   const auto bytes = static_cast<std::uint64_t>(at - group_.data());
-  group_.resize(whole_blocks(bytes));
+  group_ = group_.first(whole_blocks(bytes));
   std::fill(group_.begin() + static_cast<std::ptrdiff_t>(bytes), group_.end(), 0);
   store_be(group_.data(), kGroupMagic);
   store_be(group_.data() + header::kRuns, count);
   store_be(group_.data() + header::kBytes, bytes - header::kGroupBytes);
   return count;
+}
+
+// The content is undefined afterwards.
+void CommitJournal::resize_group(std::size_t bytes) {
+  buffer_.resize(std::max(buffer_.size(), bytes + runtime::kDirectIoBlockBytes));
+  void* start = buffer_.data();
+  std::size_t room = buffer_.size();
+  group_ = {static_cast<std::uint8_t*>(std::align(runtime::kDirectIoBlockBytes, bytes, start, room)), bytes};
 }
 
 Result<> CommitJournal::sync() {

@@ -7,8 +7,6 @@
 #include <base/log.h>
 #include <base/mark.h>
 
-#include "durability/sync_set.h"
-
 namespace dohle::storage {
 
 namespace {
@@ -94,7 +92,8 @@ void DirectoryJournal::checkpoint_sealed() {
 Result<> DirectoryJournal::checkpoint(const CommitJournal::Sealed& sealed) {
   DOHLE_MARK("storage.journal_checkpointed");
   if (sealed.too_many) DOHLE_TRY(fs_.sync_all(path_));
-  DOHLE_TRY(sync_set(fs_, path_, {.files = sealed.files}));
+  // One at a time: together they would fill the queue of the disk, and delay the commits.
+  for (const auto& file : sealed.files) DOHLE_TRY(file->sync());
   return journal_.load()->clear(sealed.generation);
 }
 

@@ -18,6 +18,7 @@ namespace dohle::storage {
 namespace {
 constexpr std::string_view kReserveFile = ".dohle-reserve";
 constexpr std::size_t kMaxBatch = 512;  // commits
+constexpr std::uint64_t kLowSpaceDivisor = 5;
 constexpr auto kQuiet = std::chrono::seconds(5);
 
 // Of the records; where a log was cut is no place for them.
@@ -248,6 +249,15 @@ void FileCommitLog::look_for_space(std::uint64_t reserve_bytes) {
   if (!space || space->usable_bytes < space->total_bytes / kRoomy) return;
   refuses_.store(false);
   log::info("storage", "log directory {} has space again", directory_);
+}
+
+void FileCommitLog::measure_space() {
+  const auto space = fs_.space(directory_);
+  is_low_on_space_.store(!space || space->usable_bytes < space->total_bytes / kLowSpaceDivisor);
+}
+
+bool FileCommitLog::is_low_on_space() const {
+  return is_low_on_space_.load(std::memory_order_relaxed) || refuses() || lives_on_reserve();
 }
 
 void FileCommitLog::note_refused() {

@@ -66,6 +66,7 @@ class FileCommitLog final : public CommitLog {
   [[nodiscard]] bool is_stalled() const override { return stalled_.load(std::memory_order_relaxed); }
   void set_stalled(bool is_stalled) override { stalled_.store(is_stalled); }
   void report_failure(const Error& error) override;
+  [[nodiscard]] bool is_low_on_space() const override;
 
   // The reserve of an earlier run counts from here on.
   void adopt_reserve();
@@ -76,6 +77,8 @@ class FileCommitLog final : public CommitLog {
   [[nodiscard]] Result<> make_reserve(std::uint64_t bytes);
   // Off the shards, now and then: makes the reserve again, and tells when a disk that was full is not any more.
   void look_for_space(std::uint64_t reserve_bytes);
+  // Off the shards, now and then: updates is_low_on_space().
+  void measure_space();
   [[nodiscard]] DirectoryCounts counts() const;
   [[nodiscard]] runtime::IoThread& background() override { return *background_; }
 
@@ -101,6 +104,7 @@ class FileCommitLog final : public CommitLog {
   std::atomic<bool> adopted_{false};  // its blocks may not be there
   std::atomic<bool> on_reserve_{false};
   std::atomic<bool> refuses_{false};
+  std::atomic<bool> is_low_on_space_{false};
   std::atomic<std::uint64_t> reserve_bytes_{0};  // of the reserve, while there is one
   std::atomic<std::uint64_t> refused_{0};
   std::atomic<std::uint64_t> sync_turns_{0};

@@ -27,11 +27,11 @@ Result<StoredLog> describe_log(runtime::FileSystem& files, const std::string& pa
   return out;
 }
 
-// Reads on from `reader` until the segment ends or cannot be used from some place on.
+// Reads until the segment ends or cannot be used from some place on.
 class SegmentReading {
  public:
-  SegmentReading(BatchFileReader& reader, const StoredSegment& segment, StoredLogState& state)
-      : reader_(reader), segment_(segment), state_(state) {}
+  SegmentReading(runtime::FileRef file, const StoredSegment& segment, StoredLogState& state)
+      : file_(std::move(file)), reader_(file_, 0, segment.size_bytes), segment_(segment), state_(state) {}
 
   // False where nothing that can be used is left, and something else is.
   Result<bool> run(const BatchVisitor& visit) {
@@ -40,7 +40,8 @@ class SegmentReading {
       const auto batch = reader_.next();
       if (!batch && batch.error().code == Errc::kIo) return fail(batch.error());
       if (!batch || !*batch || !(*batch)->crc_ok() || (*batch)->last_offset() < state_.end) {
-        DOHLE_ASSIGN(const bool goes_on, reader_.skip_damage(position, state_.end));
+        DOHLE_ASSIGN(const bool is_room, BatchFileReader(file_, position, segment_.size_bytes).skip_filler());
+        DOHLE_ASSIGN(const bool goes_on, is_room ? false : reader_.skip_damage(position, state_.end));
         bad_ = {segment_.path, position, state_.end};
         if (!goes_on) return false;
         state_.damage.push_back(bad_);
@@ -56,7 +57,8 @@ class SegmentReading {
   [[nodiscard]] const DamagedPlace& last_bad() const { return bad_; }
 
  private:
-  BatchFileReader& reader_;
+  runtime::FileRef file_;
+  BatchFileReader reader_;
   const StoredSegment& segment_;
   StoredLogState& state_;
   DamagedPlace bad_;
@@ -103,8 +105,7 @@ Result<StoredLogState> read_stored_log(runtime::FileSystem& files, const StoredL
   for (const StoredSegment& segment : log.segments) {
     out.end = std::max(out.end, segment.base);
     DOHLE_ASSIGN(const auto file, files.open(segment.path, runtime::OpenMode::kRead));
-    BatchFileReader reader(file, 0, segment.size_bytes);
-    SegmentReading reading(reader, segment, out);
+    SegmentReading reading(file, segment, out);
     DOHLE_ASSIGN(const bool is_whole, reading.run(visit));
     if (is_whole) continue;
     out.has_torn_end = !was_stopped_cleanly && out.end >= log.durable_end;

@@ -325,9 +325,11 @@ bool Log::is_disk_full() const {
 }
 
 bool Log::grew_ahead() const { return state_->segments.active().grew_ahead(); }
+bool Log::has_expired_tail() const { return state_->has_expired_tail(); }
 runtime::Task<Result<>> Log::fit_file() { return state_->fit_file(); }
 
 void Log::delete_due_files() {
+  state_->review_spares();
   const std::int64_t due_ms = is_disk_full() ? kMaxLong : state_->services.clock.now().ms();
   state_->deletes.run_due(due_ms, state_->services.files, state_->services.commit_log);
 }

@@ -243,6 +243,8 @@ Result<Placement> Log::State::prepare_placement(const Append& append, Probe prob
   note_epochs();
   out.metadata = prepare_partition_metadata();
   out.epochs = epochs.prepare_write(path);
+  const bool is_full = segments.active().size() + question.bytes > static_cast<std::uint64_t>(config.segment_bytes);
+  if (out.roll && is_full) plan_reuse(*out.roll);
   return out;
 }
 

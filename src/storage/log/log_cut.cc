@@ -20,6 +20,11 @@ runtime::Task<Result<bool>> Log::State::truncate_to_waiting(Offset offset, std::
   const auto self = shared_from_this();
   const auto turn = co_await door.lock();
   DOHLE_CO_TRY(check_turn(still_wanted, "the log was truncated"));
+  if (offset < log_end && segments.active().has_stale_tail()) {
+    // Freeing the rest of a reused file can take too long for the shard.
+    DOHLE_CO_TRY(co_await fit_file_in_turn());
+    DOHLE_CO_TRY(check_turn(still_wanted, "the log was truncated"));
+  }
   std::optional<ProducerState> replayed;
   if (offset < log_end && offset >= segments.first().base() && !producers.empty()) {
     DOHLE_CO_ASSIGN(replayed, co_await replay_producers(offset));
@@ -115,6 +120,7 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   touched = true;
   tail.clear();
   follower_cache.reset();
+  if (spares) delete_spares(spares->take_all());  // their offsets may come again
   while (!segments.empty()) DOHLE_TRY(guard(retire_segment(segments.active().base())));
   auto fresh = guard(Segment::create(segment_setup(offset)));
   if (!fresh) return fail(fresh.error());

@@ -31,7 +31,7 @@ void Log::State::advance_log_start(Offset offset) {
 }
 
 // Takes the segment and its producer snapshot out of the log: renamed now, removed later.
-Result<> Log::State::retire_segment(Offset base) {
+Result<> Log::State::retire_segment(Offset base, bool is_expired) {
   auto segment = segments.take(base);
   DOHLE_CHECK(segment != nullptr);
   size_bytes -= segment->size();
@@ -40,6 +40,7 @@ Result<> Log::State::retire_segment(Offset base) {
   if (!snapshot.empty()) paths.push_back(std::move(snapshot));
   // Otherwise a power loss would bring the file back beside what takes its place.
   unsynced.directory = true;
+  if (is_expired) keep_as_spare(*segment, paths);
   deletes.add(std::move(paths), services.clock.now().ms() + config.file_delete_delay_ms);
   return {};
 }
@@ -94,7 +95,7 @@ Result<int> Log::State::delete_by_plan(const std::vector<SegmentFacts>& facts, c
   for (std::size_t i = 0; i < plan.delete_count; ++i) {
     DOHLE_MARK("storage.old_segment_deleted");
     log::info("storage", "{}: deleting the segment at offset {}: {}", path, facts[i].base.value(), plan.reason);
-    DOHLE_TRY(guard(retire_segment(facts[i].base)));
+    DOHLE_TRY(guard(retire_segment(facts[i].base, true)));
   }
   const std::size_t expired_count = plan.delete_count - plan.tiered_count;
   if (expired_count > 0) advance_log_start(plan.tiered_count > 0 ? facts[expired_count].base : segments.first().base());

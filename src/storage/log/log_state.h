@@ -27,6 +27,7 @@
 #include "log/leader_epoch_cache.h"
 #include "log/placement.h"
 #include "log/retention.h"
+#include "log/spare_segments.h"
 #include "log/tail_cache.h"
 #include "producers/producer_snapshot_files.h"
 #include "producers/producer_state.h"
@@ -96,8 +97,13 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] Result<bool> delete_records_before(Offset offset);
   [[nodiscard]] Result<int> delete_old_segments(std::int64_t now_ms);
   [[nodiscard]] runtime::Task<Result<int>> delete_old_segments_waiting(std::int64_t now_ms);
-  [[nodiscard]] Result<> retire_segment(Offset base);
+  // `is_expired`: by retention, so that all later segments have higher offsets.
+  [[nodiscard]] Result<> retire_segment(Offset base, bool is_expired = false);
   void advance_log_start(Offset offset);
+
+  // log_reuse.cc
+  void review_spares();
+  [[nodiscard]] bool has_expired_tail();
 
   // tiered_log.cc; with the door held.
   [[nodiscard]] runtime::Task<Result<>> save_local_start(Offset start);
@@ -143,6 +149,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   std::optional<TopicId> topic_id;
   ProducerSnapshotFiles snapshots;
   DelayedDeletes deletes;
+  std::unique_ptr<SpareSegments> spares;  // null until the log has filled a segment
   OpenFiles* pool;              // of the shard, once loaded
   std::int64_t roll_jitter_ms;  // of the next segment
 
@@ -232,6 +239,15 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   void finish_epochs(const WholeFile& checkpoint);
   [[nodiscard]] std::optional<WholeFile> prepare_partition_metadata() const;
   void finish_partition_metadata(const WholeFile& metadata);
+  [[nodiscard]] runtime::Task<Result<>> fit_file_in_turn();
+
+  // log_reuse.cc
+  [[nodiscard]] bool may_reuse_files() const;
+  // For a roll of a full segment.
+  void plan_reuse(Roll& roll);
+  // `paths` are the renamed files of an expired segment. Removes the one that is kept.
+  void keep_as_spare(Segment& segment, std::vector<std::string>& paths);
+  void delete_spares(const SpareSegments::Spares& unwanted);
 
   // log_commit.cc
   struct TakenCommit {

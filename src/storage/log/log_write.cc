@@ -39,6 +39,7 @@ Result<std::unique_ptr<Roll>> Log::State::prepare_roll(Offset expected_next, Pro
 void Log::State::finish_roll(Roll& roll) {
   Segment& old = segments.active();
   old.finish_seal(roll.seal);
+  if (!roll.files.spare.empty() && roll.files.stale_end == 0) deletes.add({roll.files.spare}, 0);
   if (!roll.files.done) return;
   for (const auto& file : {roll.seal.log.file, roll.seal.offset_index.file.file, roll.seal.time_index.file.file}) {
     unsynced.files.push_back(file);
@@ -109,6 +110,10 @@ runtime::Task<Result<>> Log::State::fit_file() {
   const auto turn = co_await door.lock();
   DOHLE_CO_TRY(check_online());
   if (abandoned) co_return Result<>{};
+  co_return co_await fit_file_in_turn();
+}
+
+runtime::Task<Result<>> Log::State::fit_file_in_turn() {
   Segment& segment = segments.active();
   SegmentFit fit = segment.prepare_fit();
   auto done = co_await runtime::run_on(services.commit_log.writes(), [&] { return fit.run(services.files); });

@@ -1,5 +1,7 @@
 #include "log/placement.h"
 
+#include <utility>
+
 namespace dohle::storage {
 
 Result<> Roll::run(runtime::FileSystem& fs) {
@@ -13,8 +15,11 @@ namespace {
 Result<> write_all(Placement& placement, runtime::FileSystem& fs) {
   if (placement.metadata) DOHLE_TRY(placement.metadata->run(fs));
   if (placement.roll) {
-    DOHLE_TRY(placement.roll->run(fs));
-    placement.write.log.file = placement.roll->files.log.file;
+    auto rolled = placement.roll->run(fs);
+    SegmentWrite& write = placement.write;
+    write.log.file = placement.roll->files.log.file;
+    write.allocated = write.asked = write.stale_end = placement.roll->files.stale_end;
+    DOHLE_TRY(std::move(rolled));
   }
   if (placement.epochs) DOHLE_TRY(placement.epochs->run(fs));
   return placement.write.run(fs);

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "segment/open_files.h"
+#include "segment/reused_file.h"
 
 namespace dohle::storage {
 
@@ -132,6 +133,9 @@ Result<bool> BatchFileReader::skip_damage(std::uint64_t damaged_at, Offset at_le
 }
 
 Result<bool> BatchFileReader::skip_filler() {
+  if (position_ >= end_) return true;
+  DOHLE_ASSIGN(const Bytes start, peek(records::kLogOverhead));
+  if (starts_with_end_marker(start)) position_ = end_;
   while (position_ < end_) {
     DOHLE_ASSIGN(const Bytes window, peek(kWholeWindow));
     if (window.empty()) break;

@@ -4,6 +4,8 @@
 
 #include <base/mark.h>
 
+#include "segment/reused_file.h"
+
 namespace dohle::storage {
 
 namespace {
@@ -51,6 +53,7 @@ Result<> SegmentWrite::reserve() {
 }
 
 Result<> SegmentWrite::write() {
+  if (size < stale_end) return append_over_stale(*log.file, size, bytes, stale_end);
   if (exact) return log.file->write_at(size, bytes);
   DOHLE_ASSIGN(const std::uint64_t reaches, log.file->append_at(size, bytes, allocated));
   length = std::max(length, reaches);
@@ -62,13 +65,13 @@ Result<> SegmentWrite::run(runtime::FileSystem& fs) {
   if (tail_unknown) {
     DOHLE_TRY(log.file->truncate(size));
     tail_unknown = false;
-    allocated = asked = size;
+    allocated = asked = stale_end = size;
   }
   DOHLE_TRY(reserve());
   if (auto written = write(); !written) {
     DOHLE_MARK("storage.failed_write_cut");
     tail_unknown = !log.file->truncate(size).has_value();
-    allocated = asked = size;
+    allocated = asked = stale_end = size;
     return written;
   }
   DOHLE_TRY(offset_index.run(fs));
@@ -101,7 +104,17 @@ Result<> SegmentFiles::run(runtime::FileSystem& fs) {
   DOHLE_TRY(make_empty(time_index, fs));
   if (auto gone = fs.remove_file(*transaction_index); !gone && gone.error().code != Errc::kNotFound) return gone;
   done = true;
+  if (!spare.empty()) reuse_spare(fs);
   return {};
+}
+
+// The last step, so that no failure leaves a stale file in a segment that the log does not know.
+void SegmentFiles::reuse_spare(runtime::FileSystem& fs) {
+  const auto size = fs.file_size(spare);
+  if (!size || !fs.is_reusable(spare) || !fs.rename(spare, *log.path)) return;
+  DOHLE_MARK("storage.segment_file_reused");
+  log.file = nullptr;
+  stale_end = *size;
 }
 
 Result<> WholeFile::run(runtime::FileSystem& fs) {

@@ -42,6 +42,7 @@ struct SegmentWrite {
   bool exact = false;           // it may not
   std::uint64_t allocated = 0;  // blocks are there up to here
   std::uint64_t asked = 0;      // and were asked for up to here: not every file system gives them
+  std::uint64_t stale_end = 0;  // a reused file has the data of its previous segment up to here
   bool follows_large = false;   // a segment that was: this one will be, too
   bool tail_unknown = false;    // a failed write could not be cut off
   bool done = false;
@@ -77,8 +78,13 @@ struct SegmentFiles {
   WorkFile offset_index;
   WorkFile time_index;
   const std::string* transaction_index = nullptr;
+  std::string spare;            // a scrubbed file to reuse for the log, if possible
+  std::uint64_t stale_end = 0;  // its size, once it is reused
   bool done = false;
   [[nodiscard]] Result<> run(runtime::FileSystem& fs);
+
+ private:
+  void reuse_spare(runtime::FileSystem& fs);
 };
 
 // A small file, written whole; under another name first when it replaces one.

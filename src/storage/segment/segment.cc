@@ -11,6 +11,7 @@
 #include <records/reader.h>
 
 #include "files/log_files.h"
+#include "segment/reused_file.h"
 #include "segment/sound_batches.h"
 
 namespace dohle::storage {
@@ -100,6 +101,7 @@ Result<SegmentWrite> Segment::prepare_append(Bytes bytes, Probe probe) {
                       .length = length_,
                       .allocated = allocated_,
                       .asked = asked_,
+                      .stale_end = stale_end_,
                       .tail_unknown = tail_unknown_};
 }
 
@@ -111,6 +113,7 @@ void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlac
   length_ = write.length;
   allocated_ = write.allocated;
   asked_ = write.asked;
+  stale_end_ = write.stale_end;
   tail_unknown_ = write.tail_unknown;
   if (!write.done) return;
   if (!first_timestamp_ && size_ == 0 && !batches.empty()) first_timestamp_ = batches.front().max_timestamp;
@@ -124,9 +127,18 @@ void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlac
       DOHLE_CHECK(time_index_.maybe_append(max_timestamp_->timestamp, max_timestamp_->offset).has_value());
       bytes_since_index_entry_ = 0;
     }
+    if (split_headers_ && is_header_split(position)) note_split_header(position);
     position += batch.size;
     bytes_since_index_entry_ += batch.size;
   }
+}
+
+// Each one costs the write of a block. The limit is reached with batches of less than about 2.5 KiB.
+void Segment::note_split_header(std::uint64_t position) {
+  constexpr std::uint64_t kAlwaysTracked = 64;
+  constexpr std::uint64_t kMinBytesForEach = 64U << 10U;
+  split_headers_->push_back(static_cast<std::uint32_t>(position));
+  if (split_headers_->size() > kAlwaysTracked + (size_ / kMinBytesForEach)) split_headers_.reset();
 }
 
 Result<> Segment::add_index_entry(Offset offset, std::uint64_t position) {
@@ -324,6 +336,7 @@ Result<> Segment::reopen(const ExpectedFile& file) {
   for (LazyFile* each : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
     if (each->path() == file.path) each->drop();
   }
+  if (file.path == log_.path()) split_headers_.reset();
   tail_unknown_ |= file.path == log_.path() && allocated_ > size_;  // the blocks beyond its end are gone
   if (file.is_restored()) return {};
   if (file.path == index_.file().path()) return index_.file().reset();
@@ -433,13 +446,13 @@ Result<std::uint64_t> Segment::truncate_to(Offset offset, std::int64_t now_ms) {
 Result<> Segment::cut_to(std::uint64_t bytes) {
   DOHLE_ASSIGN(const auto file, log_.get());
   DOHLE_TRY(file->truncate(bytes));
-  size_ = length_ = allocated_ = asked_ = bytes;
+  size_ = length_ = allocated_ = asked_ = stale_end_ = bytes;
   return {};
 }
 
 void Segment::finish_fit(const SegmentFit& fit) {
   log_.adopt(fit.log.file);
-  if (fit.done) length_ = allocated_ = asked_ = size_;
+  if (fit.done) length_ = allocated_ = asked_ = stale_end_ = size_;
 }
 
 Result<> Segment::put_back(std::uint64_t position, Bytes bytes) {
@@ -495,7 +508,7 @@ void Segment::finish_seal(const SegmentSeal& seal) {
   index_.file().finish_write(seal.offset_index);
   time_index_.file().finish_write(seal.time_index);
   if (!seal.done || !seal.cut) return;
-  length_ = allocated_ = asked_ = size_;
+  length_ = allocated_ = asked_ = stale_end_ = size_;
   tail_unknown_ = false;
 }
 

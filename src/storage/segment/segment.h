@@ -131,6 +131,12 @@ class Segment {
   void finish_seal(const SegmentSeal& seal);
   // The file goes on beyond the last batch, for small appends to come.
   [[nodiscard]] bool grew_ahead() const { return length_ > size_; }
+  // The file is a reused one, and still has data of its previous segment.
+  [[nodiscard]] bool has_stale_tail() const { return stale_end_ > size_; }
+  // For a new segment whose file may be reused later, which needs the positions for scrub_for_reuse().
+  void track_split_headers() { split_headers_ = std::make_unique<std::vector<std::uint32_t>>(); }
+  // Null if they are not known, or if there are so many that reuse does not pay.
+  [[nodiscard]] std::unique_ptr<std::vector<std::uint32_t>> take_split_headers() { return std::move(split_headers_); }
   [[nodiscard]] SegmentFit prepare_fit() { return {.log = log_.for_work(), .size = size_}; }
   void finish_fit(const SegmentFit& fit);
   // Of the transaction index, when there is one.
@@ -172,6 +178,7 @@ class Segment {
   [[nodiscard]] Result<BatchHeaderScanner> scan_towards(Offset offset, OffsetIndex::Window& window,
                                                         Probe probe = nullptr);
   Segment(const SegmentSetup& setup);
+  void note_split_header(std::uint64_t position);
   [[nodiscard]] Result<TimeEntry> scan_max_timestamp();
   [[nodiscard]] Result<std::optional<BatchPlace>> find_truncation(Offset offset);
 
@@ -181,6 +188,8 @@ class Segment {
   std::uint64_t length_ = 0;     // of the file, if filler follows
   std::uint64_t allocated_ = 0;  // blocks are there up to here
   std::uint64_t asked_ = 0;      // and were asked for up to here
+  std::uint64_t stale_end_ = 0;  // see SegmentWrite
+  std::unique_ptr<std::vector<std::uint32_t>> split_headers_;
   bool tail_unknown_ = false;    // a failed write could not be cut off
   bool index_damage_told_ = false;
   bool skipped_damage_ = false;

@@ -112,6 +112,10 @@ class FileSystem {
   // An exclusive lock that Kafka respects (fcntl); kLocked when another process holds it.
   [[nodiscard]] virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;
   [[nodiscard]] virtual Result<SpaceInfo> space(const std::string& path) = 0;
+  // Whether the file can be overwritten without anybody noticing, on a file system that does so in place: it has no
+  // other name, no process has it open, and no socket still has to send its pages. Evicts it from the page cache.
+  // Blocks.
+  [[nodiscard]] virtual bool is_reusable(const std::string& path) = 0;
 };
 
 // The whole content of a file of at most `limit` bytes.

@@ -77,7 +77,7 @@ class BatchFileReader {
   // taken for one of the log's. False, at the end of the range, when there is none.
   [[nodiscard]] Result<bool> skip_damage(std::uint64_t damaged_at, Offset at_least);
   // Whether nothing but filler is left: a file can have grown ahead of its batches (File::append_at). Zeros, where that
-  // did not reach the disk.
+  // did not reach the disk. Also true at the end marker of a reused file.
   [[nodiscard]] Result<bool> skip_filler();
 
  private:

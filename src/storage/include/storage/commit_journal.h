@@ -104,6 +104,7 @@ class CommitJournal {
   [[nodiscard]] std::uint64_t most_group_bytes() const;
   [[nodiscard]] Result<bool> write_group(std::span<CommitRun* const> runs);
   [[nodiscard]] Result<std::uint32_t> encode(std::span<CommitRun* const> runs);
+  void resize_group(std::size_t bytes);
   [[nodiscard]] Result<> sync();
   void note(const CommitRun& run);
 
@@ -115,7 +116,8 @@ class CommitJournal {
   std::vector<CommitRun*> written_;  // and not synced yet
   Sealed open_;                      // what will be sealed
   std::optional<Sealed> sealed_;
-  std::vector<std::uint8_t> group_;
+  std::vector<std::uint8_t> buffer_;
+  MutableBytes group_;  // in buffer_, aligned for direct I/O
 };
 
 // What a journal holds, read at a start after an unclean stop. Immutable.

@@ -21,9 +21,9 @@
 namespace dohle::storage {
 
 struct CommitSet {
-  std::vector<runtime::FileRef> files;   // synced in this order
-  std::vector<std::string> small_files;  // then these, by their paths: nobody keeps them open
-  std::vector<std::string> directories;  // then these: creations, renames and removals in them
+  std::vector<runtime::FileRef> files;   // all are synced concurrently
+  std::vector<std::string> small_files;  // by their paths: nobody keeps them open
+  std::vector<std::string> directories;  // creations, renames and removals in them
 };
 
 // What a directory has done and met so far.
@@ -101,6 +101,8 @@ class CommitLog {
   [[nodiscard]] virtual runtime::IoThread& writes() = 0;
   // From any shard: an I/O error that puts the directory offline, as a failed fsync does.
   virtual void report_failure(const Error& error) = 0;
+  // From any shard: the disk is full, or less than a fifth of it was free a few seconds ago.
+  [[nodiscard]] virtual bool is_low_on_space() const = 0;
 };
 
 }  // namespace dohle::storage

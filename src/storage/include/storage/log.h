@@ -232,13 +232,16 @@ class Log {
   [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
   // Whether its closed segments have changed since check_files().
   [[nodiscard]] bool has_new_segment_list() const;
-  // Removes files whose file.delete.delay.ms has passed; on a full disk, without that delay.
+  // Removes files whose file.delete.delay.ms has passed; on a full disk, without that delay. A busy log keeps some
+  // for reuse.
   void delete_due_files();
   // Indexes that a start on a full disk could not write; now and then.
   void write_left_behind();
   // For a log that is not appended to for the moment: whether its file goes on beyond the last batch; ends it there.
   [[nodiscard]] bool grew_ahead() const;
   [[nodiscard]] runtime::Task<Result<>> fit_file();
+  // Whether its file is a reused one whose old data must now be removed, by fit_file().
+  [[nodiscard]] bool has_expired_tail() const;
   // Without a clean stop: waits for what is in flight; commits that wait fail with kClosed.
   [[nodiscard]] runtime::Task<void> quiesce();
   // For a quiesced log whose directory was renamed durably: the journal must not restore its records into a later

@@ -51,6 +51,7 @@ struct LogConfig {
   std::int32_t zstd_level = 3;   // compression.zstd.level
   bool preallocate = false;
   TimestampType timestamp_type = TimestampType::kCreateTime;
+  std::int32_t segment_reuse_max_ms = 0;  // log.segment.reuse.max.ms of the broker; 0: files are not reused
   std::int64_t timestamp_before_max_ms = kMaxLong;
   std::int64_t timestamp_after_max_ms = 3'600'000;
   TieringConfig tiering = {};

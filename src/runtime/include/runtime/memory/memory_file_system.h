@@ -83,6 +83,7 @@ class MemoryFileSystem final : public FileSystem {
   [[nodiscard]] Result<> sync_all(const std::string& path) override;
   [[nodiscard]] Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   [[nodiscard]] Result<SpaceInfo> space(const std::string& path) override;
+  [[nodiscard]] bool is_reusable(const std::string& path) override;
 
   // The machine or process dies: open files and locks become useless, and what `loss` says is gone.
   void crash(CrashLoss loss);

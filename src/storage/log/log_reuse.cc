@@ -1,0 +1,71 @@
+// A log's reuse of the files of expired segments: docs/decisions/015-segment-reuse.md.
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "log/log_state.h"
+#include "segment/reused_file.h"
+
+namespace dohle::storage {
+namespace {
+
+void scrub(runtime::FileSystem& fs, CommitLog& directory, SpareSegment& spare) {
+  if (directory.offline() || !fs.is_reusable(spare.path)) return spare.state.store(SpareSegment::State::kUnusable);
+  const auto scrubbed = scrub_for_reuse(fs, spare.path, spare.split_headers);
+  // A sync reports a lost write only once, and that of the directory may concern other files.
+  if (!scrubbed && scrubbed.error().code == Errc::kIo) directory.report_failure(scrubbed.error());
+  spare.state.store(scrubbed ? SpareSegment::State::kReady : SpareSegment::State::kUnusable);
+}
+
+}  // namespace
+
+// The cleaner replaces the files of a compacted log, and a log that is not flushed does not wait for the disk.
+bool Log::State::may_reuse_files() const {
+  return config.segment_reuse_max_ms > 0 && config.flush_before_ack() && !config.cleanup_compact &&
+         !setup.writes_inline && !services.commit_log.is_low_on_space();
+}
+
+void Log::State::plan_reuse(Roll& roll) {
+  if (!may_reuse_files()) return;
+  const std::int64_t now_ms = services.clock.now().ms();
+  roll.fresh->track_split_headers();
+  if (spares) {
+    roll.files.spare = spares->roll(now_ms);
+  } else {
+    spares = std::make_unique<SpareSegments>(now_ms);
+  }
+}
+
+void Log::State::keep_as_spare(Segment& segment, std::vector<std::string>& paths) {
+  const auto split_headers = segment.take_split_headers();
+  if (!spares || !split_headers || segment.empty() || !may_reuse_files()) return;
+  if (std::erase(paths, segment.path()) == 0) return;
+  auto spare = std::make_shared<SpareSegment>();
+  spare->path = segment.path();
+  spare->split_headers = std::move(*split_headers);
+  spare->due_ms = services.clock.now().ms() + config.file_delete_delay_ms;
+  spare->expires_ms = spare->due_ms + config.segment_reuse_max_ms;
+  spares->add(std::move(spare));
+}
+
+void Log::State::delete_spares(const SpareSegments::Spares& unwanted) {
+  for (const auto& spare : unwanted) deletes.add({spare->path}, spare->due_ms);
+}
+
+void Log::State::review_spares() {
+  if (!spares) return;
+  const std::int64_t now_ms = services.clock.now().ms();
+  delete_spares(may_reuse_files() ? spares->take_surplus(now_ms) : spares->take_all());
+  for (auto& spare : spares->start_scrubbing(now_ms)) {
+    services.commit_log.run_in_background([&fs = services.files, &directory = services.commit_log,
+                                           spare = std::move(spare)] { scrub(fs, directory, *spare); });
+  }
+}
+
+bool Log::State::has_expired_tail() {
+  return segments.active().has_stale_tail() &&
+         (!may_reuse_files() || services.clock.now().ms() >= spares->stale_tail_expires_ms());
+}
+
+}  // namespace dohle::storage
