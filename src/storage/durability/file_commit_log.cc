@@ -18,7 +18,7 @@ namespace dohle::storage {
 namespace {
 constexpr std::string_view kReserveFile = ".dohle-reserve";
 constexpr std::size_t kMaxBatch = 512;  // commits
-constexpr std::uint64_t kLowSpaceDivisor = 5;
+constexpr std::uint64_t kLowSpaceDivisor = 8;
 constexpr auto kQuiet = std::chrono::seconds(5);
 
 // Of the records; where a log was cut is no place for them.

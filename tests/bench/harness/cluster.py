@@ -108,12 +108,18 @@ class SpreadCluster(Cluster):
     def address(self):
         return self.bootstrap
 
+    def add_settings(self, settings):
+        """Before start()."""
+        for member in self.members:
+            member.config.write_text(member.config.read_text() + '\n'.join([*settings, '']))
+
     def add_tls_listeners(self, settings):
         """Before start(): each node gets a listener named SSL, and `settings`. Their addresses are `tls_bootstrap`."""
         addresses = [f'127.0.0.1:{brokers.free_port()}' for _ in self.members]
         self.tls_bootstrap = ','.join(addresses)
         for member, address in zip(self.members, addresses):
-            member.config.write_text(member.config.read_text().replace('\nlisteners=', f'\nlisteners=SSL://{address},') + '\n'.join([*settings, '']))
+            member.config.write_text(member.config.read_text().replace('\nlisteners=', f'\nlisteners=SSL://{address},'))
+        self.add_settings(settings)
 
     def create(self, topic, partitions=1, configs=()):
         self.assign(topic, [('1:2:3', '2:3:1', '3:1:2')[partition % 3] for partition in range(partitions)], configs)

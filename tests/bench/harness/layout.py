@@ -9,6 +9,12 @@ def production(label: str, title: str, unit: str, table: str = DEFAULTS) -> Row:
     return Row(label, 'production', title, unit, table, is_higher_better=unit in ('MiB/s', ''))
 
 
+def sustained(label: str, title: str) -> list[Row]:
+    return [Row(f'{label}: throughput', 'sustained', f'{title}: MiB/s', 'MiB/s', is_higher_better=True),
+            Row(f'{label}: CPU per GiB', 'sustained', f'{title}: broker CPU, s/GiB', 's'),
+            Row(f'{label}: p99 latency', 'sustained', f'{title}: p99, µs', 'µs')]
+
+
 def same_durability(name: str, table: str) -> list[Row]:
     return [production(f'{name}, large batches: throughput', 'large batches: MiB/s', 'MiB/s', table),
             production(f'{name}, large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's', table),
@@ -59,12 +65,21 @@ SMALL_CPU = production('Single records: CPU per request', 'single records: broke
 SMALL_P99 = production('Single records: p99 latency', 'single records: p99, µs', 'µs')
 MEMORY = production('Resident memory of the three nodes', 'large batches: resident memory, MiB', 'MiB')
 
+AT_THE_LIMIT = [*sustained('128 KiB batches', 'at the limit, 128 KiB batches'), *sustained('16 KiB batches', 'at the limit, 16 KiB batches')]
+
 README = [
+    Block('headline-sustained', AT_THE_LIMIT, caption='A sustained load with 60 requests in flight, while retention deletes old segments:'),
     Block('headline', [BULK_THROUGHPUT, BULK_CPU, SMALL_THROUGHPUT, SMALL_CPU, SMALL_P99, MEMORY],
-          caption="Three nodes with three replicas, `acks=all` and each product's defaults: Dohle flushes to disk before it acknowledges, and Kafka does not."),
+          caption='Short bursts that fit into the page cache, with one request in flight on each connection:'),
 ]
 
 PERFORMANCE = [
+    Block('sustained', [
+        *AT_THE_LIMIT,
+        *sustained('128 KiB batches with consumers', 'at the limit, 128 KiB batches with consumers'),
+        *sustained('New topics, 128 KiB batches', 'new topics, 128 KiB batches'),
+        *sustained('New topics, 16 KiB batches', 'new topics, 16 KiB batches'),
+    ]),
     Block('production', [
         BULK_THROUGHPUT,
         production('Large batches: throughput until all is on disk', 'large batches: MiB/s until all is on disk', 'MiB/s'),

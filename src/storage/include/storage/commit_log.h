@@ -101,7 +101,7 @@ class CommitLog {
   [[nodiscard]] virtual runtime::IoThread& writes() = 0;
   // From any shard: an I/O error that puts the directory offline, as a failed fsync does.
   virtual void report_failure(const Error& error) = 0;
-  // From any shard: the disk is full, or less than a fifth of it was free a few seconds ago.
+  // From any shard: the disk is full, or less than an eighth of it was free a few seconds ago.
   [[nodiscard]] virtual bool is_low_on_space() const = 0;
 };
 
