@@ -75,7 +75,6 @@ def test_kill_under_load(reusable_files, shards, kills):
 
 @pytest.mark.parametrize('with_kafka', [False, pytest.param(True, marks=long)])
 def test_others_read_the_directory_after_a_kill(reusable_files, shards, with_kafka):
-    java = [*JAVA, '-Xmx400m', '-cp', jars() / '*'] if with_kafka else None
     with busy_node(shards) as (broker, node, load):
         with load.producer():
             load.rest_in_reused_file(load.segments[0])
@@ -86,9 +85,9 @@ def test_others_read_the_directory_after_a_kill(reusable_files, shards, with_kaf
         assert [int(offset) for offset in re.findall(r'baseOffset: (-?\d+)', dump)] == expected
         report = broker.sandbox.run([dohle.binary(), 'doctor', node.log_dirs[0]])
         assert 'intact: yes' in report
-        if java:
-            assert broker.sandbox.run([*java, 'kafka.tools.DumpLogSegments', '--files', active]) == dump
-            kafka = broker.sandbox.spawn('kafka', [*java, 'kafka.Kafka', node.config_file])
+        if with_kafka:
+            assert broker.sandbox.run([*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active]) == dump
+            kafka = broker.sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file])
             host, port = broker.bootstrap_servers.split(':')
             kafka.wait_until(lambda: socket.create_connection((host, int(port))))
             assert [max(log) for log in load.verify()] == [max(offsets) for offsets in load.acknowledged]
