@@ -119,14 +119,14 @@ def remove_end_marker(segments):
 
 
 def fetch_without_reading(broker, partition, offset):
-    """A connection on which a response to Fetch v4 is stuck, because its receive buffer is small."""
+    """A connection with a response to Fetch v4 that fits into the broker's socket buffer, so that only the kernel refers to the file."""
     host, port = broker.bootstrap_servers.split(':')
     connection = socket.socket()
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     connection.settimeout(WAIT_S)
     connection.connect((host, int(port)))
     request = (struct.pack('>hhih', 1, 4, 1, -1) + struct.pack('>iiiibih', -1, 0, 1, 1 << 20, 0, 1, len(TOPIC)) + TOPIC.encode()
-               + struct.pack('>iiqi', 1, partition, offset, 1 << 20))
+               + struct.pack('>iiqi', 1, partition, offset, 1 << 17))
     connection.sendall(struct.pack('>i', len(request)) + request)
     connection.recv(1, socket.MSG_PEEK)
     return connection
@@ -134,7 +134,7 @@ def fetch_without_reading(broker, partition, offset):
 
 def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
     """A hard link, an open file and a stalled consumer each hold a different segment. Afterwards the topic is idle."""
-    with busy_node(shards, {'log.segment.reuse.max.ms': 4000}) as (broker, node, load), contextlib.ExitStack() as stack:
+    with busy_node(shards, {'log.segment.reuse.max.ms': 4000, 'socket.send.buffer.bytes': 200_000}) as (broker, node, load), contextlib.ExitStack() as stack:
         def newest_closed(partition):
             load.run_until_reuse()
             load.flush()
@@ -155,7 +155,7 @@ def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
         response = stream.read(*struct.unpack('>i', stream.read(4)))
         for partition, data in ((0, link.read_bytes()), (1, opened.read()), (0, response[48 + len(TOPIC):])):
             batches = list(batches_in(data))
-            assert len(batches) > 50
+            assert len(batches) >= 8
             assert_are_acknowledged(batches, load, partition)
 
         idle_since = time.monotonic()
