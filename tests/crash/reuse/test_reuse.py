@@ -53,8 +53,11 @@ def batches_in(data):
         position += 12 + length
 
 
-def assert_are_acknowledged(batches, load, partition):
-    for offset, batch in batches:
+def assert_is_start_of(segment, data, load, partition):
+    batches = list(batches_in(data))
+    assert len(batches) >= 8
+    for expected, (offset, batch) in enumerate(batches, int(segment.stem)):
+        assert offset == expected
         assert len(batch) == BATCH_BYTES[partition]
         assert batch[:-1].endswith(value_of(partition, load.acknowledged[partition][offset])), offset
 
@@ -142,8 +145,8 @@ def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
 
         with load.producer():
             link = node.directory / 'snapshot'
-            link.hardlink_to(newest_closed(0))
-            opened = stack.enter_context(newest_closed(1).open('rb'))
+            link.hardlink_to(linked := newest_closed(0))
+            file = stack.enter_context((opened := newest_closed(1)).open('rb'))
             last = newest_closed(0)
             connection = stack.enter_context(fetch_without_reading(broker, 0, int(last.stem)))
             load.run_until(lambda: not last.exists())
@@ -153,10 +156,9 @@ def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
 
         stream = stack.enter_context(connection.makefile('rb'))
         response = stream.read(*struct.unpack('>i', stream.read(4)))
-        for partition, data in ((0, link.read_bytes()), (1, opened.read()), (0, response[48 + len(TOPIC):])):
-            batches = list(batches_in(data))
-            assert len(batches) >= 8
-            assert_are_acknowledged(batches, load, partition)
+        assert_is_start_of(linked, link.read_bytes(), load, 0)
+        assert_is_start_of(opened, file.read(), load, 1)
+        assert_is_start_of(last, response[48 + len(TOPIC):], load, 0)
 
         idle_since = time.monotonic()
         eventually(lambda: not any(segments.spares() or segments.stale_bytes() for segments in load.segments))
