@@ -158,6 +158,9 @@ Checked<> LogDumper::dump_log(const std::string& path, const RecordDecoder& deco
   }
   if (reader.position() < end && options_.max_bytes == INT32_MAX) {
     fmt::print("Found {} invalid bytes at the end of {}\n", end - reader.position(), name_of_file(path));
+    if (reader.skip_filler().value_or(false)) {
+      fmt::print(stderr, "These bytes are room for further batches, not corruption.\n");
+    }
   }
   return {};
 }

@@ -1,6 +1,7 @@
 #include <storage/log.h>
 
 #include <algorithm>
+#include <array>
 
 #include <base/log.h>
 #include <fmt/format.h>
@@ -97,8 +98,18 @@ Result<> Log::State::read_end_once() {
   return {};
 }
 
+namespace {
+
+auto retention_limits(const LogConfig& config) {
+  return std::array{config.retention_ms, config.retention_bytes, config.tiering.local_retention_ms,
+                    config.tiering.local_retention_bytes};
+}
+
+}  // namespace
+
 void Log::State::update_config(const LogConfig& next) {
   const bool ends_tiering = config.tiering.enabled && !next.tiering.enabled;
+  if (retention_limits(config) != retention_limits(next)) give_up_reuse();
   config = next;
   if (!ends_tiering) return;
   tiered_end = Offset(0);

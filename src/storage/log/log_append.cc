@@ -231,6 +231,11 @@ Result<Placement> Log::State::prepare_placement(const Append& append, Probe prob
                               .clock = services.clock};
   out.grows_by_much = out.segment->grows_by_much(append.bytes.size(), config.segment_bytes);
   DOHLE_ASSIGN(bool due, out.segment->should_roll(question, config, probe));
+  if (due && out.segment->has_stale_tail() && !out.segment->must_roll(question, config)) {
+    // Freeing the rest of the file can take too long for the shard, so the roll waits for fit_file().
+    spares->expire_stale_tail();
+    due = false;
+  }
   if (DOHLE_ODD("storage.early_roll")) due = !out.segment->empty();
   if (due) {
     DOHLE_ASSIGN(out.roll, prepare_roll(append.info.first_offset, probe));

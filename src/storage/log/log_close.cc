@@ -32,6 +32,10 @@ bool Log::State::has_to_close() const {
 }
 
 Result<> Log::State::write_last() {
+  if (spares) {
+    give_up_reuse();
+    deletes.run_due(services.clock.now().ms(), services.files, services.commit_log);
+  }
   DOHLE_TRY(guard(write_partition_metadata()));
   DOHLE_TRY(write_left_behind());
   DOHLE_TRY(guard(segments.active().seal()));

@@ -120,7 +120,7 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   touched = true;
   tail.clear();
   follower_cache.reset();
-  if (spares) delete_spares(spares->take_all());  // their offsets may come again
+  give_up_reuse();  // the offsets in the spares may come again
   while (!segments.empty()) DOHLE_TRY(guard(retire_segment(segments.active().base())));
   auto fresh = guard(Segment::create(segment_setup(offset)));
   if (!fresh) return fail(fresh.error());

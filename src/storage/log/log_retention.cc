@@ -71,6 +71,12 @@ runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t 
   if (abandoned) co_return fail(Errc::kClosed, "the log was removed");
   auto facts = co_await look_until_warm(services.commit_log, [this](Probe probe) { return describe_segments(probe); });
   if (!facts) co_return std::unexpected(facts.error());
+  if (segments.active().has_stale_tail()) {
+    const RetentionPlan expected = plan_deletion(*facts, now_ms);
+    // A roll would free the rest of the file on the shard.
+    if (expected.rolls || expected.delete_count == facts->size()) DOHLE_CO_TRY(co_await fit_file_in_turn());
+    if (abandoned) co_return 0;
+  }
   const RetentionPlan plan = plan_deletion(*facts, now_ms);
   if (config.tiering.enabled && plan.delete_count < facts->size() && (*facts)[plan.delete_count].base > log_start) {
     DOHLE_CO_TRY(co_await save_local_start((*facts)[plan.delete_count].base));

@@ -53,6 +53,13 @@ void Log::State::delete_spares(const SpareSegments::Spares& unwanted) {
   for (const auto& spare : unwanted) deletes.add({spare->path}, spare->due_ms);
 }
 
+void Log::State::give_up_reuse() {
+  if (!spares) return;
+  delete_spares(spares->take_all());
+  spares->expire_stale_tail();
+  for (auto& [base, segment] : segments) static_cast<void>(segment->take_split_headers());
+}
+
 void Log::State::review_spares() {
   if (!spares) return;
   const std::int64_t now_ms = services.clock.now().ms();
@@ -64,7 +71,7 @@ void Log::State::review_spares() {
 }
 
 bool Log::State::has_expired_tail() {
-  return segments.active().has_stale_tail() &&
+  return segments.active().has_stale_tail() && !services.commit_log.offline() &&
          (!may_reuse_files() || services.clock.now().ms() >= spares->stale_tail_expires_ms());
 }
 

@@ -114,6 +114,12 @@ class BusyLog {
     }
   }
 
+  void set_retention_bytes(std::int64_t bytes) {
+    config_.retention_bytes = bytes;
+    const auto scope = world.shards.enter(0);
+    log_->update_config(config_);
+  }
+
   [[nodiscard]] std::vector<std::string> files_ending(std::string_view suffix) {
     auto paths = world.files().files_below(std::string(kDirectory));
     std::erase_if(paths, [&](const std::string& path) { return !path.ends_with(suffix); });
@@ -230,6 +236,19 @@ TEST(SegmentReuse, SparesAreDeletedWhenTheDiskFills) {
   ASSERT_EQ(reused.count(), 1);
   log.world.files().set_capacity(log.world.files().used_bytes() * 11 / 10);
   log.world.shards.advance(seconds(8));
+  EXPECT_EQ(log.stale_bytes(), 0U);
+}
+
+TEST(SegmentReuse, LoweringTheRetentionFreesTheDisk) {
+  BusyLog log(1, 510, false);
+  log.append(BusyLog::kBatchesPerSegment);
+  log.fill_until_spare();
+  log.set_retention_bytes(1'000'000);
+  log.append(std::uint64_t{4} * BusyLog::kBatchesPerSegment);
+  log.set_retention_bytes(1);
+  log.expire();
+  log.world.shards.advance(seconds(1));
+  EXPECT_EQ(log.files_ending(".log").size(), 1U);
   EXPECT_EQ(log.stale_bytes(), 0U);
 }
 

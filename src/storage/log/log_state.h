@@ -248,6 +248,9 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // `paths` are the renamed files of an expired segment. Removes the one that is kept.
   void keep_as_spare(Segment& segment, std::vector<std::string>& paths);
   void delete_spares(const SpareSegments::Spares& unwanted);
+  // Deletes the spares, and keeps none of the present segments as one, because an
+  // operator who lowers the retention wants the space.
+  void give_up_reuse();
 
   // log_commit.cc
   struct TakenCommit {

@@ -161,12 +161,17 @@ Result<std::int64_t> Segment::first_batch_timestamp(Probe probe) {
   return first_timestamp_.value_or(-1);
 }
 
-Result<bool> Segment::should_roll(const RollQuestion& question, const LogConfig& config, Probe probe) {
+bool Segment::must_roll(const RollQuestion& question, const LogConfig& config) {
   const std::int64_t relative = question.last_offset - base_;
   if (relative < 0 || relative > std::numeric_limits<std::int32_t>::max()) return true;
   if (size_ == 0) return false;
   if (size_ + question.bytes > static_cast<std::uint64_t>(config.segment_bytes)) return true;
-  if (index_.is_full(config.segment_index_bytes) || time_index_.is_full(config.segment_index_bytes)) return true;
+  return index_.is_full(config.segment_index_bytes) || time_index_.is_full(config.segment_index_bytes);
+}
+
+Result<bool> Segment::should_roll(const RollQuestion& question, const LogConfig& config, Probe probe) {
+  if (must_roll(question, config)) return true;
+  if (size_ == 0) return false;
   DOHLE_ASSIGN(const std::int64_t first, first_batch_timestamp(probe));
   const std::int64_t waited = first >= 0 ? question.max_timestamp - first : question.clock.wall_ms() - created_ms_;
   return waited > max_segment_ms(config) - roll_jitter_ms_;

@@ -90,6 +90,8 @@ class Segment {
   // nothing: a short write is cut off.
   [[nodiscard]] Result<SegmentWrite> prepare_append(Bytes bytes, Probe probe = nullptr);
   void finish_append(const SegmentWrite& write, std::span<const BatchPlace> batches, std::int32_t index_interval_bytes);
+  // Whether the append needs a new segment whatever the age of this one.
+  [[nodiscard]] bool must_roll(const RollQuestion& question, const LogConfig& config);
   [[nodiscard]] Result<bool> should_roll(const RollQuestion& question, const LogConfig& config, Probe probe = nullptr);
 
   // The first batch that ends at or after `offset`, looked for from its index entry on. Nothing beyond the last batch;

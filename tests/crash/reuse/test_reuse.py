@@ -28,8 +28,8 @@ def reusable_files():
     if kind not in ('ext4', 'xfs'):
         pytest.skip(f'segment reuse needs ext4 or XFS, and {directory} is on {kind}')
     usage = shutil.disk_usage(directory)
-    if usage.free < usage.total * 0.205:
-        pytest.skip(f'segment reuse needs a fifth of the disk to be free, and {directory} has less')
+    if usage.free < usage.total * 0.13:
+        pytest.skip(f'segment reuse needs an eighth of the disk to be free, and {directory} has less')
 
 
 @contextlib.contextmanager
@@ -89,7 +89,8 @@ def test_others_read_the_directory_after_a_kill(reusable_files, shards, with_kaf
         report = broker.sandbox.run([dohle.binary(), 'doctor', node.log_dirs[0]])
         assert 'intact: yes' in report
         if with_kafka:
-            assert broker.sandbox.run([*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active]) == dump
+            theirs = broker.sandbox.run([*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active])
+            assert theirs.splitlines() == [line for line in dump.splitlines() if 'not corruption' not in line]
             kafka = broker.sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file])
             host, port = broker.bootstrap_servers.split(':')
             kafka.wait_until(lambda: socket.create_connection((host, int(port))))
@@ -197,7 +198,7 @@ def test_filling_disk_gives_up_the_spares(shards):
             eventually(lambda: any(segments.spares() for segments in load.segments))
             usage = shutil.disk_usage(disk.path)
             with (disk.path / 'other').open('wb') as file:
-                os.posix_fallocate(file.fileno(), 0, usage.free - usage.total // 8)
+                os.posix_fallocate(file.fileno(), 0, usage.free - usage.total // 10)
             eventually(lambda: not any(segments.spares() or segments.stale_bytes() for segments in load.segments))
             (disk.path / 'other').unlink()
             load.run_until_reuse()
