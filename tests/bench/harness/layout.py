@@ -29,6 +29,11 @@ def connect(name: str, table: str, is_optional: bool = False) -> list[Row]:
             Row(f'{name}: CPU per row', 'connect', 'us CPU a row', 'µs', table, is_optional=is_optional)]
 
 
+def connect_java(name: str, table: str) -> list[Row]:
+    return [Row(f'{name}: rows per second', 'connect_java', 'rows a second', '', table, is_higher_better=True),
+            Row(f'{name}: resident memory', 'connect_java', 'resident memory*', 'MiB', table)]
+
+
 def mirror(name: str, codec: str) -> list[Row]:
     return [Row(f'{name}: time per GiB', 'mirror', f'compression {codec}: s/GiB', 's'),
             Row(f'{name}: CPU per GiB', 'mirror', f'compression {codec}: CPU-s/GiB', 's')]
@@ -151,6 +156,7 @@ PERFORMANCE = [
         Row('Resident memory after these PostgreSQL loads', 'connect', 'resident memory, MiB', 'MiB', '* into a table'),
         Row('Peak memory for MariaDB changes of 500 kB each', 'connect', 'changes', 'MiB', is_optional=True),
     ]),
+    Block('connect_java', [*connect_java('PostgreSQL snapshot', '*snapshot*'), *connect_java('JDBC sink into PostgreSQL', '*JDBC sink*')]),
     Block('parquet', [Row(f'Parquet with {codec}: CPU per MB of input', 'parquet', f'{codec}: ms CPU a MB', 'ms') for codec in ('snappy', 'zstd', 'gzip')],
           against=None),
     Block('mirror', [
