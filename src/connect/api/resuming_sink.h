@@ -10,11 +10,16 @@
 
 namespace dohle::connect {
 
+struct SinkTopic {
+  std::string id;
+  // When the connector began to read this topic in place of another one with its name; otherwise 0.
+  std::int64_t replaced_ms = 0;
+};
+
 class ResumingSink : public SinkTask {
  public:
   // Precedes the first put() of a partition after each assignment. `metadata` was committed last, and is untrusted.
-  // The connector wrote nothing of this topic before `since_ms`, which is 0 if unknown.
-  virtual void resume(const SinkPartition& partition, std::string_view metadata, std::int64_t since_ms) = 0;
+  virtual void resume(const SinkPartition& partition, std::string_view metadata, const SinkTopic& topic) = 0;
   // Makes the partition's buffered records due, because retention may soon delete them.
   virtual void make_due(const SinkPartition& partition) = 0;
   // For a partition with buffered records. It is committed with their first offset before the next flush_due().

@@ -82,7 +82,7 @@ Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition,
   const std::string stored_id(state.entry.text_at(kSourceIdentity));
   if (stored_id.empty() && !first && state.next <= 0) return {};  // nothing has been read
   if (stored_id.empty() || state.entry.find("acknowledged") != nullptr) {
-    const bool continues = stored_id.empty() ? state.next >= 0 : stored_id == topic_id;
+    const bool continues = stored_id.empty() || stored_id == topic_id;
     const std::int64_t since_ms = continues ? since_ms_of(state.entry) : services_.clock.wall_ms();
     store(state, object({{kSourceIdentity, topic_id}, {"since_ms", since_ms}}));
   } else if (stored_id != topic_id) {
@@ -106,8 +106,9 @@ void SinkPositions::store(State& state, Value entry) {
   services_.store_offset(connector_, state.key, state.entry);
 }
 
-std::int64_t SinkPositions::reading_since_ms(const kafka::TopicPartition& partition) const {
-  return since_ms_of(states_.at(partition).entry);
+SinkTopic SinkPositions::topic_of(const kafka::TopicPartition& partition) const {
+  const Value& entry = states_.at(partition).entry;
+  return {std::string(entry.text_at(kSourceIdentity)), since_ms_of(entry)};
 }
 
 std::string SinkPositions::gap() const {

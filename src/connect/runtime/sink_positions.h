@@ -1,7 +1,7 @@
 // SinkPositions: ties the positions of a sink task to its topics, and remembers what the task has missed.
 //
 // The brokers delete a group's offsets with their topic, so each partition also has an entry among Connect's source
-// offsets: the topic id, since when the connector has read that topic, and any loss that nobody has acknowledged.
+// offsets: the topic id, when it replaced another id, and any loss that nobody has acknowledged.
 // Used on the task's thread.
 #pragma once
 
@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/resuming_sink.h"
 #include "runtime/sink_offsets.h"
 #include "runtime/task_run.h"
 
@@ -34,8 +35,7 @@ class SinkPositions {
   [[nodiscard]] Result<> verify(const ConsumerLag& lag, RecordSpan records);
   void advance(const kafka::TopicPartition& partition, std::int64_t next) { states_[partition].next = next; }
   void forget(const kafka::TopicPartition& partition) { states_.erase(partition); }
-  // When the connector began to read this topic id; 0 if that was before it had an entry.
-  [[nodiscard]] std::int64_t reading_since_ms(const kafka::TopicPartition& partition) const;
+  [[nodiscard]] SinkTopic topic_of(const kafka::TopicPartition& partition) const;
   // Describes records that were deleted before the task read them. Empty if there are none.
   [[nodiscard]] std::string gap() const;
   // Follows the delivery of each poll. Returns the partitions whose buffered records retention may soon delete.

@@ -233,7 +233,7 @@ Result<> SinkRun::resume_partitions(RecordSpan records) {
   for (const kafka::TopicPartition& partition : partitions) {
     const std::string& metadata = (*committed)[partition].metadata;
     offsets_.set_metadata(partition, metadata);
-    resuming_->resume({partition.topic, partition.partition}, metadata, positions_->reading_since_ms(partition));
+    resuming_->resume({partition.topic, partition.partition}, metadata, positions_->topic_of(partition));
   }
   return {};
 }

@@ -102,7 +102,7 @@ void S3Client::add_customer_key(http::ClientRequest& request) const {
   request.headers.push_back({"x-amz-server-side-encryption-customer-key-md5", base64_md5(key)});
 }
 
-void S3Client::add_object_headers(http::ClientRequest& request) const {
+void S3Client::add_object_headers(http::ClientRequest& request, const ObjectMetadata& metadata) const {
   const S3Options& options = context_.options;
   const auto add_if_set = [&](const char* name, const std::string& value) {
     if (!value.empty()) request.headers.push_back({name, value});
@@ -112,6 +112,7 @@ void S3Client::add_object_headers(http::ClientRequest& request) const {
   add_if_set("x-amz-server-side-encryption-aws-kms-key-id", options.kms_key_id);
   add_if_set("x-amz-acl", options.canned_acl);
   add_if_set("x-amz-storage-class", options.storage_class);
+  for (const auto& [name, value] : metadata) add_if_set(("x-amz-meta-" + name).c_str(), value);
   request.headers.push_back({"content-type", "application/octet-stream"});
 }
 
@@ -169,10 +170,11 @@ Result<> S3Client::check_bucket() {
   return fail(response.error());
 }
 
-Result<std::string> S3Client::put(const std::string& key, std::string_view bytes, const WriteCondition& condition) {
+Result<std::string> S3Client::put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                                  const ObjectMetadata& metadata) {
   DOHLE_TRY(check_key(key));
   http::ClientRequest request = request_for("PUT", key, "", bytes);
-  add_object_headers(request);
+  add_object_headers(request, metadata);
   add_condition(request, condition);
   const auto response = send(request, key);
   // S3's response to If-Match on a missing object.
@@ -184,10 +186,10 @@ Result<std::string> S3Client::put(const std::string& key, std::string_view bytes
   return quoted_etag(response->header("ETag"));
 }
 
-Result<MultipartUpload> S3Client::begin_upload(const std::string& key) {
+Result<MultipartUpload> S3Client::begin_upload(const std::string& key, const ObjectMetadata& metadata) {
   DOHLE_TRY(check_key(key));
   http::ClientRequest request = request_for("POST", key, "uploads=");
-  add_object_headers(request);
+  add_object_headers(request, metadata);
   DOHLE_ASSIGN(const http::ClientResponse response, send(request, key));
   MultipartUpload out{key, xml_text(response.body, "UploadId")};
   if (out.id.empty()) return fail(Errc::kClosed, fmt::format("{}: the server started no upload", name_of(key)));
@@ -288,6 +290,14 @@ Result<ObjectInfo> S3Client::head(const std::string& key) {
     return fail(Errc::kCorrupt, fmt::format("{}: the server sent no size or time", name_of(key)));
   }
   return ObjectInfo{key, *size, quoted_etag(response->header("ETag")), *modified_ms};
+}
+
+Result<std::string> S3Client::read_metadata(const std::string& key, const std::string& name) {
+  DOHLE_TRY(check_key(key));
+  http::ClientRequest request = request_for("HEAD", key, "");
+  add_customer_key(request);
+  DOHLE_ASSIGN(const http::ClientResponse response, send(request, key));
+  return std::string(response.header("x-amz-meta-" + name));
 }
 
 Result<ListPage> S3Client::list(const ListRequest& listing) {

@@ -46,9 +46,9 @@ class S3Client {
 
   [[nodiscard]] Result<> check_bucket();
   // The writes return an ETag.
-  [[nodiscard]] Result<std::string> put(const std::string& key, std::string_view bytes,
-                                        const WriteCondition& condition);
-  [[nodiscard]] Result<MultipartUpload> begin_upload(const std::string& key);
+  [[nodiscard]] Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                                        const ObjectMetadata& metadata = {});
+  [[nodiscard]] Result<MultipartUpload> begin_upload(const std::string& key, const ObjectMetadata& metadata = {});
   // Uploads the part after those in `upload.etags`.
   [[nodiscard]] Result<std::string> put_part(const MultipartUpload& upload, std::string_view bytes);
   [[nodiscard]] Result<std::string> complete(const MultipartUpload& upload, const WriteCondition& condition);
@@ -56,6 +56,7 @@ class S3Client {
   [[nodiscard]] Result<> put_tags(const std::string& key, const std::map<std::string, std::string>& tags);
   [[nodiscard]] Result<std::string> get(const std::string& key, ByteRange range);
   [[nodiscard]] Result<ObjectInfo> head(const std::string& key);
+  [[nodiscard]] Result<std::string> read_metadata(const std::string& key, const std::string& name);
   [[nodiscard]] Result<ListPage> list(const ListRequest& listing);
   [[nodiscard]] Result<> remove(const std::string& key);
 
@@ -64,7 +65,7 @@ class S3Client {
   [[nodiscard]] http::ClientRequest request_for(std::string method, std::string_view key, const std::string& query,
                                                 std::string_view body = {}) const;
   void add_customer_key(http::ClientRequest& request) const;
-  void add_object_headers(http::ClientRequest& request) const;
+  void add_object_headers(http::ClientRequest& request, const ObjectMetadata& metadata) const;
   // An error response is an error.
   [[nodiscard]] Result<http::ClientResponse> send_once(http::ClientRequest request, std::string_view key);
   // Repeats `attempt`, which returns a Result, after transient errors.

@@ -53,13 +53,24 @@ class LiveS3Store final : public S3Store {
   }
 
   Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition) override {
-    return call<WriteReceipt>(
-        [key = std::move(key), bytes, condition = std::move(condition)](S3Client& client) -> Result<WriteReceipt> {
-          DOHLE_ASSIGN(std::string etag, client.put(key, bytes, condition));
-          return WriteReceipt{bytes.size(), crc32c(as_bytes(bytes)), std::move(etag)};
-        });
+    return put_with_metadata(std::move(key), bytes, std::move(condition), {});
   }
-  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override;
+  Task<Result<WriteReceipt>> put_with_metadata(std::string key, std::string_view bytes, WriteCondition condition,
+                                               ObjectMetadata metadata) override {
+    return call<WriteReceipt>([key = std::move(key), bytes, condition = std::move(condition),
+                               metadata = std::move(metadata)](S3Client& client) -> Result<WriteReceipt> {
+      DOHLE_ASSIGN(std::string etag, client.put(key, bytes, condition, metadata));
+      return WriteReceipt{bytes.size(), crc32c(as_bytes(bytes)), std::move(etag)};
+    });
+  }
+  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override {
+    return begin_upload_with_metadata(std::move(key), {});
+  }
+  Task<Result<std::unique_ptr<Upload>>> begin_upload_with_metadata(std::string key, ObjectMetadata metadata) override;
+  Task<Result<std::string>> read_metadata(std::string key, std::string name) override {
+    return call<std::string>(
+        [key = std::move(key), name = std::move(name)](S3Client& client) { return client.read_metadata(key, name); });
+  }
   Task<Result<std::string>> get(std::string key, ByteRange range) override {
     return call<std::string>([key = std::move(key), range](S3Client& client) { return client.get(key, range); });
   }
@@ -166,8 +177,9 @@ class S3Upload final : public Upload {
   PartLedger parts_;
 };
 
-Task<Result<std::unique_ptr<Upload>>> LiveS3Store::begin_upload(std::string key) {
-  auto work = [&key](S3Client& client) { return client.begin_upload(key); };
+Task<Result<std::unique_ptr<Upload>>> LiveS3Store::begin_upload_with_metadata(std::string key,
+                                                                              ObjectMetadata metadata) {
+  auto work = [&key, &metadata](S3Client& client) { return client.begin_upload(key, metadata); };
   DOHLE_CO_ASSIGN(MultipartUpload upload, co_await call<MultipartUpload>(work));
   co_return std::make_unique<S3Upload>(*this, std::move(upload));
 }

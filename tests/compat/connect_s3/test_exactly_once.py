@@ -25,11 +25,9 @@ def test_delayed_write_of_a_replaced_task_overwrites_nothing(aws, worker, topics
     assert status == 412
     assert (bucket.keys(), stored_records(bucket)) == (objects_at(0, 4), records)
 
-    # After a reset, the connector starts from the first offset, and must replace its objects.
-    sink.stop()
-    sink.request('DELETE', 'offsets')
-    sink.configure({'flush.size': 4, 'store.url': bucket.server.url})
-    sink.resume()
+    # A new connector starts from the first offset, and must replace the objects.
+    sink.delete()
+    worker.create('again', sink_to(bucket, {**JSON, 'flush.size': 4}))
     eventually_equal(bucket.keys, objects_at(0, 4, 8))
     assert stored_records(bucket) == records
 

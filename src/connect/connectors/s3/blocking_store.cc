@@ -9,6 +9,8 @@
 namespace dohle::connect {
 namespace {
 
+constexpr const char* kTopicIdMetadata = "kafka-topic-id";
+
 runtime::Task<void> run_and_signal(runtime::Task<void> call, bool& has_ended) {
   co_await std::move(call);
   has_ended = true;
@@ -23,6 +25,23 @@ void BlockingStore::run(runtime::Task<void> call) {
 }
 
 Result<> BlockingStore::check_bucket() { return s3_ == nullptr ? Result<>() : wait(s3_->check_bucket()); }
+
+Result<objects::WriteReceipt> BlockingStore::put(const std::string& key, std::string_view bytes,
+                                                 const objects::WriteCondition& condition,
+                                                 const std::string& topic_id) {
+  if (s3_ == nullptr) return wait(store_->put(key, bytes, condition));
+  return wait(s3_->put_with_metadata(key, bytes, condition, {{kTopicIdMetadata, topic_id}}));
+}
+
+Result<std::unique_ptr<objects::Upload>> BlockingStore::begin_upload(const std::string& key,
+                                                                     const std::string& topic_id) {
+  if (s3_ == nullptr) return wait(store_->begin_upload(key));
+  return wait(s3_->begin_upload_with_metadata(key, {{kTopicIdMetadata, topic_id}}));
+}
+
+Result<std::string> BlockingStore::read_topic_id(const std::string& key) {
+  return s3_ == nullptr ? std::string() : wait(s3_->read_metadata(key, kTopicIdMetadata));
+}
 
 Result<> BlockingStore::put_tags(const std::string& key, const PropertyMap& tags) {
   if (s3_ == nullptr) return fail(Errc::kUnsupported, "the store has no tags");

@@ -15,7 +15,7 @@ namespace dohle::connect {
 // Used by one thread at a time, except for cancel().
 class BlockingStore {
  public:
-  // `s3` is the same store if it is S3. Others have no tags.
+  // `s3` is the same store if it is S3. Others have no tags and store no topic ids.
   explicit BlockingStore(std::unique_ptr<objects::ObjectStore> store, objects::S3Store* s3 = nullptr)
       : store_(std::move(store)), s3_(s3) {}
 
@@ -32,6 +32,14 @@ class BlockingStore {
   void run(runtime::Task<void> call);
 
   [[nodiscard]] Result<> check_bucket();
+  // These two store the id of the records' topic in the object's metadata.
+  [[nodiscard]] Result<objects::WriteReceipt> put(const std::string& key, std::string_view bytes,
+                                                  const objects::WriteCondition& condition,
+                                                  const std::string& topic_id);
+  [[nodiscard]] Result<std::unique_ptr<objects::Upload>> begin_upload(const std::string& key,
+                                                                      const std::string& topic_id);
+  // Empty for an object of release 1.0 or of another program.
+  [[nodiscard]] Result<std::string> read_topic_id(const std::string& key);
   [[nodiscard]] Result<> put_tags(const std::string& key, const PropertyMap& tags);
   // Fails the current call and all later ones.
   void cancel();

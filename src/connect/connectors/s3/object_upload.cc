@@ -10,8 +10,8 @@ namespace dohle::connect {
 using objects::WriteCondition;
 using objects::WriteReceipt;
 
-ObjectUpload::ObjectUpload(UploadContext& context, std::string key)
-    : context_(context), key_(std::move(key)), part_bytes_(context.part_bytes) {
+ObjectUpload::ObjectUpload(UploadContext& context, std::string key, std::string topic_id)
+    : context_(context), key_(std::move(key)), topic_id_(std::move(topic_id)), part_bytes_(context.part_bytes) {
   if (!context.uses_conditions) return;
   condition_ = WriteCondition::if_absent();
   part_bytes_ += context.random.below(part_bytes_ / 100 + 1);
@@ -25,7 +25,7 @@ Result<> ObjectUpload::send_parts(ObjectBuilder& builder, std::size_t min_bytes)
   BlockingStore& store = context_.store;
   while (builder.bytes().size() >= min_bytes) {
     if (!upload_) {
-      DOHLE_ASSIGN(upload_, store.wait(store.calls().begin_upload(key_)));
+      DOHLE_ASSIGN(upload_, store.begin_upload(key_, topic_id_));
     }
     const std::string_view part = builder.bytes().substr(0, part_bytes_);
     DOHLE_TRY(store.wait(upload_->append(part)));
@@ -37,7 +37,7 @@ Result<> ObjectUpload::send_parts(ObjectBuilder& builder, std::size_t min_bytes)
 
 Result<WriteReceipt> ObjectUpload::write_as_one_part(std::string_view bytes) {
   BlockingStore& store = context_.store;
-  DOHLE_ASSIGN(const auto upload, store.wait(store.calls().begin_upload(key_)));
+  DOHLE_ASSIGN(const auto upload, store.begin_upload(key_, topic_id_));
   const Result<> sent = store.wait(upload->append(bytes));
   auto receipt = sent ? store.wait(upload->complete(condition_)) : fail(sent.error());
   if (receipt) return receipt;
@@ -50,14 +50,14 @@ Result<WriteReceipt> ObjectUpload::write_as_one_part(std::string_view bytes) {
 Result<WriteReceipt> ObjectUpload::replace_small_object(std::string_view bytes) {
   DOHLE_ASSIGN(WriteReceipt receipt, write_as_one_part(bytes));
   if (receipt.etag != condition_.etag) return receipt;
-  return context_.store.wait(context_.store.calls().put(key_, bytes, condition_));
+  return context_.store.put(key_, bytes, condition_, topic_id_);
 }
 
 Result<WriteReceipt> ObjectUpload::write(ObjectBuilder& builder) {
   BlockingStore& store = context_.store;
   if (!upload_ && builder.bytes().size() <= part_bytes_) {
     if (condition_.kind == WriteCondition::Kind::kIfMatch) return replace_small_object(builder.bytes());
-    return store.wait(store.calls().put(key_, builder.bytes(), condition_));
+    return store.put(key_, builder.bytes(), condition_, topic_id_);
   }
   DOHLE_TRY(send_parts(builder, 1));
   // A server may end an upload whose condition fails, and a restarted task would meet the same object again.

@@ -29,7 +29,7 @@ struct UploadContext {
 // After an error, a call resumes where it stopped.
 class ObjectUpload {
  public:
-  ObjectUpload(UploadContext& context, std::string key);
+  ObjectUpload(UploadContext& context, std::string key, std::string topic_id);
   // Aborts an unfinished multipart upload.
   ~ObjectUpload();
   ObjectUpload(const ObjectUpload&) = delete;
@@ -52,6 +52,7 @@ class ObjectUpload {
 
   UploadContext& context_;
   std::string key_;
+  std::string topic_id_;
   std::size_t part_bytes_;
   objects::WriteCondition condition_;
   std::unique_ptr<objects::Upload> upload_;

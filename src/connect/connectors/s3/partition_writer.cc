@@ -29,10 +29,10 @@ std::set<std::int64_t> parse_batch_ends(std::string_view metadata) {
 }
 
 PartitionWriter::PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata,
-                                 std::int64_t since_ms)
+                                 SinkTopic topic)
     : context_(context),
       partition_(std::move(partition)),
-      since_ms_(since_ms),
+      topic_(std::move(topic)),
       flush_size_(context.config.number("flush.size")),
       rotate_interval_ms_(context.config.number("rotate.interval.ms")),
       schedule_interval_ms_(context.config.number("rotate.schedule.interval.ms")),
@@ -95,7 +95,8 @@ PartitionWriter::Object PartitionWriter::open_object(const EncodedRecord& record
       fmt::format("{}{}{}{}{}{}{:0>{}}{}{}", record.place.directory, config.text("directory.delim"), partition_.first,
                   delimiter, partition_.second, delimiter, offset, width, kInfixes[view], format.extension());
   auto builder = std::make_unique<ObjectBuilder>(format, first, key);
-  return {first.schema, std::move(builder), std::make_unique<ObjectUpload>(context_.uploads, std::move(key))};
+  return {first.schema, std::move(builder),
+          std::make_unique<ObjectUpload>(context_.uploads, std::move(key), topic_.id)};
 }
 
 void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
@@ -110,7 +111,7 @@ void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
   Directory& directory = batch.directories[record.place.directory];
   if (directory.records++ == 0) {
     directory.first_offset = record.offset;
-    directory.created_ms = since_ms_ > 0 || record.timestamp_ms > now_ms ? since_ms_ : record.timestamp_ms;
+    directory.created_ms = std::max(topic_.replaced_ms, record.timestamp_ms > now_ms ? 0 : record.timestamp_ms);
   }
   directory.last_offset = record.offset;
   for (std::size_t view = 0; view < kRecordViews; ++view) {
@@ -167,33 +168,37 @@ Result<> PartitionWriter::begin_next_batch() {
   return batches_.front().has_ended ? check_existing_objects(batches_.front()) : Result<>();
 }
 
-// An object from before the connector first read this topic has the records of a deleted topic or another cluster. If
-// that time is unknown, the record's timestamp stands in for it. This check comes before the announcement, after which
-// a successor replaces any object.
+// This check comes before the announcement, after which a successor replaces any object.
 Result<> PartitionWriter::check_existing_objects(Batch& batch) {
-  constexpr std::int64_t kModifiedPrecisionMs = 1000;
   const bool is_repeated = announced_ends_.upper_bound(batch.first_offset) != announced_ends_.end();
   if (is_repeated || !context_.config.flag("enable.conditional.writes")) batch.is_checked = true;
   if (batch.is_checked) return {};
-  BlockingStore& store = context_.uploads.store;
   for (const auto& [name, directory] : batch.directories) {
     const auto* const object = std::ranges::find_if(directory.objects, [](const auto& one) { return one.has_value(); });
-    if (object == directory.objects.end() || directory.created_ms <= 0) continue;
-    // For a missing object, a read is one request, and head() two.
-    const auto read = store.wait(store.calls().get((*object)->upload->key(), {0, 1}));
-    const Result<objects::ObjectInfo> existing =
-        read ? store.wait(store.calls().head((*object)->upload->key())) : fail(read.error());
-    if (!existing && is_worth_another_try(existing.error())) return fail(existing.error());
-    if (!existing || existing->modified_ms <= 0 || existing->modified_ms + kModifiedPrecisionMs >= directory.created_ms)
-      continue;
-    return fail(Errc::kInvalidConfig,
-                fmt::format("the object {} is older than the record at offset {} or than the connector's first read of "
-                            "the topic, so it may have another topic's records. Choose another topics.dir; "
-                            "enable.conditional.writes=false replaces the object",
-                            (*object)->upload->key(), directory.first_offset));
+    if (object != directory.objects.end()) DOHLE_TRY(check_existing_object((*object)->upload->key(), directory));
   }
   batch.is_checked = true;
   return {};
+}
+
+// The topic id in the object's metadata decides. Without one, the object is another topic's if it predates the record.
+Result<> PartitionWriter::check_existing_object(const std::string& key, const Directory& directory) {
+  constexpr std::int64_t kModifiedPrecisionMs = 1000;
+  BlockingStore& store = context_.uploads.store;
+  // For a missing object, a read is one request, and head() two.
+  const auto read = store.wait(store.calls().get(key, {0, 1}));
+  const Result<objects::ObjectInfo> existing = read ? store.wait(store.calls().head(key)) : fail(read.error());
+  if (!existing) return is_worth_another_try(existing.error()) ? fail(existing.error()) : Result<>();
+  DOHLE_ASSIGN(const std::string topic_id, store.read_topic_id(key));
+  const bool is_older =
+      existing->modified_ms > 0 && existing->modified_ms + kModifiedPrecisionMs < directory.created_ms;
+  if (topic_id.empty() ? !is_older : topic_id == topic_.id) return {};
+  const std::string evidence =
+      topic_id.empty() ? fmt::format("is older than the record at offset {} or its topic", directory.first_offset)
+                       : fmt::format("has the records of the topic with the id {}, not {}", topic_id, topic_.id);
+  return fail(Errc::kInvalidConfig, fmt::format("the object {} {}, so replacing it would lose records. Choose another "
+                                                "topics.dir; enable.conditional.writes=false replaces the object",
+                                                key, evidence));
 }
 
 Result<> PartitionWriter::tag(const Object& object, const Directory& directory) {

@@ -24,6 +24,7 @@
 
 #include <connect/connector.h>
 
+#include "api/resuming_sink.h"
 #include "connectors/s3/object_format.h"
 #include "connectors/s3/object_partitioner.h"
 #include "connectors/s3/object_upload.h"
@@ -53,9 +54,9 @@ struct WriterContext {
 
 class PartitionWriter {
  public:
-  // `metadata` and `since_ms` are those of ResumingSink::resume().
+  // `metadata` and `topic` are those of ResumingSink::resume().
   PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata = {},
-                  std::int64_t since_ms = 0);
+                  SinkTopic topic = {});
 
   // No I/O.
   void append(const EncodedRecord& record, std::int64_t now_ms);
@@ -100,12 +101,13 @@ class PartitionWriter {
   [[nodiscard]] Object open_object(const EncodedRecord& record, const EncodedDatum& first, std::size_t view) const;
   // kInvalidConfig if the batch would replace an object that has other records.
   [[nodiscard]] Result<> check_existing_objects(Batch& batch);
+  [[nodiscard]] Result<> check_existing_object(const std::string& key, const Directory& directory);
   [[nodiscard]] Result<> begin_next_batch();
   [[nodiscard]] Result<> tag(const Object& object, const Directory& directory);
 
   WriterContext context_;
   SinkPartition partition_;
-  std::int64_t since_ms_;
+  SinkTopic topic_;
   std::int64_t flush_size_;
   std::int64_t rotate_interval_ms_;
   std::int64_t schedule_interval_ms_;

@@ -86,9 +86,9 @@ class S3SinkTask final : public ResumingSink {
         uploads_{*store_, *random_, static_cast<std::size_t>(config.number("s3.part.size")),
                  config.flag("enable.conditional.writes")} {}
 
-  void resume(const SinkPartition& partition, std::string_view metadata, std::int64_t since_ms) override {
+  void resume(const SinkPartition& partition, std::string_view metadata, const SinkTopic& topic) override {
     writers_.try_emplace(partition, WriterContext{config_, partitioner_, formats_, uploads_}, partition, metadata,
-                         since_ms);
+                         topic);
   }
 
   void make_due(const SinkPartition& partition) override { writers_.at(partition).rotate(); }

@@ -64,9 +64,9 @@ class S3SinkTest : public testing::Test {
     auto store = std::make_unique<BlockingStore>(objects::make_memory_store(bucket_, clock_));
     return make_s3_task(configs_.emplace_back(s3_config(std::move(values))), clock_, std::move(store)).value();
   }
-  void start(PropertyMap values, std::string_view metadata = {}, std::int64_t since_ms = 0) {
+  void start(PropertyMap values, std::string_view metadata = {}, std::int64_t replaced_ms = 0) {
     task_ = make_task(std::move(values));
-    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata, since_ms);
+    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata, {"id", replaced_ms});
   }
   // As the runtime does it. Only task_ can commit.
   Result<> flush(SinkTask& task) {
@@ -257,7 +257,7 @@ TEST_F(S3SinkTest, DeposedTaskCannotReplaceTheObjectOfItsSuccessor) {
     if (requests > delayed) EXPECT_EQ(all_bytes(), successor == 2 ? "0\n1\n" : "0\n1\n2\n");
   };
   for (const auto& history : histories) {
-    for (int delayed = 0; delayed < 6; ++delayed) {
+    for (int delayed = 0; delayed < 8; ++delayed) {
       SCOPED_TRACE(fmt::format("after {}, request {}", fmt::join(history, ","), delayed));
       for (const char* part_size : {"1000", "3"}) {
         check(history, 2, 3, delayed, part_size);
@@ -313,7 +313,7 @@ TEST_F(S3SinkTest, KeepsTheObjectsOfADeletedTopic) {
   start({}, {}, clock_.wall_ms());
   ASSERT_TRUE(task_->put(records));
   EXPECT_FALSE(flush());
-  start({});  // without the time of the first read, the record's timestamp decides
+  start({});  // unless the topic is known to be replaced, the record's timestamp decides
   records[0].timestamp_ms = clock_.wall_ms();
   for (int attempt = 0; attempt < 3; ++attempt) {
     ASSERT_TRUE(task_->put(records));
