@@ -120,6 +120,7 @@ Result<JavaCommand> prepare_jvm(const PropertyMap& worker, runtime::FileSystem& 
   if (!compiled && !jars.compiler.empty()) {
     compiled = run_java_compiler({java, "-jar", jars.compiler, "-17"}, arguments, keep_waiting);
   }
+  if (!compiled && !keep_waiting()) return fail(Errc::kTimedOut, "compiling the plug-in host took too long");
   if (!compiled) {
     return fail(Errc::kUnsupported,
                 fmt::format("{} cannot compile the plug-in host, which needs Java 17 or newer, Kafka 4.1 or newer, and "

@@ -23,6 +23,7 @@ Reply java_reply(Result<Value> result) {
 }
 
 Reply no_java_plugin(const std::string& name, const Error& why) {
+  if (why.code != Errc::kNotFound) return refusal(503, fmt::format("Cannot look for {}. {}", name, why.message));
   return refusal(404, fmt::format("There is no plug-in {}. {}", name, why.message));
 }
 

@@ -1,6 +1,7 @@
 // The calls of Connect's and the Schema Registry's REST APIs that the page needs, under /connect and /registry. Only
 // these are forwarded, and only to the addresses in the settings.
 #include <array>
+#include <chrono>
 #include <ranges>
 #include <utility>
 
@@ -76,12 +77,16 @@ Answer<std::string> target_of(const Call& call, std::string_view path) {
   return call.request.query.empty() ? target : target + "?" + http::encode_percent(call.request.query, "=&%");
 }
 
+// Longer than a worker's own 90 s, in which it may start a JVM or wait for a connector's server.
+constexpr runtime::Duration kWorkerTimeout = std::chrono::seconds(100);
+
 // Their errors take the form of this API's.
-Task<Answer<Body>> send(RestClient& service, const char* method, std::string target, std::string body) {
+Task<Answer<Body>> send(RestClient& service, const char* method, std::string target, std::string body,
+                        runtime::Duration timeout = kWorkerTimeout) {
   const std::vector<http::Header> headers{{"Content-Type", "application/json"}, {"Accept", "application/json"}};
-  DOHLE_CO_ASSIGN(
-      auto response,
-      co_await service.send({.method = method, .target = std::move(target), .headers = headers, .body = body}));
+  http::ClientRequest request{.method = method, .target = std::move(target), .headers = headers, .body = body};
+  request.timeout = timeout;
+  DOHLE_CO_ASSIGN(auto response, co_await service.send(std::move(request)));
   const auto json = parse_json(response.body.empty() ? "{}" : response.body);
   if (json && response.status / 100 == 2) co_return Body(json->dump());
   const bool is_about_request = response.status / 100 == 4 && response.status != 401 && response.status != 403;
@@ -105,7 +110,8 @@ Reply forward_to_registry(Call& call, Forwarded route) {
   DOHLE_CO_TRY(co_await check_service_rights(call, route.effect));
   DOHLE_CO_ASSIGN(std::string target, target_of(call, route.path));
   call.details = call.request.query;
-  co_return co_await send(call.monitor.registry_api(), route.method, std::move(target), call.request.body);
+  co_return co_await send(call.monitor.registry_api(), route.method, std::move(target), call.request.body,
+                          std::chrono::seconds(30));
 }
 
 Reply forward_to_connect(Call& call, Forwarded route) {

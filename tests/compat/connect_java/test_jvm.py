@@ -34,6 +34,9 @@ def test_connector_of_kafkas_worker_fails_with_the_remedy(dohle_broker, settings
     assert remedy in worker.wait_for_task('old', state='FAILED')['trace']
     assert remedy in worker.request('PUT', '/connectors/old/config', config).text
     assert worker.call('GET', '/connector-plugins')
+    # Without a JVM, it is unknown whether the jars have the class.
+    for response in (worker.request('GET', f'/connector-plugins/{SOURCE}/config'), worker.request('PUT', f'/connector-plugins/{SOURCE}/config/validate', config)):
+        assert (response.status_code, remedy in response.text) == (404 if missing == 'plugin.path' else 503, True)
 
 
 def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):
