@@ -21,6 +21,7 @@ Result<> JavaTaskRun::run() {
   DOHLE_ASSIGN(PropertyMap config, java_settings(run_.config_, run_.resolved_));
   DOHLE_ASSIGN(const JavaClass* found, java_host().find(config["connector.class"], "connector", &run_.interruption_));
   is_source_ = found->type == "source";
+  run_.report([&](Progress& progress) { progress.has_opaque_offsets = is_source_; });
   const PropertyMap task_config = settings_under(config, kJavaTaskPrefix);
   while (task_config.empty()) {
     run_.report_health({.trouble = "The connector has not generated this task's configuration yet"});

@@ -39,6 +39,7 @@ Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::i
   if (!verdict.position.empty()) out.push_back({"position", verdict.position});
   if (!progress.warning.empty()) out.push_back({"warning", progress.warning});
   if (!progress.trouble.empty()) out.push_back({"waits_for", progress.trouble});
+  if (progress.has_opaque_offsets) out.push_back({"source_verified", false});
   out.push_back({"health", to_string(verdict.health)});
   if (!verdict.reason.empty()) out.push_back({"health_reason", verdict.reason});
   if (verdict.stalled_for) {

@@ -37,6 +37,7 @@ struct Progress {
   std::string warning = {};
   std::string trouble = {};              // what it waits for to get better
   std::int64_t polls = 0;                // of a source, that have succeeded
+  bool has_opaque_offsets = false;       // the worker cannot compare them with the source
 };
 
 [[nodiscard]] Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::int64_t wall_ms);

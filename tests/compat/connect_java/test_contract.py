@@ -65,7 +65,7 @@ def test_source_reconfigures_tasks_and_alters_offsets(kafka, worker, tmp_path):
     (tmp_path / 'a').write_text('1\n2\n')
     worker.put('lines', SOURCE, {'directory': tmp_path, 'topic': 'lines', 'tasks.max': 2, 'exactly.once.support': 'required'})
     assert source_lines(kafka, 'lines', 2) == ['1', '2']
-    worker.wait_for_task('lines', state='RUNNING', records=2)
+    assert 'lag' not in worker.wait_for_task('lines', state='RUNNING', records=2, source_verified=False)
     eventually(lambda: worker.call('GET', '/connectors/lines/topics') == {'lines': {'topics': ['lines']}})
     (tmp_path / 'b').write_text('3\n')
     assert source_lines(kafka, 'lines', 3) == ['1', '2', '3']

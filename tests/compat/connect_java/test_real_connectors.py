@@ -61,7 +61,8 @@ def s3(sandbox):
             'client.region': 'us-east-1', 'warehouse': 's3://lake/'}
 
 
-def test_iceberg_table_has_each_record_once(s3, postgres_address, sandbox, tmp_path):
+@pytest.mark.parametrize('victim', ['jvm', 'worker'])
+def test_iceberg_table_has_each_record_once(s3, postgres_address, sandbox, tmp_path, victim):
     reader = [python_with('iceberg-python', HERE / 'requirements.txt'), HERE / 'read_iceberg.py', 'shop.orders',
               json.dumps(s3 | {'type': 'sql', 'uri': f'postgresql+psycopg2://dohle@{postgres_address}'})]
     catalog = s3 | {'type': 'jdbc', 'uri': f'jdbc:postgresql://{postgres_address}?user=dohle', 'io-impl': 'org.apache.iceberg.aws.s3.S3FileIO'}
@@ -80,10 +81,15 @@ def test_iceberg_table_has_each_record_once(s3, postgres_address, sandbox, tmp_p
             'topics': 'orders', **PLAIN_JSON, 'iceberg.tables': 'shop.orders', 'iceberg.tables.auto-create-enabled': 'true',
             'iceberg.control.commit.interval-ms': 2000, 'iceberg.control.commit.timeout-ms': 5000,
             **{f'iceberg.catalog.{key}': value for key, value in catalog.items()}})
-        for fault in (lambda: None, lambda: os.kill(worker.jvm(), signal.SIGKILL), lambda: (kill_worker(worker), worker.process.start())):
-            write()
-            fault()
-            write()
-            eventually(lambda: worker.offsets('lake') == [{'kafka_offset': len(rows)}])
-            table = eventually(lambda: json.loads(sandbox.run(reader)), lambda found: len(found) >= len(rows))
-            assert sorted(table, key=lambda row: row['id']) == rows
+        write()
+        eventually(lambda: worker.offsets('lake') == [{'kafka_offset': len(rows)}])
+        write()
+        if victim == 'jvm':
+            os.kill(worker.jvm(), signal.SIGKILL)
+        else:
+            kill_worker(worker)
+            worker.process.start()
+        write()
+        eventually(lambda: worker.offsets('lake') == [{'kafka_offset': len(rows)}])
+        table = eventually(lambda: json.loads(sandbox.run(reader)), lambda found: len(found) >= len(rows))
+        assert sorted(table, key=lambda row: row['id']) == rows

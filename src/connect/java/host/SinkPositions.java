@@ -7,6 +7,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,25 +16,32 @@ import org.apache.kafka.clients.Metadata;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.PartitionStates;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Stands between a sink task and its consumer, and detects re-created topics and records that were deleted unread.
+ * Stands between a sink task and its consumer, and detects re-created topics, truncation, and records that were deleted unread.
  * It stores the entries of runtime/sink_positions.h. Thread-safe.
  */
 final class SinkPositions implements InvocationHandler {
   private static final String IDENTITY = "source_identity";
 
+  final Consumer<?, ?> consumer;
   private final String connector;
-  private final Consumer<?, ?> consumer;
   private final Metadata metadata;
   private final Object subscriptions;
   /** The offset that the task expects next. Unlike the consumer's position, it is not reset when it is out of range. */
   private final Map<TopicPartition, Long> positions = new HashMap<>();
   private final Map<TopicPartition, JsonNode> entries = new HashMap<>();
+  /** Found, but not yet in `entries`. */
+  private final Map<TopicPartition, String> truncations = new HashMap<>();
+  /** The end of the last poll with its leader epoch, or else the committed offset. */
+  private final Map<TopicPartition, OffsetAndMetadata> lastRead = new HashMap<>();
+  /** On the task's thread: the committed offsets, read once for all partitions of a rebalance. */
+  private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
   private String sourceChange;
 
   /** On the task's thread, before its first poll. */
@@ -43,24 +51,72 @@ final class SinkPositions implements InvocationHandler {
     Object delegate = TaskProgress.field(consumer, "delegate");
     metadata = (Metadata) TaskProgress.field(delegate, "metadata");
     subscriptions = TaskProgress.field(delegate, "subscriptions");
-    TaskProgress.findField(task, "consumer").set(task, Proxy.newProxyInstance(Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, this));
+    Object proxy = Proxy.newProxyInstance(Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, this);
+    // Iceberg's sink seeks with the consumer of the context.
+    for (Object owner : List.of(task, TaskProgress.field(task, "context"))) TaskProgress.findField(owner, "consumer").set(owner, proxy);
   }
 
   @Override
   public Object invoke(Object proxy, Method method, Object[] args) throws Throwable {
+    String name = method.getName();
+    // The runtime asks for the position of each newly assigned partition.
+    if (name.equals("position")) return position((TopicPartition) args[0]);
+    if (name.equals("seek")) return seek((TopicPartition) args[0], args[1] instanceof OffsetAndMetadata given ? given.offset() : (Long) args[1]);
+    if (name.startsWith("commit") && args != null && args[0] instanceof Map<?, ?> offsets) args[0] = withEpochs(offsets);
     Object result;
     try {
       result = method.invoke(consumer, args);
     } catch (InvocationTargetException e) {
       throw e.getCause();
+    } finally {
+      if (name.equals("poll")) committed.clear();
     }
-    switch (method.getName()) {
-      case "position" -> onAssigned((TopicPartition) args[0], (Long) result); // called for each newly assigned partition
-      case "seek" -> onSeek((TopicPartition) args[0], (Long) args[1]);
-      case "poll" -> onPoll((ConsumerRecords<?, ?>) result);
-      default -> { }
-    }
+    if (name.equals("poll")) onPoll((ConsumerRecords<?, ?>) result);
+    if (name.startsWith("seekTo")) forgetPositions((Collection<?>) args[0]);
     return result;
+  }
+
+  /** Apache's runtime commits and seeks without leader epochs, and a consumer needs them to detect truncation. */
+  private synchronized OffsetAndMetadata withEpoch(TopicPartition partition, OffsetAndMetadata offset) {
+    OffsetAndMetadata last = lastRead.get(partition);
+    boolean isKnown = last != null && offset.offset() <= last.offset();
+    return isKnown ? new OffsetAndMetadata(offset.offset(), last.leaderEpoch(), offset.metadata()) : offset;
+  }
+
+  private Map<TopicPartition, OffsetAndMetadata> withEpochs(Map<?, ?> offsets) {
+    Map<TopicPartition, OffsetAndMetadata> out = new HashMap<>();
+    offsets.forEach((partition, offset) -> out.put((TopicPartition) partition, withEpoch((TopicPartition) partition, (OffsetAndMetadata) offset)));
+    return out;
+  }
+
+  private long position(TopicPartition partition) {
+    if (!committed.containsKey(partition)) committed.putAll(consumer.committed(consumer.assignment()));
+    OffsetAndMetadata expected = committed.remove(partition);
+    // Validates the committed offset's epoch, and moves back to where the logs diverge.
+    long offset = consumer.position(partition);
+    synchronized (this) {
+      if (expected != null && positions.getOrDefault(partition, -1L) != offset) noteTruncation(partition, expected.offset(), offset);
+      lastRead.put(partition, expected);
+      positions.put(partition, offset);
+      entries.remove(partition); // another task may have changed it
+    }
+    return offset;
+  }
+
+  /** A seek to 0 asks for the oldest record that still exists. */
+  private synchronized Void seek(TopicPartition partition, long offset) {
+    consumer.seek(partition, withEpoch(partition, new OffsetAndMetadata(offset)));
+    positions.put(partition, offset == 0 ? -1 : offset);
+    return null;
+  }
+
+  private synchronized void forgetPositions(Collection<?> partitions) {
+    positions.replaceAll((partition, offset) -> partitions.isEmpty() || partitions.contains(partition) ? -1L : offset);
+  }
+
+  private void noteTruncation(TopicPartition partition, long expected, long next) {
+    if (next >= expected) return;
+    truncations.put(partition, "%s was truncated below the task's position %d, and would be read from %d".formatted(partition, expected, next));
   }
 
   /** Also verifies, because the poll of an idle task lasts until its next commit. */
@@ -72,29 +128,22 @@ final class SinkPositions implements InvocationHandler {
     }
   }
 
-  private synchronized void onAssigned(TopicPartition partition, long offset) {
-    positions.put(partition, offset);
-    entries.remove(partition); // another task may have changed it
-  }
-
-  /** A seek to 0 asks for the oldest record that still exists. */
-  private synchronized void onSeek(TopicPartition partition, long offset) {
-    positions.put(partition, offset == 0 ? -1 : offset);
-  }
-
   private synchronized void onPoll(ConsumerRecords<?, ?> records) throws ReflectiveOperationException {
     positions.keySet().retainAll(consumer.assignment());
-    entries.keySet().retainAll(positions.keySet());
+    for (Map<TopicPartition, ?> state : List.of(entries, truncations, lastRead)) state.keySet().retainAll(positions.keySet());
     Map<TopicPartition, Long> next = new HashMap<>();
     for (TopicPartition partition : records.partitions()) {
       List<? extends ConsumerRecord<?, ?>> polled = records.records(partition);
-      if (!polled.isEmpty()) next.put(partition, polled.get(polled.size() - 1).offset() + 1);
+      if (polled.isEmpty()) continue;
+      noteTruncation(partition, positions.getOrDefault(partition, -1L), polled.get(0).offset());
+      next.put(partition, polled.get(polled.size() - 1).offset() + 1);
     }
     // These include aborted records and transaction markers, but an interceptor may have dropped them.
     records.nextOffsets().forEach((partition, offset) -> next.put(partition, offset.offset()));
     verify(next.keySet(), next.keySet());
     if (sourceChange != null) throw new ConnectException(sourceChange);
     positions.putAll(next);
+    lastRead.putAll(records.nextOffsets());
   }
 
   private void verify(Set<TopicPartition> partitions, Set<TopicPartition> polled) throws ReflectiveOperationException {
@@ -104,7 +153,7 @@ final class SinkPositions implements InvocationHandler {
       Uuid id = metadata.topicIds().get(partition.topic());
       long position = positions.getOrDefault(partition, -1L);
       JsonNode stored = entries.get(partition);
-      boolean isUnread = stored.isNull() && position <= 0 && !polled.contains(partition);
+      boolean isUnread = stored.isNull() && position <= 0 && !polled.contains(partition) && !truncations.containsKey(partition);
       if (id == null || isUnread) continue;
       JsonNode entry = verifyPartition(partition, id.toString(), position, stored);
       if (!entry.equals(stored)) changed.put(partition, entry);
@@ -121,6 +170,8 @@ final class SinkPositions implements InvocationHandler {
       return stored;
     }
     ObjectNode entry = isTrusted ? Channel.object().put(IDENTITY, id) : stored.deepCopy();
+    if (truncations.containsKey(partition)) entry.put("truncation", truncations.get(partition));
+    if (entry.has("truncation")) sourceChange = entry.get("truncation").asText();
     // A single offset may have been a transaction marker.
     long start = logStart(partition);
     if (position >= 0 && start - position > 1) {

@@ -23,12 +23,13 @@ import org.apache.kafka.connect.util.ConnectorTaskId;
 final class TaskProgress {
   private TaskProgress() {}
 
-  static void report(Worker worker, ConnectorTaskId id, boolean isSink, ObjectNode status) throws ReflectiveOperationException {
+  /** `consumer` is null for a source. */
+  static void report(Worker worker, ConnectorTaskId id, Consumer<?, ?> consumer, ObjectNode status) throws ReflectiveOperationException {
     Object task = task(worker, id);
     if (task == null) return;
-    if (isSink) {
+    if (consumer != null) {
       reportSink(worker, id, task, status);
-      reportConsumer((Consumer<?, ?>) field(field(task, "context"), "consumer"), status);
+      reportConsumer(consumer, status);
       return;
     }
     long polled = metric(worker, id, "source-task-metrics", "source-record-poll-total");

@@ -50,7 +50,7 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   @Override
   void report(ObjectNode status) throws ReflectiveOperationException {
     if (!hasStarted) return;
-    TaskProgress.report(host.worker, id, isSink, status);
+    TaskProgress.report(host.worker, id, isSink ? positions.consumer : null, status);
     if (isSink) positions.report(status);
     // The task adds a topic again with its next record, which also serves PUT /topics/reset.
     ArrayNode topics = status.putArray("topics");
