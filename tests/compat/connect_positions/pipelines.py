@@ -8,7 +8,7 @@ from fixtures.connect import Connector
 from fixtures.debezium import WITHOUT_SCHEMAS, required_settings
 from fixtures.java_plugins import java_worker_settings
 
-CREATE_ITEMS = 'create table items (id int primary key, v varchar(40))'
+CREATE_ITEMS = 'create table items (id int primary key, v varchar(40), at timestamp(3) null)'
 
 
 def let_seconds_pass(count):
@@ -82,7 +82,7 @@ class DatabaseSource(Pipeline):
 
     def write(self, values):
         first = self.server.value(f'select coalesce(max(id), 0) + 1 from {self.table}')
-        self.server.run(';\n'.join(f"insert into {self.table} values ({n}, '{value}')" for n, value in enumerate(values, first)))
+        self.server.run(';\n'.join(f"insert into {self.table} values ({n}, '{value}', '2020-01-01 00:{n // 60:02}:{n % 60:02}.5')" for n, value in enumerate(values, first)))
 
     def source(self):
         return set(self.server.column(f'select trim(v) from {self.table}'))
@@ -146,7 +146,7 @@ class JdbcSource(DatabaseSource):
 
     def redefined(self):
         let_seconds_pass(1)
-        self.server.run('drop table items; create table items (id int primary key, v varchar(80))')
+        self.server.run('drop table items; ' + CREATE_ITEMS.replace('40', '80'))
 
     def altered(self):
         """The table is rebuilt with other columns and the same rows."""
@@ -156,6 +156,27 @@ class JdbcSource(DatabaseSource):
     def maintained(self):
         let_seconds_pass(1)
         self.server.run('vacuum full items' if self.is_postgres else 'alter table items force')
+
+
+class JdbcQuery(JdbcSource):
+    def settings(self):
+        return super().settings() | {'table.whitelist': None, 'query': 'select i.* from items i', 'topic.prefix': 'items'}
+
+
+class JdbcTimestamp(JdbcSource):
+    def settings(self):
+        return super().settings() | {'mode': 'timestamp', 'timestamp.column.name': 'at', 'table.poll.interval.ms': 500}
+
+    def refreshed(self):
+        """A rebuild follows an update of the newest row."""
+        newest = self.server.value('select max(id) from items')
+        self.server.run(f"update items set at = '2020-01-01 00:00:{newest:02}.9' where id = {newest}")
+        self.maintained()
+
+
+class JdbcTimestampQuery(JdbcTimestamp, JdbcQuery):
+    def settings(self):
+        return super().settings() | {'mode': 'timestamp+incrementing'}
 
 
 class ChangeCapture(DatabaseSource):

@@ -7,9 +7,10 @@ import pytest
 import requests
 from fixtures import eventually
 from fixtures.connect import Connector, Worker
+from fixtures.java_plugins import java_worker_settings
 from fixtures.topics import Topics
 
-from .pipelines import ChangeCapture, FileSource, S3Sink, let_seconds_pass
+from .pipelines import ChangeCapture, FileSource, JdbcTimestamp, S3Sink, let_seconds_pass
 
 
 def started(request, worker, make_pipeline, kind='', settings=None):
@@ -30,6 +31,23 @@ def test_patched_offset_is_trusted(request, worker):
     connector.request('PATCH', 'offsets', connector.request('GET', 'offsets').json())
     connector.resume()
     eventually(pipeline.copy, {'a', 'b', 'z'}.__eq__)
+
+
+def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
+    pipeline = started(request, worker, JdbcTimestamp, 'postgres')
+    connector = pipeline.connector
+    connector.stop()
+    connector.request('PATCH', 'offsets', connector.request('GET', 'offsets').json())
+    assert connector.offset() == {'timestamp': 1577836802500, 'timestamp_nanos': 500_000_000}
+    connector.resume()
+    identity = eventually(lambda: connector.offset().get('source_identity'))
+
+    # A staging table that is emptied, and then gets only newer rows, loses nothing.
+    pipeline.server.run("truncate items; insert into items values (1, 'c', '2021-01-01')")
+    eventually(pipeline.copy, {'a', 'b', 'c'}.__eq__)
+    eventually(connector.offset, lambda offset: offset['source_identity'] != identity)
+    pipeline.server.run("truncate items; insert into items values (1, 'd', '2020-06-01')")
+    connector.wait_for('public.items was replaced', state='FAILED')
 
 
 def test_when_needed_takes_a_snapshot_after_a_reset(request, worker):
@@ -69,6 +87,23 @@ def test_reset_offsets_replace_only_objects_of_the_same_topic(request, worker):
         assert pipeline.copy() == {'a', 'b'}
 
 
+def test_new_connector_replaces_only_objects_of_the_same_topic(request, worker):
+    pipeline = started(request, worker, S3Sink)
+    eventually(pipeline.copy, {'a', 'b'}.__eq__)
+    pipeline.connector.delete()
+    let_seconds_pass(2)
+    # A replacement is a multipart upload, and a first write is not. Both must store the topic id.
+    again = worker.create('again', pipeline.settings() | {'flush.size': 2})
+    again.wait_for(health='HEALTHY', records=2, lag=0)
+    eventually(lambda: pipeline.bucket.get(pipeline.bucket.keys()[0]).text.count('\n') == 2)
+    again.delete()
+    assert len({pipeline.bucket.get(key).headers['x-amz-meta-kafka-topic-id'] for key in pipeline.bucket.keys()}) == 1
+    pipeline.replaced()
+    pipeline.write(['c', 'd'])
+    worker.create('other', pipeline.settings()).wait_for('has the records of the topic with the id', state='FAILED')
+    assert pipeline.copy() == {'a', 'b'}
+
+
 @pytest.mark.parametrize('limit', ['retention.ms=10000', 'retention.bytes=400', 'DeleteRecords'])
 def test_buffered_records_are_uploaded_for_retention(request, worker, limit):
     pipeline = started(request, worker, S3Sink, settings={'flush.size': 1000})
@@ -80,7 +115,11 @@ def test_buffered_records_are_uploaded_for_retention(request, worker, limit):
     eventually(pipeline.copy, {'a', 'b'}.__eq__)
 
 
-def test_sink_stops_after_an_unclean_election():
+@pytest.mark.parametrize(('runtime', 'is_stopped'), [
+    ('built-in', True), pytest.param('java', True, marks=pytest.mark.long), pytest.param('java', False, marks=pytest.mark.long)])
+def test_sink_stops_after_an_unclean_election(tmp_path, runtime, is_stopped):
+    is_java = runtime == 'java'
+    settings = java_worker_settings(tmp_path / 'plugins', 'file') if is_java else {'plugin.path': 'connect-file'}
     with dohle.Cluster(brokers=3, controllers=1, settings={'min.insync.replicas': 1, 'unclean.leader.election.enable': True}) as cluster:
         def write(count):
             topics = Topics(cluster)
@@ -89,18 +128,26 @@ def test_sink_stops_after_an_unclean_election():
 
         cluster.run('topics', '--create', '--topic', 'items', '--replica-assignment', '0:1')
         write(3)
-        connector = Worker(cluster, {'plugin.path': 'connect-file'}).create(
-            'copy', {'connector.class': 'FileStreamSink', 'topics': 'items', 'file': '/dev/null', 'value.converter': 'StringConverter'})
+        connector = Worker(cluster, settings).create('copy', {
+            'connector.class': 'FileStreamSink', 'connector.runtime': 'java' if is_java else None, 'topics': 'items', 'file': '/dev/null',
+            'value.converter': 'StringConverter'})
         connector.wait_for(records=3)
         cluster.nodes[1].stop()
         write(3)
         eventually(connector.offset, {'kafka_offset': 6}.__eq__)
-        connector.stop()
+        if is_stopped:
+            connector.stop()
         cluster.nodes[0].stop()
         cluster.nodes[1].start()
         write(10)
         connector.resume()
+        connector.wait_for("truncated below the task's position 6, and would be read from 3", state='FAILED')
+        connector.restart()
         connector.wait_for('truncated below', state='FAILED')
+        connector.stop()
+        connector.request('PATCH', 'offsets', {'offsets': [{'partition': {'kafka_topic': 'items', 'kafka_partition': 0}, 'offset': {'kafka_offset': 3}}]})
+        connector.resume()
+        connector.wait_for(health='HEALTHY', records=10)
 
 
 def test_worker_outside_its_group_is_not_healthy(start_worker):

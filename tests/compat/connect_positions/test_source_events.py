@@ -10,7 +10,7 @@ import re
 import pytest
 from fixtures import eventually
 
-from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcSink, JdbcSource, Mirror, S3Sink
+from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcQuery, JdbcSink, JdbcSource, JdbcTimestamp, JdbcTimestampQuery, Mirror, S3Sink
 
 # CI runs the events with a star, while the connector is stopped.
 EVENTS = {
@@ -18,6 +18,13 @@ EVENTS = {
     (JdbcSource, 'postgres'): 'replaced* redefined* recovered moved renamed maintained* altered failed_over',
     (JdbcSource, 'mariadb'): 'replaced redefined recovered renamed maintained altered failed_over',
     (JdbcSource, 'mysql-9'): 'replaced maintained',
+    (JdbcQuery, 'postgres'): 'replaced* recovered moved maintained failed_over',
+    (JdbcQuery, 'mariadb'): 'replaced maintained',
+    (JdbcTimestamp, 'postgres'): 'replaced* moved refreshed* altered failed_over',
+    (JdbcTimestamp, 'mariadb'): 'replaced refreshed altered',
+    (JdbcTimestamp, 'mysql-9'): 'replaced refreshed',
+    (JdbcTimestampQuery, 'postgres'): 'replaced moved refreshed',
+    (JdbcTimestampQuery, 'mariadb'): 'replaced refreshed',
     (ChangeCapture, 'postgres'): 'moved rewound* recovered* renamed* expired maintained failed_over*',
     (ChangeCapture, 'mariadb'): 'moved rewound recovered reset* renamed* expired maintained* failed_over',
     (ChangeCapture, 'mysql-9'): 'moved rewound recovered reset renamed expired maintained failed_over',
@@ -28,7 +35,7 @@ EVENTS = {
     (S3Sink, ''): 'replaced expired maintained',
     (Mirror, ''): 'replaced expired*',
 }
-HARMLESS = ('maintained', 'altered', 'failed_over')
+HARMLESS = ('maintained', 'altered', 'refreshed', 'failed_over')
 CAUSES = re.compile('replaced|rewound|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send|no longer has')
 
 

@@ -30,13 +30,20 @@ def test_new_columns_get_their_defaults(mysql, jdbc, topics):
     mysql.wait_for('select a, b, c, d, e from t', [('', 'ä', b'\xff', 7, b'')] * 5)
 
 
-def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc):
+@pytest.mark.parametrize('is_seen_empty', [False, True])
+def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc, is_seen_empty):
+    """A table that was seen empty has new rows. Otherwise it may be a replica that has yet to catch up."""
     mysql.run('create table t (id int auto_increment primary key); insert into t values (1), (2), (1000000)')
     source = jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
     source.wait_for(records=3, health='HEALTHY')
-    mysql.run('truncate t')
-
-    def summary_after_an_insert():
+    identity = eventually(lambda: source.offset().get('source_identity'))
+    if is_seen_empty:
+        mysql.run('truncate t')
+        eventually(source.offset, lambda offset: offset['source_identity'] != identity)
         mysql.run('insert into t () values ()')
-        return source.summary()
-    eventually(summary_after_an_insert, lambda summary: summary['health'] in ('WAITING', 'FAILING') and 'shop.t was replaced or rewound' in str(summary))
+        source.wait_for('shop.t was replaced or rewound: it has new rows at or below', state='FAILED', health='FAILING')
+    else:
+        source.stop()
+        mysql.run('truncate t; insert into t () values ()')
+        source.resume()
+        source.wait_for('shop.t was replaced or rewound: it lacks the row at', state='RUNNING', health='WAITING')

@@ -166,6 +166,7 @@ class JdbcSourceTask final : public SourceTask {
     if (records || records.error().code == Errc::kWouldBlock || records.error().code == kSourceChanged) return records;
     // An open query starts again after the last row that was returned.
     session_.disconnect();
+    expire_identities();  // the next connection may reach another server
     if (open_ != nullptr) open_->read_at.reset();
     open_ = nullptr;
     const std::int64_t max_failures = config_.number("query.retry.attempts");
@@ -209,8 +210,10 @@ class JdbcSourceTask final : public SourceTask {
   struct Reading {
     SourceTable table;  // without a name: the query
     SourceRows rows;
-    std::optional<TableIdentity> identity = {};  // of a table in mode=incrementing
-    std::string stored_identity = {};
+    IdentifiedSource source = {};
+    TableIdentity row_identity{};  // in mode=incrementing
+    TimestampIdentity time_identity{};
+    std::optional<std::string> stored_identity = {};  // nothing: there is no offset yet
     runtime::MonotonicTime due = {};
     std::optional<runtime::MonotonicTime> read_at = {};  // when the last query ended
     bool had_rows = false;  // in that query; with a query.suffix, there may be more
@@ -257,12 +260,14 @@ class JdbcSourceTask final : public SourceTask {
     return out;
   }
 
-  static void add_identity(Reading& reading, const SqlRows& rows, std::vector<SourceRecord>& out) {
+  void add_identity(Reading& reading, const SqlRows& rows, std::vector<SourceRecord>& out) const {
     const SourcePosition& position = reading.rows.position();
-    if (!reading.identity || !position.incrementing) return;
-    if (rows.size() > 0) reading.identity->advance(rows, *position.incrementing);
-    const std::string text = reading.identity->text();
-    if (std::exchange(reading.stored_identity, text) == text && out.empty()) return;
+    if (position == SourcePosition() || mode_ == SourceMode::kBulk || (out.empty() && !reading.stored_identity)) return;
+    const bool is_incrementing = mode_ == SourceMode::kIncrementing;
+    if (is_incrementing && !position.incrementing) return;
+    if (is_incrementing && rows.size() > 0) reading.row_identity.advance(rows, *position.incrementing);
+    const std::string text = is_incrementing ? reading.row_identity.text() : reading.time_identity.text();
+    if ((std::exchange(reading.stored_identity, text) == text && out.empty()) || text.empty()) return;
     if (out.empty()) out.push_back({.partition = reading.rows.partition(), .offset = position.offset(), .topic = ""});
     out.back().offset.as<Value::Map>()->push_back({kSourceIdentity, text});
   }
@@ -290,12 +295,30 @@ class JdbcSourceTask final : public SourceTask {
     }
   }
 
+  void expire_identities() {
+    for (auto& [name, reading] : readings_) {
+      reading.row_identity.expire();
+      reading.time_identity.expire();
+    }
+  }
+
+  // A user who may not list tables still has the identity of the server.
+  Result<> identify_query() {
+    if (mode_ == SourceMode::kBulk) return {};
+    auto tables = list_tables(session_.database(), config_);
+    if (!tables && is_worth_another_try(tables.error())) return fail(tables.error());
+    readings_.begin()->second.source = query_source(query_of(config_), std::move(tables).value_or(std::vector<SourceTable>()));
+    return {};
+  }
+
   Result<> look_for_tables() {
     const runtime::MonotonicTime now = context_.clock.now();
     if (now < next_look_) return {};
+    expire_identities();
     if (!query_of(config_).empty()) {
       DOHLE_TRY(check_query_zones(session_.database(), query_of(config_)));
       if (readings_.empty()) DOHLE_TRY(add({}));
+      DOHLE_TRY(identify_query());
       next_look_ = now + std::chrono::milliseconds(config_.number("table.poll.interval.ms"));
       return {};
     }
@@ -321,7 +344,6 @@ class JdbcSourceTask final : public SourceTask {
         DOHLE_TRY(add(std::move(table)));
       } else if (mode_ != SourceMode::kBulk) {
         DOHLE_TRY(read_columns(session_.database(), readings_.at(name).table));
-        if (auto& identity = readings_.at(name).identity) identity->expire();
       }
       DOHLE_TRY(check_cursor_columns(readings_.at(name)));
     }
@@ -411,11 +433,11 @@ class JdbcSourceTask final : public SourceTask {
     const std::string name = table.full_name();
     readings_.emplace(
         name, Reading{std::move(table), {options_, std::move(origin), std::move(query), position, session_.dialect()}});
-    if (mode_ == SourceMode::kIncrementing && !is_query) {
-      Reading& reading = readings_.at(name);
-      reading.stored_identity = offset.text_at(kSourceIdentity);
-      reading.identity.emplace(reading.stored_identity);
-    }
+    Reading& reading = readings_.at(name);
+    reading.source = {"the table " + name, {reading.table}};
+    if (!offset.is_null()) reading.stored_identity = offset.text_at(kSourceIdentity);
+    reading.row_identity = TableIdentity(offset.text_at(kSourceIdentity));
+    reading.time_identity = TimestampIdentity(offset.text_at(kSourceIdentity));
     return {};
   }
 
@@ -449,9 +471,6 @@ class JdbcSourceTask final : public SourceTask {
     if (!reading.table.utc_columns.empty()) DOHLE_TRY(read_columns(session_.database(), reading.table));
     if (!reading.table.name.empty()) query.from = reading.table.from;
     SourcePosition position = reading.rows.position();
-    if (reading.identity) {
-      DOHLE_TRY(reading.identity->verify(session_.database(), reading.table, query.incrementing, position.incrementing));
-    }
     const TimeZone& zone = options_.times.zone;
     if (!zone.is_utc() && mode_ >= SourceMode::kTimestamp) {
       DOHLE_ASSIGN(const SqlRows::Column column, time_column(query, reading.table));
@@ -460,6 +479,12 @@ class JdbcSourceTask final : public SourceTask {
       if ((column.is_local || column.is_in_session_zone) && position.timestamp_micros) {
         position.timestamp_micros = zone.local_of(*position.timestamp_micros);
       }
+    }
+    if (mode_ == SourceMode::kIncrementing) {
+      DOHLE_TRY(reading.row_identity.verify(session_.database(), reading.source, query, position.incrementing));
+    } else if (mode_ != SourceMode::kBulk) {
+      DOHLE_TRY(reading.time_identity.verify(session_.database(), reading.source, query, position.timestamp_micros,
+                                             context_.clock));
     }
     const auto [sql, parameters] = query.after(position, session_.dialect());
     DOHLE_TRY(session_.database().open(sql, parameters));

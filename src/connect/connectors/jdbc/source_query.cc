@@ -96,6 +96,11 @@ Value SourcePosition::offset() const {
   return out.empty() ? Value() : Value(std::move(out));
 }
 
+std::string SourceQuery::time(const Dialect& dialect) const {
+  const std::string out = joined(0, timestamps.size(), ", ", [&](std::size_t i) { return dialect.time_of(timestamps[i]); });
+  return timestamps.size() > 1 ? "COALESCE(" + out + ")" : out;
+}
+
 SqlStatement SourceQuery::after(const SourcePosition& position, const Dialect& dialect) const {
   SqlStatement out{.sql = mode == SourceMode::kBulk && !statement.empty() ? statement : "SELECT * FROM " + from};
   std::string& sql = out.sql;
@@ -108,9 +113,7 @@ SqlStatement SourceQuery::after(const SourcePosition& position, const Dialect& d
     sql += " WHERE " + id + (position.incrementing ? " > " + bind(*position.incrementing) : " IS NOT NULL");
     sql += " ORDER BY " + id;
   } else if (mode != SourceMode::kBulk) {
-    std::string time =
-        joined(0, timestamps.size(), ", ", [&](std::size_t i) { return dialect.time_of(timestamps[i]); });
-    if (timestamps.size() > 1) time = "COALESCE(" + time + ")";
+    const std::string time = this->time(dialect);
     const std::size_t condition_at = sql.size();
     sql += fmt::format(" WHERE {} < {}", time, dialect.settled_time(delay_ms, zone_offset_ms));
     if (position.timestamp_micros) {

@@ -47,6 +47,8 @@ struct SourceQuery {
   [[nodiscard]] bool has_incrementing() const {
     return mode == SourceMode::kIncrementing || mode == SourceMode::kTimestampIncrementing;
   }
+  // The expression of the timestamp cursor.
+  [[nodiscard]] std::string time(const Dialect& dialect) const;
   // Rows after `position`, in order.
   [[nodiscard]] SqlStatement after(const SourcePosition& position, const Dialect& dialect) const;
 };

@@ -1,7 +1,11 @@
 #include "connectors/jdbc/table_identity.h"
 
 #include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <functional>
 #include <sstream>
+#include <utility>
 #include <vector>
 
 #include <base/ascii.h>
@@ -12,6 +16,7 @@
 #include <fmt/ranges.h>
 
 #include "api/source_identity.h"
+#include "sql/types/column_types.h"
 
 namespace dohle::connect {
 namespace {
@@ -32,33 +37,50 @@ std::string_view without_padding(std::string_view value) {
   return value;
 }
 
-// Compares the columns that both versions of TableIdentity::row_ have, because ALTER TABLE may add or drop some.
-bool has_changed_value(const std::vector<std::uint32_t>& before, const std::vector<std::uint32_t>& after) {
+RowChecksums row_checksums(const SqlRows& rows, std::size_t row) {
+  RowChecksums out;
+  for (std::size_t i = 0; i < rows.columns().size(); ++i) {
+    const std::string_view value = without_padding(rows.at(row, i).value_or(""));
+    out.push_back((crc32c(as_bytes(rows.columns()[i].name), 0) << 16U) | (crc32c(as_bytes(value), 0) >> 16U));
+  }
+  return out;
+}
+
+// Compares the columns that both rows have, because ALTER TABLE may add or drop some.
+bool has_changed_value(const RowChecksums& before, const RowChecksums& after) {
   return std::ranges::any_of(before, [&](std::uint32_t column) {
     const auto has_same_name = [column](std::uint32_t other) { return other >> 16U == column >> 16U; };
     return std::ranges::count(after, column) == 0 && std::ranges::any_of(after, has_same_name);
   });
 }
 
-// A server rejects those that its version or the user's privileges do not allow.
-std::vector<SqlStatement> storage_queries(const Dialect& dialect, const SourceTable& table) {
+// A server rejects those that its version or the user's privileges do not allow. There are none for ODBC.
+std::vector<SqlStatement> storage_queries(const Dialect& dialect, const std::vector<SourceTable>& tables) {
   if (&dialect == &sqlite_dialect()) return {{"PRAGMA schema_version"}};
+  std::vector<SqlStatement> out;
   if (&dialect == &postgres_dialect()) {
-    return {{"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", {table.from}},
-            {"SELECT system_identifier FROM pg_control_system()"},
-            {"SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()"}};
+    out.push_back({"SELECT system_identifier FROM pg_control_system()"});
+    out.push_back({"SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()"});
+    for (const SourceTable& table : tables) {
+      out.push_back(
+          {"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", {dialect.quoted(table.parts())}});
+    }
+  } else if (&dialect == &mariadb_dialect()) {
+    out.push_back({"SELECT @@server_id"});
+    for (const SourceTable& table : tables) {
+      const SqlParameters name{table.schema, table.name};
+      out.push_back(
+          {"SELECT create_time FROM information_schema.tables WHERE table_schema = ? AND table_name = ?", name});
+      out.push_back({"SELECT table_id FROM information_schema.innodb_tables WHERE name = CONCAT(?, '/', ?)", name});
+      out.push_back({"SELECT table_id FROM information_schema.innodb_sys_tables WHERE name = CONCAT(?, '/', ?)", name});
+    }
   }
-  if (&dialect != &mariadb_dialect()) return {};
-  const SqlParameters name{table.schema, table.name};
-  return {{"SELECT @@server_id, create_time FROM information_schema.tables WHERE table_schema = ? AND table_name = ?",
-           name},
-          {"SELECT table_id FROM information_schema.innodb_tables WHERE name = CONCAT(?, '/', ?)", name},
-          {"SELECT table_id FROM information_schema.innodb_sys_tables WHERE name = CONCAT(?, '/', ?)", name}};
+  return out;
 }
 
-Result<std::uint32_t> read_storage_checksum(Database& database, const SourceTable& table) {
+Result<std::uint32_t> read_storage_checksum(Database& database, const IdentifiedSource& source) {
   std::uint32_t sum = 0;
-  for (const auto& [sql, parameters] : storage_queries(database.dialect(), table)) {
+  for (const auto& [sql, parameters] : storage_queries(database.dialect(), source.tables)) {
     const auto rows = database.run(sql, parameters);
     if (!rows && is_worth_another_try(rows.error())) return fail(rows.error());
     if (rows) sum = last_row_checksum(*rows, sum);
@@ -66,7 +88,40 @@ Result<std::uint32_t> read_storage_checksum(Database& database, const SourceTabl
   return sum;
 }
 
+// Not run(), for which a driver may format values differently.
+Result<> for_each_row(Database& database, const SqlStatement& statement,
+                      const std::function<void(const SqlRows&, std::size_t)>& visit) {
+  constexpr std::size_t kPartRows = 256;
+  constexpr std::size_t kPartBytes = std::size_t{4} << 20U;
+  DOHLE_TRY(database.open(statement.sql, statement.parameters));
+  for (SqlPart part; !part.is_last;) {
+    DOHLE_ASSIGN(part, database.fetch_part(kPartRows, kPartBytes));
+    for (std::size_t row = 0; row < part.rows.size(); ++row) visit(part.rows, row);
+  }
+  return {};
+}
+
+// The rows between the whole seconds around `micros`. All dialects compare whole seconds exactly.
+SqlStatement rows_near(std::int64_t micros, const SourceQuery& query, const Dialect& dialect) {
+  constexpr std::int64_t kSecond = 1'000'000;
+  const std::int64_t start = micros - (((micros % kSecond) + kSecond) % kSecond);
+  return {fmt::format("SELECT * FROM {0} WHERE {1} >= {2} AND {1} <= {3}", query.from, query.time(dialect),
+                      dialect.whole_second_place(1), dialect.whole_second_place(2)),
+          {dialect.time_value(start), dialect.time_value(start + kSecond)}};
+}
+
 }  // namespace
+
+IdentifiedSource query_source(std::string_view query, std::vector<SourceTable> tables) {
+  const auto words = [](std::string_view text) {
+    std::string out = " " + ascii_lower(text) + " ";
+    std::ranges::replace_if(out, [](unsigned char c) { return c < 0x80 && c != '_' && std::isalnum(c) == 0; }, ' ');
+    return out;
+  };
+  const std::string text = words(query);
+  std::erase_if(tables, [&](const SourceTable& table) { return !text.contains(words(table.name)); });
+  return {"a table of the query", std::move(tables), true};
+}
 
 TableIdentity::TableIdentity(std::string_view text) {
   std::istringstream in{std::string(text)};
@@ -79,39 +134,38 @@ std::string TableIdentity::text() const { return fmt::format("{} {} {:x}", curso
 void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   is_known_ = true;
   cursor_ = cursor;
-  row_.clear();
-  for (std::size_t i = 0; i < rows.columns().size(); ++i) {
-    const std::string_view value = without_padding(rows.at(rows.size() - 1, i).value_or(""));
-    row_.push_back((crc32c(as_bytes(rows.columns()[i].name), 0) << 16U) | (crc32c(as_bytes(value), 0) >> 16U));
-  }
+  row_ = row_checksums(rows, rows.size() - 1);
 }
 
-Result<> TableIdentity::verify(Database& database, const SourceTable& table, const std::string& column,
+Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                std::optional<std::int64_t> stored) {
-  if (!stored) {
-    DOHLE_ASSIGN(storage_, read_storage_checksum(database, table));
-    return {};
+  if (!stored || (source.is_query && cursor_ != kNoRow)) {
+    DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+    if (!stored) storage_ = storage;
+    if (storage_ == storage) return {};
+    is_expired_ = true;
   }
-  const std::int64_t position = *stored;
+  const std::int64_t position = stored.value_or(0);
   const Dialect& dialect = database.dialect();
+  const std::string& column = query.incrementing;
   TableIdentity found;
-  // Not run(), for which a driver may format values differently.
-  DOHLE_TRY(database.open(fmt::format("SELECT * FROM {0} WHERE {1} = (SELECT MAX({1}) FROM {0} WHERE {1} <= {2})",
-                                      table.from, dialect.quoted(column), position),
-                          {}));
-  for (SqlPart part; !part.is_last;) {
-    DOHLE_ASSIGN(part, database.fetch_part(16, SIZE_MAX));
-    for (std::size_t i = 0; part.rows.size() > 0 && i < part.rows.columns().size(); ++i) {
-      if (!dialect.same_name(part.rows.columns()[i].name, column)) continue;
-      const std::string_view cursor = part.rows.at(0, i).value_or("");
-      found.advance(part.rows, parse_number<std::int64_t>(cursor.substr(0, cursor.find('.'))).value_or(kNoRow));
+  const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} = (SELECT MAX({1}) FROM {0} WHERE {1} <= {2})",
+                                      query.from, dialect.quoted(column), position);
+  bool has_row = false;  // a join may have several rows with this cursor value
+  DOHLE_TRY(for_each_row(database, {sql}, [&](const SqlRows& rows, std::size_t row) {
+    for (std::size_t i = 0; !has_row && i < rows.columns().size(); ++i) {
+      if (!dialect.same_name(rows.columns()[i].name, column)) continue;
+      const std::string_view cursor = rows.at(row, i).value_or("");
+      found.cursor_ = parse_number<std::int64_t>(cursor.substr(0, cursor.find('.'))).value_or(kNoRow);
+      found.row_ = row_checksums(rows, row);
+      has_row = !has_changed_value(row_, found.row_);
     }
-  }
+  }));
   if (!is_expired_ && found.cursor_ == cursor_ && found.row_ == row_) return {};
-  DOHLE_ASSIGN(found.storage_, read_storage_checksum(database, table));
+  DOHLE_ASSIGN(found.storage_, read_storage_checksum(database, source));
   const auto changed = [&](std::string_view evidence) {
-    return source_changed(fmt::format("the table {} was replaced or rewound: {} the stored position {}={}",
-                                      table.full_name(), evidence, column, position));
+    return source_changed(fmt::format("{} was replaced or rewound: {} the stored position {}={}", source.name, evidence,
+                                      column, position));
   };
   if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
   if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
@@ -121,6 +175,89 @@ Result<> TableIdentity::verify(Database& database, const SourceTable& table, con
   *this = found;
   is_known_ = true;
   is_expired_ = false;
+  return {};
+}
+
+TimestampIdentity::TimestampIdentity(std::string_view text) {
+  std::istringstream in{std::string(text)};
+  std::string kind;
+  if (!(in >> kind >> storage_) || kind != "t") return;
+  std::size_t columns = 0;
+  for (Sample sample; in >> std::dec >> sample.micros >> columns; sample.row.clear()) {
+    for (std::uint32_t column = 0; sample.row.size() < columns && in >> std::hex >> column;)
+      sample.row.push_back(column);
+    if (is_in_calendar(sample.micros / 1000)) samples_.push_back(sample);
+  }
+}
+
+std::string TimestampIdentity::text() const {
+  std::string out = samples_.empty() ? "" : fmt::format("t {}", storage_);
+  for (const auto& [micros, row] : samples_) out += fmt::format(" {} {} {:x}", micros, row.size(), fmt::join(row, " "));
+  return out;
+}
+
+Result<std::vector<TimestampIdentity::Sample>> TimestampIdentity::read_samples(Database& database,
+                                                                               const SourceQuery& query) {
+  const Dialect& dialect = database.dialect();
+  // Rows of the future, such as those of the year 9999, say nothing about what has been read.
+  DOHLE_ASSIGN(const SqlRows range,
+               database.run(fmt::format("SELECT MIN({0}), MAX({0}) FROM {1} WHERE {0} < {2}", query.time(dialect),
+                                        query.from, dialect.settled_time(query.delay_ms, query.zone_offset_ms))));
+  std::vector<Sample> out;
+  for (std::size_t i = 0; range.size() == 1 && i < range.columns().size(); ++i) {
+    const std::string_view text = range.at(0, i).value_or("");
+    // SQLite's time_of() gives microseconds.
+    const std::int64_t micros = &dialect == &sqlite_dialect() ? parse_number<std::int64_t>(text).value_or(INT64_MIN)
+                                                              : dialect.micros_of(text).value_or(INT64_MIN);
+    if (!is_in_calendar(micros / 1000)) continue;
+    SqlStatement one = rows_near(micros, query, dialect);
+    one.sql += " LIMIT 1";
+    DOHLE_TRY(for_each_row(database, one, [&](const SqlRows& rows, std::size_t row) {
+      out.push_back({micros, row_checksums(rows, row)});
+    }));
+  }
+  return out;
+}
+
+Result<bool> TimestampIdentity::has_any_sample(Database& database, const SourceQuery& query) const {
+  bool is_found = false;
+  for (const Sample& sample : samples_) {
+    DOHLE_TRY(for_each_row(database, rows_near(sample.micros, query, database.dialect()),
+                           [&](const SqlRows& rows, std::size_t row) {
+                             is_found = is_found || !has_changed_value(sample.row, row_checksums(rows, row));
+                           }));
+    if (is_found) break;
+  }
+  return is_found;
+}
+
+Result<> TimestampIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
+                                   std::optional<std::int64_t> position_micros, const runtime::Clock& clock) {
+  constexpr int kPausePerSamplingTime = 100;  // a query may be expensive
+  constexpr runtime::Duration kPauseAfterFailure = std::chrono::minutes(10);
+  if (!is_expired_ && (!samples_.empty() || !position_micros)) return {};
+  if (storage_queries(database.dialect(), {}).empty()) return {};
+  DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+  const bool is_new_storage = storage != storage_ && !samples_.empty();
+  const runtime::MonotonicTime start = clock.now();
+  if (!is_new_storage && start < next_sampling_) return {};
+  auto found = read_samples(database, query);
+  next_sampling_ = clock.now() + (found ? kPausePerSamplingTime * (clock.now() - start) : kPauseAfterFailure);
+  // A failure, such as a statement timeout, must not stop a table whose storage is unchanged.
+  if (!found) return fail(is_new_storage ? found.error().code : Errc::kClosed, found.error().message);
+  if (is_new_storage && position_micros && !found->empty() &&
+      found->front().micros <= std::min(*position_micros, samples_.back().micros)) {
+    DOHLE_ASSIGN(const bool is_same, has_any_sample(database, query));
+    if (!is_same) {
+      return fail(source_changed(source.name +
+                                 " was replaced or rewound: it has rows at or below the stored timestamp, "
+                                 "and neither its oldest nor its newest row of before"));
+    }
+  }
+  is_expired_ = false;
+  if (found->empty()) return {};  // it may be empty only until it is reloaded
+  samples_ = std::move(*found);
+  storage_ = storage;
   return {};
 }
 

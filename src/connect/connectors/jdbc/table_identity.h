@@ -1,8 +1,7 @@
-// TableIdentity: what ties the position of mode=incrementing to its table.
+// Identities that tie the position of a table or query to the data that it was read from.
 //
-// Neither of its two parts is proof alone. The table's storage also changes with a failover or a rebuild, and the last
-// row that was read may be updated or deleted. A table was replaced if both change, and rewound if a row appears
-// between that row and the position.
+// Each has two parts, and neither is proof alone. The storage of a table also changes with a failover or a rebuild, and
+// a remembered row may be updated or deleted. A table was replaced if both change.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +10,26 @@
 #include <string_view>
 #include <vector>
 
+#include <runtime/clock.h>
+
+#include "connectors/jdbc/source_query.h"
 #include "connectors/jdbc/source_tables.h"
 
 namespace dohle::connect {
 
+// For each column of a row: a 16-bit checksum of its name, followed by one of its value.
+using RowChecksums = std::vector<std::uint32_t>;
+
+struct IdentifiedSource {
+  std::string name;                 // for messages: "the table public.items"
+  std::vector<SourceTable> tables;  // whose storage is compared
+  bool is_query = false;
+};
+// Guesses the tables of a query: those of `tables` whose names are words of its text.
+[[nodiscard]] IdentifiedSource query_source(std::string_view query, std::vector<SourceTable> tables);
+
+// For mode=incrementing. Remembers the last row that was read. A table was rewound if a row appears between that row
+// and the position. A query may be expensive, so its row is compared only when the storage has changed.
 class TableIdentity {
  public:
   // From text(). Any other text gives an identity that accepts the first table that it sees.
@@ -27,18 +42,47 @@ class TableIdentity {
   void expire() { is_expired_ = true; }
   // Precedes each query, and blocks. kSourceChanged if rows would be skipped, and kWouldBlock while another copy of
   // the table ends before the position, as on a lagging replica.
-  [[nodiscard]] Result<> verify(Database& database, const SourceTable& table, const std::string& column,
+  [[nodiscard]] Result<> verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                 std::optional<std::int64_t> stored);
 
  private:
   static constexpr std::int64_t kNoRow = INT64_MIN;
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
-  // For each column of that row: a 16-bit checksum of its name, followed by one of its value.
-  std::vector<std::uint32_t> row_;
+  RowChecksums row_;
   std::uint32_t storage_ = 0;  // a checksum of what the database says about the table's storage
   bool is_known_ = false;
   bool is_expired_ = true;
+};
+
+// For the timestamp modes, in which an update moves a row past the position. Remembers the oldest and the newest row of
+// the table, and accepts new storage that has either of them, or only rows that the position does not skip.
+class TimestampIdentity {
+ public:
+  // From text(). Any other text gives an identity that accepts the first table that it sees.
+  explicit TimestampIdentity(std::string_view text = {});
+  // Empty before a row was seen.
+  [[nodiscard]] std::string text() const;
+
+  // Until then verify() does nothing, once it has seen a row.
+  void expire() { is_expired_ = true; }
+  // Precedes each query, and blocks. kSourceChanged if the table was replaced by one with rows at or below the
+  // position.
+  [[nodiscard]] Result<> verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
+                                std::optional<std::int64_t> position_micros, const runtime::Clock& clock);
+
+ private:
+  struct Sample {
+    std::int64_t micros = 0;
+    RowChecksums row;
+  };
+  [[nodiscard]] static Result<std::vector<Sample>> read_samples(Database& database, const SourceQuery& query);
+  [[nodiscard]] Result<bool> has_any_sample(Database& database, const SourceQuery& query) const;
+
+  std::vector<Sample> samples_;  // the oldest first
+  std::uint32_t storage_ = 0;
+  bool is_expired_ = true;
+  runtime::MonotonicTime next_sampling_;
 };
 
 }  // namespace dohle::connect
