@@ -34,7 +34,9 @@ def test_new_columns_get_their_defaults(mysql, jdbc, topics):
 def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc, is_seen_empty):
     """A table that was seen empty has new rows. Otherwise it may be a replica that has yet to catch up."""
     mysql.run('create table t (id int auto_increment primary key); insert into t values (1), (2), (1000000)')
-    source = jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
+    user = f'reader{int(is_seen_empty)}'
+    mysql.create_user(user, 'select' if is_seen_empty else 'select, process')  # Only PROCESS shows that the storage has changed.
+    source = jdbc.source(mysql.jdbc() | {'connection.user': user}, 't', {'mode': 'incrementing'})
     source.wait_for(records=3, health='HEALTHY')
     identity = eventually(lambda: source.offset().get('source_identity'))
     if is_seen_empty:
