@@ -96,7 +96,7 @@ struct Balancer::Memory {
 class Balancer::Round {
  public:
   Round(Memory& memory, Observation observation)
-      : memory_(memory), seen_(std::move(observation)), admission_(cluster_, settings_) {}
+      : memory_(memory), seen_(std::move(observation)), admission_(cluster_, settings_, seen_.throttles) {}
 
   Decision run() {
     recall();

@@ -139,11 +139,21 @@ std::string BrokerHistory::observe(Cluster& cluster, const Settings& settings, s
   return cause;
 }
 
+void WriteRates::Growth::add(std::int64_t grown_bytes, double elapsed_ms, double decay) {
+  bytes = (bytes * decay) + static_cast<double>(grown_bytes);
+  observed_ms = (observed_ms * decay) + elapsed_ms;
+}
+
+std::int64_t WriteRates::Growth::rate() const { return std::llround(bytes * 1000 / observed_ms); }
+
 void WriteRates::observe(Cluster& cluster, std::int64_t now_ms) {
+  constexpr double kRecentMemoryMs = 30'000;
+  constexpr double kMinRecentMs = 500;
   constexpr double kMemoryMs = 1'800'000;
   constexpr double kMinObservedMs = 240'000;
   const auto elapsed_ms = static_cast<double>(now_ms - std::exchange(observed_at_ms_, now_ms));
   const double decay = std::exp(-elapsed_ms / kMemoryMs);
+  const double recent_decay = std::exp(-elapsed_ms / kRecentMemoryMs);
   std::vector<Record> earlier = std::exchange(records_, {});
   records_.reserve(cluster.partitions.size());
   auto known = earlier.begin();
@@ -154,14 +164,13 @@ void WriteRates::observe(Cluster& cluster, std::int64_t now_ms) {
     const std::int64_t bytes = partition.bytes();
     // A log that has shrunk says nothing about its writes.
     if (record.bytes != kUnknown && bytes >= record.bytes && record.leader == partition.leader) {
-      record.grown_bytes = (record.grown_bytes * decay) + static_cast<double>(bytes - record.bytes);
-      record.observed_ms = (record.observed_ms * decay) + elapsed_ms;
+      record.lasting.add(bytes - record.bytes, elapsed_ms, decay);
+      record.recent.add(bytes - record.bytes, elapsed_ms, recent_decay);
     }
     record.bytes = bytes;
     record.leader = partition.leader;
-    if (record.observed_ms >= kMinObservedMs) {
-      partition.write_rate = std::llround(record.grown_bytes * 1000 / record.observed_ms);
-    }
+    if (record.lasting.observed_ms >= kMinObservedMs) partition.write_rate = record.lasting.rate();
+    if (record.recent.observed_ms >= kMinRecentMs) partition.recent_write_rate = record.recent.rate();
   }
 }
 

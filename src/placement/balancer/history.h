@@ -37,17 +37,24 @@ class BrokerHistory {
 // The write rates of partitions, from the growth of their logs, which any broker reports.
 class WriteRates {
  public:
-  // Sets Partition::write_rate, once the partition has been observed for some minutes.
+  // Sets Partition::recent_write_rate, and write_rate once the partition has been observed for some minutes.
   void observe(Cluster& cluster, std::int64_t now_ms);
 
  private:
+  // Both sums decay, so that recent growth counts most.
+  struct Growth {
+    double bytes = 0;
+    double observed_ms = 0;
+
+    void add(std::int64_t grown_bytes, double elapsed_ms, double decay);
+    [[nodiscard]] std::int64_t rate() const;
+  };
   struct Record {
     TopicPartition id;
     std::int32_t leader = kNoBroker;
     std::int64_t bytes = kUnknown;
-    // Both decay, so that recent growth counts most.
-    double grown_bytes = 0;
-    double observed_ms = 0;
+    Growth lasting;
+    Growth recent;
   };
   std::vector<Record> records_;  // ascending by id
   std::int64_t observed_at_ms_ = 0;

@@ -76,9 +76,9 @@ void EvenLoads::add_part(const Part& part, std::size_t rack_count) {
   }
 }
 
-EvenLoads::Band EvenLoads::band_of(Measure measure, double fraction) const {
+EvenLoads::Band EvenLoads::band_of(Measure measure, double fraction, Load Member::* load) const {
   double sum = 0;
-  for (const Index node : layout_.targets) sum += real(members_[node].load[measure]);
+  for (const Index node : layout_.targets) sum += real((members_[node].*load)[measure]);
   const double mean = layout_.targets.empty() ? 0 : sum / real(std::ssize(layout_.targets));
   // Traffic varies more than the other measures.
   double slack = mean * tolerance_ * fraction * (measure == kTrafficLoad ? 2 : 1);
@@ -281,6 +281,12 @@ void EvenLoads::move(Index slot, Index volume) {
 }
 
 void EvenLoads::even_out_leaders() {
+  do {
+    even_out_leader_counts();
+  } while (is_whole_cluster_ && (even_out_led_load(kTrafficLoad) || even_out_led_load(kByteLoad)));
+}
+
+void EvenLoads::even_out_leader_counts() {
   const Band inner = band_of(kLeaderLoad, 0.5);
   for (bool has_changed = true; std::exchange(has_changed, false);) {
     // For brokers that give leaderships and for those that take them.

@@ -27,6 +27,9 @@ class EvenLoads {
   // Only reorders replicas.
   void even_out_leaders();
   [[nodiscard]] bool is_even(Measure measure) const;
+  // After even_out_leaders(): whether no broker leads too much traffic or too many bytes, apart from its largest
+  // partition, which cannot be split.
+  [[nodiscard]] bool is_led_load_even() const;
 
  private:
   struct Band {
@@ -39,13 +42,14 @@ class EvenLoads {
   };
   struct Member {
     Load load{};
+    Load led{};                   // of the partitions that it leads, while leaders are evened out
     std::vector<Index> slots;     // the movable ones, by order_of()
     bool can_leave_rack = false;  // true if any of them can
   };
   using Rank = std::tuple<std::int64_t, std::int64_t, Index>;
 
   void add_part(const Part& part, std::size_t rack_count);
-  [[nodiscard]] Band band_of(Measure measure, double fraction) const;
+  [[nodiscard]] Band band_of(Measure measure, double fraction, Load Member::* load = &Member::load) const;
   [[nodiscard]] std::pair<std::int64_t, std::uint64_t> order_of(Index slot) const;
   [[nodiscard]] Rank rank_of(Index node) const;
   [[nodiscard]] std::vector<Index> outliers(Measure measure) const;
@@ -60,7 +64,16 @@ class EvenLoads {
   void visit_near(Index node, std::int64_t bytes, const auto& visit) const;
   void move(Index slot, Index volume);
 
+  void even_out_leader_counts();
   bool shift_leadership(Index start, const Band& band, std::vector<bool>& is_exhausted);
+
+  // In led_loads.cc. Returns whether it changed a leader.
+  bool even_out_led_load(Measure measure);
+  bool shift_led_load(Index node, const Band& band);
+  // Of each list, the slots on one of two brokers whose partitions the other one leads.
+  bool trade_leaders(Index from, Index to, const std::vector<Index>& on_to, std::vector<Index> on_from);
+  [[nodiscard]] Load led_weight(Index slot) const;
+  void pass_leadership(Index slot);
 
   Layout& layout_;
   double tolerance_;
@@ -68,8 +81,9 @@ class EvenLoads {
   std::size_t max_visits_;
   std::vector<Member> members_;  // by node
   std::array<Band, kMeasures> bands_;
-  Measure measure_ = kByteLoad;  // the one being evened out
-  std::set<Rank> ranking_;       // of the targets, by measure_
+  std::vector<std::pair<Measure, Band>> kept_led_bands_;  // a trade of leaders takes no broker further out of these
+  Measure measure_ = kByteLoad;                           // the one being evened out
+  std::set<Rank> ranking_;                                // of the targets, by measure_
 };
 
 // Evens out the disks of each broker, in proportion to their sizes. Returns whether it moved a replica.

@@ -24,6 +24,7 @@ void report_unevenness(Layout& layout, const EvenLoads& loads) {
   if (!loads.is_even(kTrafficLoad)) uneven.emplace_back("traffic");
   if (!loads.is_even(kReplicaLoad)) uneven.emplace_back("replica counts");
   if (!loads.is_even(kLeaderLoad)) uneven.emplace_back("leaders");
+  if (!loads.is_led_load_even()) uneven.emplace_back("the load of the partitions that they lead");
   if (uneven.empty()) return;
   for (const Slot& slot : layout.slots) {
     if (!slot.is_lagging || !layout.parts[slot.part].is_settled) continue;

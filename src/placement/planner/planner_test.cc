@@ -229,6 +229,43 @@ TEST(PlannerTest, EvensOutTrafficWithoutUnbalancingBytes) {
   EXPECT_EQ(deviation(plan.after, &BrokerLoad::write_rate), 0);
 }
 
+// Broker 0 leads every partition with data or traffic. The others lead as many idle ones.
+TEST(PlannerTest, SpreadsTheLeadersOfBusyPartitions) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    SCOPED_TRACE(seed);
+    Dice dice(seed);
+    const bool has_traffic = seed % 2 == 0;
+    const std::int32_t busy = 6 + dice.below(30);
+    Cluster cluster = empty_cluster(3);
+    for (std::int32_t i = 0; i < 3 * busy; ++i) {
+      const std::int64_t weight = i % 3 == 0 ? kMiB * (10 + dice.below(40)) : 0;
+      add_partition(cluster, "t", {i % 3, (i + 1) % 3, (i + 2) % 3}, has_traffic ? 100 * kMiB : weight).write_rate =
+          has_traffic ? weight : 0;
+    }
+    const Plan excluded = make_plan(cluster, {.excluded_topics = {"t"}});
+    EXPECT_THAT(issue_text(excluded, IssueKind::kUneven), HasSubstr("that they lead"));
+
+    const Plan plan = make_plan(cluster, {});
+    for (const Move& move : plan.moves) ASSERT_EQ(move.bytes, 0);
+    EXPECT_EQ(issue_text(plan, IssueKind::kUneven), "");
+    apply_plan(cluster, plan);
+    std::vector<BrokerLoad> led(3);
+    for (const Partition& partition : cluster.partitions) {
+      led[static_cast<std::size_t>(partition.leader)].bytes += has_traffic ? partition.write_rate : partition.bytes();
+    }
+    EXPECT_LE(deviation(led, &BrokerLoad::bytes), 0.35);
+    EXPECT_EQ(moves_text(make_plan(cluster, {})), "");
+  }
+}
+
+TEST(PlannerTest, OneLargePartitionDoesNotMakeLeadersUneven) {
+  Cluster cluster = empty_cluster(3);
+  for (std::int32_t i = 0; i < 3; ++i)
+    add_partition(cluster, "t", {i, (i + 1) % 3, (i + 2) % 3}, i * i * i * 99 * kMiB);
+  const Plan plan = make_plan(cluster, {});
+  EXPECT_EQ(moves_text(plan) + issue_text(plan, IssueKind::kUneven), "");
+}
+
 TEST(PlannerTest, RelievesADiskOnlyAsFarAsNeeded) {
   Cluster cluster = empty_cluster(3, 0, 1, 1000 * kMiB);
   for (std::int32_t i = 0; i < 60; ++i) add_partition(cluster, "t", {i % 3}, 10 * kMiB);

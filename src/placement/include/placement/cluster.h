@@ -75,8 +75,9 @@ struct Partition {
   TopicPartition id;
   std::vector<Replica> replicas;  // the preferred leader first
   std::int32_t leader = kNoBroker;
-  std::int64_t write_rate = 0;  // bytes per second; 0 if it is unknown
-  BrokerIds recently_left;      // balancing does not move it back to these
+  std::int64_t write_rate = 0;                // bytes per second; 0 if it is unknown
+  BrokerIds recently_left;                    // balancing does not move it back to these
+  std::int64_t recent_write_rate = kUnknown;  // bytes per second, over the last seconds or the last two observations
 
   [[nodiscard]] const Replica* replica_on(std::int32_t broker) const;
   [[nodiscard]] bool is_reassigning() const;
