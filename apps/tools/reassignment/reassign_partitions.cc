@@ -175,13 +175,20 @@ Checked<std::vector<std::int32_t>> broker_list(const ParsedOptions& options) {
 Task<Checked<>> generate(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto brokers, broker_list(options));
   DOHLE_CO_ASSIGN(const auto topics, parse_option(options, "topics-to-move-json-file", parse_topics));
+  // First, so that a reassignment that ends in between still counts.
+  const auto moving = co_await admin.list_reassignments();
+  if (!moving) co_return failed(moving.error());
   DOHLE_CO_ASSIGN(const auto current, co_await current_assignment(admin, {topics.begin(), topics.end()}));
   DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
   DOHLE_CO_ASSIGN(const auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware"), brokers));
   std::vector<metadata::UsableBroker> usable;
   for (const auto& [id, rack] : racks) usable.push_back({id, rack, false});
   std::map<std::string, std::vector<std::size_t>> factors;
-  for (const auto& [partition, replicas] : current) factors[partition.topic].push_back(replicas.size());
+  for (const auto& [partition, replicas] : current) {
+    const auto move = moving->find(partition);
+    factors[partition.topic].push_back(
+        move == moving->end() ? replicas.size() : move->second.replicas.size() - move->second.removing.size());
+  }
   Assignment proposed;
   for (const auto& [topic, sizes] : factors) {
     const auto placed =

@@ -111,9 +111,10 @@ Task<void> add_listing(metadata::ImageRef image, std::int32_t self, Samples& out
       const std::string labels = label_text({{"topic", name}, {"partition", std::to_string(index)}});
       out.put(Metric::kListedLeader, labels, partition->leader);
       out.put(Metric::kListedPreferred, labels, partition->has_preferred_leader() ? 1 : 0);
-      out.put(Metric::kListedReplicas, labels, std::ssize(partition->replicas));
+      const auto factor = std::ssize(partition->replicas) - std::ssize(partition->adding_replicas);
+      out.put(Metric::kListedReplicas, labels, factor);
       out.put(Metric::kListedIsr, labels, std::ssize(partition->isr));
-      out.put(Metric::kListedUnderReplicated, labels, partition->isr.size() < partition->replicas.size() ? 1 : 0);
+      out.put(Metric::kListedUnderReplicated, labels, std::ssize(partition->isr) < factor ? 1 : 0);
     }
   }
 }

@@ -85,7 +85,7 @@ void add_partition(replication::Partition& partition, const metadata::MetadataIm
   out.add(Metric::kAtMinIsr, leads && in_sync == needed ? 1 : 0);
   if (!leads || registration == nullptr) return;
   out.put(Metric::kOldestOffset, labels, log.log_start().value());
-  out.put(Metric::kPartitionReplicas, labels, std::ssize(registration->replicas));
+  out.put(Metric::kPartitionReplicas, labels, std::ssize(registration->replicas) - std::ssize(registration->adding_replicas));
   out.put(Metric::kPartitionIsr, labels, static_cast<std::int64_t>(in_sync));
   out.put(Metric::kPartitionUnderReplicated, labels, is_short ? 1 : 0);
   out.put(Metric::kPartitionUnderMinIsr, labels, in_sync < needed ? 1 : 0);

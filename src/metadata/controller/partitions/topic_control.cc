@@ -312,7 +312,10 @@ ApiError TopicControl::grow_topic(const ControlView& view,
   if (topic->partitions.empty()) {
     return {ErrorCode::kUnknownServerError, fmt::format("Topic {} appears to have no partitions.", topic->name)};
   }
-  const std::size_t replication_factor = (*topic->partitions.begin()).value->replicas.size();
+  // During a reassignment the list has the old replicas and the new ones.
+  const PartitionRegistration& first = *(*topic->partitions.begin()).value;
+  const auto replication_factor = static_cast<std::size_t>(std::ranges::count_if(
+      first.replicas, [&first](std::int32_t id) { return std::ranges::count(first.removing_replicas, id) == 0; }));
   Placements placements;
   if (wanted.assignments) {
     for (const auto& assignment : *wanted.assignments) {
