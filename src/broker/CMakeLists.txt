@@ -21,6 +21,6 @@ dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispa
                         handlers/*_list_[cgpt]*.cc handlers/*_token.cc handlers/*_telemetry*.cc handlers/*_voter.cc handlers/*_unregister_*.cc
                         handlers/*_elect_leaders.cc handlers/*_update_features.cc handlers/*_summary.cc handlers/*_initialize_*.cc
                         handlers/alter_configs.cc handlers/config_resources.cc handlers/refused.cc
-                        node/*_part.cc node/change_log.cc node/d*.cc node/known_directories.cc node/metrics_endpoint.cc node/node*.cc node/watchdog.cc
+                        node/*_part.cc node/change_log.cc node/controller_calls.cc node/d*.cc node/known_directories.cc node/metrics_endpoint.cc node/node*.cc node/watchdog.cc
                         remote/segment_removal.cc remote/shard_tiering.cc remote/shared_snapshots.cc remote/store_checks.cc remote/tier*.cc
                         scrape/*.cc telemetry/*.cc)

@@ -24,7 +24,7 @@ sys.path.insert(0, str(ROOT))
 from tests.scenarios.checkers import CHECKERS  # noqa: E402
 from tests.scenarios.checkers.budget import views  # noqa: E402
 from tests.scenarios.checkers.history import History  # noqa: E402
-from tests.scenarios.swarm import expected_failure, listeners, plan  # noqa: E402
+from tests.scenarios.swarm import plan  # noqa: E402
 
 LEAST_ACKNOWLEDGED = 200
 ERROR_LINE = re.compile(r'(\berror\b.*|invariant broken.*|runtime error:.*|ERROR: AddressSanitizer.*)')
@@ -104,7 +104,6 @@ class Outcome:
     seconds: float = 0
     marks: collections.Counter = dataclasses.field(default_factory=collections.Counter)
     text: str = ''
-    failed_as_expected: bool = False
 
 
 def command_of(program, path, seed, brief, without=()):
@@ -159,21 +158,6 @@ def judge(program, scenario, seed, without=(), mutant=None):
             outcome.violations.append('weak: no fault struck')
     if not outcome.violations:
         outcome.text = ''
-    return outcome
-
-
-def judge_expecting(program, scenario, seed, without, mutant):
-    """Like judge(), but allows for the swarm's expected failure."""
-    outcome = judge(program, scenario, seed, without, mutant)
-    if scenario.name != SWARM or without or mutant:
-        return outcome
-    if not outcome.violations:
-        if seed in expected_failure.SEEDS:
-            outcome.violations = [f'unexpected pass: it should fail because {expected_failure.REASON}; see swarm/expected_failure.py']
-    elif expected_failure.explains(plan.draw(seed), outcome.violations, outcome.text):
-        control = judge(program, scenario, seed, [listeners.MINIMAL_CONTROLLERS])
-        if not control.violations:
-            return dataclasses.replace(control, failed_as_expected=True)
     return outcome
 
 
@@ -250,8 +234,6 @@ def report(outcomes, cpu_s):
             marks[mark] += count
     missed = sorted(mark for mark, count in marks.items() if count == 0)
     print(f'{len(marks)} marks, {len(missed)} never reached' + (': ' + ', '.join(missed) if missed else ''))
-    if expected := [str(outcome.seed) for outcome in outcomes if outcome.failed_as_expected]:
-        print(f"expected failures, because {expected_failure.REASON}: seeds {', '.join(expected)}; they count as run with the brokers' settings")
     simulated = sum(outcome.seconds for outcome in outcomes)
     print(f'{len(outcomes)} seeds, {simulated:.0f} simulated seconds, {cpu_s:.0f} s of CPU, checkers included')
 
@@ -292,7 +274,7 @@ def main():
         print(f'RED: scenario {name}: two processes, one seed, two histories')
     gc.disable()  # a history is a hundred thousand objects without a cycle
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
-        outcomes = list(pool.map(judge_expecting, *zip(*[(options.program, *job, options.without, options.mutant) for job in jobs_of(options, scenarios)]),
+        outcomes = list(pool.map(judge, *zip(*[(options.program, *job, options.without, options.mutant) for job in jobs_of(options, scenarios)]),
                                  chunksize=4))
     red = [outcome for outcome in outcomes if outcome.violations]
     shown = len(red) if options.no_shrink else 10

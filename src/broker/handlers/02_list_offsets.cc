@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include <protocol/error_map.h>
@@ -10,6 +11,7 @@
 #include <replication/cleaned_end_query.h>
 #include <runtime/future.h>
 
+#include "handlers/controller_requests.h"
 #include "handlers/handlers.h"
 #include "shard/partition_calls.h"
 
@@ -68,12 +70,10 @@ bool is_leaderless(const BrokerShard& shard, const TopicIdPartition& id) {
   return registration != nullptr && !registration->has_leader();
 }
 
-// The controller compares the replicas of a partition without a leader by the epoch of their last record (KIP-966), and
-// by their high watermarks, which take the place of the timestamp. Offsets after an unverified gap prove nothing.
+// A controller of release 1.0 compares logs this way. The high watermark takes the place of the timestamp.
 storage::TimestampOffset end_with_last_epoch(const storage::Log& log) {
-  const Offset end = std::max(log.unverified_gap().value_or(log.log_end()), log.high_watermark());
-  const auto last_epoch = end > log.log_start() ? log.epoch_at(end.prev()) : std::nullopt;
-  return {log.high_watermark().value(), end, last_epoch.value_or(kNoLeaderEpoch)};
+  const metadata::ReplicaLog report = describe_replica_log(log);
+  return {log.high_watermark().value(), Offset(report.end_offset), LeaderEpoch(report.last_epoch.value_or(-1))};
 }
 
 using FoundOffset = Result<std::optional<storage::TimestampOffset>>;
@@ -142,13 +142,32 @@ std::optional<replication::Isolation> isolation_of(const ListOffsetsRequest& req
 
 }  // namespace
 
+// Offsets after an unverified gap prove nothing.
+metadata::ReplicaLog describe_replica_log(const storage::Log& log) {
+  metadata::ReplicaLog out;
+  out.end_offset = std::max(log.unverified_gap().value_or(log.log_end()), log.high_watermark()).value();
+  out.high_watermark = log.high_watermark().value();
+  out.flushes = log.config().flush_before_ack();
+  const std::int64_t first = log.log_start().value();
+  const auto epoch_at = [&log](std::int64_t offset) { return log.epoch_at(Offset(offset)).value_or(kNoLeaderEpoch); };
+  for (std::int64_t end = out.end_offset; end > first && out.epoch_starts.size() < metadata::kMaxReportedEpochs;) {
+    const LeaderEpoch epoch = epoch_at(end - 1);
+    if (epoch == kNoLeaderEpoch) break;
+    const auto offsets = std::views::iota(first, end);
+    end = *std::ranges::lower_bound(offsets, epoch, {}, epoch_at);
+    out.epoch_starts[end] = epoch.value();
+    if (!out.last_epoch) out.last_epoch = epoch.value();
+  }
+  return out;
+}
+
 Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListOffsetsRequest& request,
                                                 const Access& access) {
   const auto image = ctx.here.image();
   ListOffsetsResponse out;
   std::vector<Item> items;
   std::vector<std::pair<std::size_t, std::size_t>> rows;
-  // The controller compares the logs of replicas this way.
+  // Other nodes compare the logs of replicas this way.
   const bool is_node =
       request.replica_id == kDebuggingReplicaId && access.allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
   for (const auto& topic : request.topics) {

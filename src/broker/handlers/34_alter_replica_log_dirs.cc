@@ -8,6 +8,7 @@
 #include <replication/directory_mover.h>
 #include <storage/log_manager.h>
 
+#include "handlers/controller_requests.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
 #include "shard/partition_calls.h"
@@ -63,14 +64,19 @@ std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view p
 Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext& ctx,
                                                                   const AlterReplicaLogDirsRequest& request,
                                                                   AllShards<replication::DirectoryMover> movers) {
-  const auto image = ctx.here.image();
+  return alter_replica_log_dirs(ctx.here, request, movers);
+}
+
+Answer<AlterReplicaLogDirsResponse> alter_replica_log_dirs(BrokerShard& here, const AlterReplicaLogDirsRequest& request,
+                                                           AllShards<replication::DirectoryMover> movers) {
+  const auto image = here.image();
   AlterReplicaLogDirsResponse out;
   FirstPlaces<std::string_view> topics;
   std::vector<Item> items;
   Wishes wishes;
   std::vector<std::pair<std::size_t, std::size_t>> rows;
   for (const auto& asked : request.dirs) {
-    const auto directory = find_directory(ctx.broker, asked.path.get());
+    const auto directory = find_directory(here.broker(), asked.path.get());
     for (const auto& topic : asked.topics) {
       const auto [at, fresh] = topics.add(topic.name.get(), out.results.size());
       if (fresh) out.results.emplace_back().topic_name = topic.name;
@@ -93,11 +99,11 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
     }
   }
   // The shard of a partition depends on its topic's id, which is not known yet.
-  for (std::size_t i = 0; i < ctx.broker.shard_count() && !wishes.empty(); ++i) {
+  for (std::size_t i = 0; i < here.broker().shard_count() && !wishes.empty(); ++i) {
     replication::DirectoryMover* const mover = movers.instances()[i];
-    co_await runtime::submit_to(ctx.broker.at(i).shard(), [mover, &wishes] { return add_wishes(mover, wishes); });
+    co_await runtime::submit_to(here.broker().at(i).shard(), [mover, &wishes] { return add_wishes(mover, wishes); });
   }
-  const auto errors = co_await call_partitions(ctx.here, std::move(items), &move_there, movers);
+  const auto errors = co_await call_partitions(here, std::move(items), &move_there, movers);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     out.results[rows[i].first].partitions[rows[i].second].error_code = number(errors[i]);
   }

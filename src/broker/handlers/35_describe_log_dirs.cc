@@ -9,6 +9,7 @@
 #include <runtime/shard.h>
 #include <storage/log_manager.h>
 
+#include "handlers/controller_requests.h"
 #include "handlers/handlers.h"
 #include "remote/shard_tiering.h"
 #include "shard/broker_shard.h"
@@ -70,7 +71,12 @@ runtime::Task<placement::TieringReport> tiering_status(Broker& broker, AllShards
 
 Answer<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& ctx, const DescribeLogDirsRequest& request,
                                                          AllShards<ShardTiering> tierings) {
-  Broker& broker = ctx.broker;
+  return describe_log_dirs(ctx.here, request, tierings);
+}
+
+Answer<DescribeLogDirsResponse> describe_log_dirs(BrokerShard& here, const DescribeLogDirsRequest& request,
+                                                  AllShards<ShardTiering> tierings) {
+  Broker& broker = here.broker();
   const auto directories =
       co_await runtime::submit_to(broker.at(0).shard(), [&broker] { return broker.logs().describe(); });
   DescribeLogDirsResponse out;

@@ -23,6 +23,7 @@
 #include "dispatch/controller_dispatcher.h"
 #include "node/broker_part.h"
 #include "node/change_log.h"
+#include "node/controller_calls.h"
 #include "node/dynamic_config.h"
 #include "node/known_directories.h"
 #include "node/limit_resolver.h"
@@ -126,6 +127,7 @@ class NodeOfRoles final : public Node {
   std::unique_ptr<ChangeLog> change_log_;
   std::unique_ptr<metadata::ControllerRegistrar> registrar_;
   std::unique_ptr<metadata::BrokerLifecycle> lifecycle_;
+  std::unique_ptr<ControllerCalls> controller_calls_;
   std::unique_ptr<DynamicConfig> cordons_;
 };
 
@@ -452,6 +454,9 @@ runtime::Task<Result<>> NodeOfRoles::begin_serving() {
   co_await broker_->settled();
   change_log_ = std::make_unique<ChangeLog>(quorum_->metadata(0));
   co_await broker_->open_for_requests();
+  controller_calls_ =
+      std::make_unique<ControllerCalls>(ControllerCalls::Parts{*quorum_, *broker_, *lifecycle_, config_.node_id()});
+  controller_calls_->start();
   co_return Result<>{};
 }
 
@@ -562,6 +567,8 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle_ = std::make_unique<metadata::BrokerLifecycle>(std::move(lifecycle), shards_.at(0), quorum_->channel(),
                                                            quorum_->metadata(0));
   report_cordons();
+  quorum_->broker_watch().set_reporter(
+      [this](std::int32_t id, std::int64_t epoch) { lifecycle_->report_ended_broker(id, epoch); });
   lifecycle_->start();
   if (given_up_) lifecycle_->give_up();
   const auto registered = co_await lifecycle_->wait_caught_up();
@@ -641,6 +648,7 @@ runtime::Task<void> NodeOfRoles::stop() {
   if (limit_resolver_) co_await limit_resolver_->stop();
   if (security_) co_await security_->stop();
   if (quorum_) quorum_->begin_stop();
+  if (controller_calls_) co_await controller_calls_->stop();
   if (metrics_) co_await metrics_->stop();
   elections_.reset();
   if (telemetry_) quorum_->metadata(0).remove_listener(telemetry_.get());

@@ -94,11 +94,14 @@ runtime::Task<Result<std::unique_ptr<QuorumPart>>> QuorumPart::open(runtime::Sha
                                                                            .listener = server.inter_broker_listener(),
                                                                            .client_id = client_id,
                                                                            .security = security.to_brokers()});
-  part->channel_ = metadata::make_quorum_channel(
-      {.shard = shard, .raft = *part->raft_, .publisher = *part->publisher_, .controller = part->controller_.get()},
-      {.client_id = client_id,
-       .request_timeout = milliseconds(server.values().get_int("request.timeout.ms")),
-       .security = security.to_controllers()});
+  part->is_broker_ = server.is_broker();
+  for (auto* channel : {&part->channel_, &part->poll_channel_}) {
+    *channel = metadata::make_quorum_channel(
+        {.shard = shard, .raft = *part->raft_, .publisher = *part->publisher_, .controller = part->controller_.get()},
+        {.client_id = client_id,
+         .request_timeout = milliseconds(server.values().get_int("request.timeout.ms")),
+         .security = security.to_controllers()});
+  }
   co_return part;
 }
 
@@ -121,7 +124,7 @@ runtime::Task<void> QuorumPart::start() {
   const Offset before = raft_->log_end();
   raft_->register_listener(*loader_);
   raft_->start();
-  broker_watch_->start();
+  if (is_broker_) broker_watch_->start();
   if (decides_alone()) runtime::spawn(look_for_other_quorum());
   if (decides_alone() && before > Offset(0)) co_await publisher_->wait_published(before.prev());
 }
@@ -136,6 +139,8 @@ bool QuorumPart::decides_alone() const { return raft_->voters().is_only_voter(se
 
 void QuorumPart::begin_stop() {
   channel_->begin_close();
+  poll_channel_->begin_close();
+  if (controller_) controller_->close_broker_calls();
   if (!decides_alone()) raft_->resign(raft_->leader_and_epoch().epoch);
 }
 
@@ -145,6 +150,7 @@ runtime::Task<void> QuorumPart::stop() {
   co_await raft_->shutdown();
   if (controller_) co_await controller_->close();
   co_await channel_->close();
+  co_await poll_channel_->close();
   co_await outbound_->close();
   co_await gate_.wait_empty();
   raft_->unregister_listener(*loader_);

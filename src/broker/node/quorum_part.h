@@ -50,6 +50,8 @@ class QuorumPart {
   [[nodiscard]] metadata::ControllerApis* apis() { return apis_.get(); }
   [[nodiscard]] metadata::BrokerWatch& broker_watch() { return *broker_watch_; }
   [[nodiscard]] metadata::ControllerChannel& channel() { return *channel_; }
+  // With a connection of its own, on which a long poll delays no other request.
+  [[nodiscard]] metadata::ControllerChannel& poll_channel() { return *poll_channel_; }
   [[nodiscard]] metadata::ShardMetadata& metadata(std::size_t shard) { return *metadata_[shard]; }
   [[nodiscard]] metadata::Publisher& publisher() { return *publisher_; }
 
@@ -77,6 +79,8 @@ class QuorumPart {
   std::unique_ptr<metadata::ControllerApis> apis_;
   std::unique_ptr<metadata::BrokerWatch> broker_watch_;
   std::unique_ptr<metadata::QuorumChannel> channel_;
+  std::unique_ptr<metadata::QuorumChannel> poll_channel_;
+  bool is_broker_ = false;
 };
 
 }  // namespace dohle::broker

@@ -147,6 +147,11 @@ metadata::NodeEvidence Watchdog::evidence() const {
   const auto evicted_at = parts_.server.last_eviction();
   evidence.is_short_of_descriptors =
       evicted_at && parts_.shards.at(0).clock().now() - *evicted_at < kDescriptorShortageMemory;
+  const auto leader = parts_.quorum.raft().leader_and_epoch().leader;
+  if (!leader || parts_.quorum.metadata(0).image()->cluster().broker(*leader) != nullptr) return evidence;
+  if (const auto* controller = parts_.quorum.controller()) evidence.older_brokers = controller->brokers_without_calls();
+  evidence.has_older_controller = lifecycle_ != nullptr && lifecycle_->state() == metadata::BrokerState::kRunning &&
+                                  !lifecycle_->controller_has_calls();
   return evidence;
 }
 

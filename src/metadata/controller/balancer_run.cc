@@ -7,6 +7,7 @@
 #include <base/log.h>
 #include <base/topic_name.h>
 #include <controller/balancing/balancer_input.h>
+#include <controller/balancing/disk_client.h>
 #include <controller/controller_state.h>
 #include <fmt/format.h>
 #include <protocol/messages/describe_quorum_request.h>
@@ -20,15 +21,9 @@ constexpr std::chrono::seconds kBalancerTick{1};
 // Nodes report their health to a new controller with their next fetch.
 constexpr std::chrono::seconds kBalancerFirstDelay{1};
 constexpr std::chrono::seconds kBalancerStatusTimeout{12};
-constexpr std::chrono::seconds kBalancerIdleConnections{15};
 // What happened in a longer gap between observations is unknown, so the timers start again.
 constexpr std::chrono::minutes kBalancerMaxGap{5};
 constexpr int kBalancerRestFactor = 4;
-
-runtime::Task<void> close_disk_client([[maybe_unused]] runtime::Gate::Pass pass,
-                                      [[maybe_unused]] std::shared_ptr<void> owner, DiskClient& disks) {
-  co_await disks.disconnect(true);
-}
 
 bool has_several_disks(const ClusterImage& cluster) {
   return cluster.brokers.size() > 1 ||
@@ -59,8 +54,6 @@ const placement::Totals* Controller::balancer_totals() const {
 Controller::BalancerRun::BalancerRun(Controller& controller, Term& term)
     : controller_(controller),
       term_(term),
-      disks_(controller.shard_, fmt::format("balancer-{}", controller.config_.node_id),
-             controller.config_.inter_broker_listener, controller.config_.broker_security),
       looked_at_(controller.shard_.clock().now()),
       rest_(kBalancerTick),
       checked_at_(looked_at_) {}
@@ -77,10 +70,9 @@ runtime::Task<void> Controller::BalancerRun::run([[maybe_unused]] runtime::Gate:
   if (term->stop.stopped()) co_return;
   const auto& topics = term->image->topics().by_name();
   if (current_settings().is_acting() && topics.begin() != topics.end()) took_over_at_ms_ = looked_at_.ms();
-  term->stop.on_stop([this, weak = std::weak_ptr(term)] {
+  term->stop.on_stop([this] {
     pause_->stop();
     looked_->stop();
-    runtime::spawn(close_disk_client(controller_.gate_.enter(), weak.lock(), disks_));
   });
   while (!term->stop.stopped()) {
     if (is_due()) {
@@ -94,8 +86,6 @@ runtime::Task<void> Controller::BalancerRun::run([[maybe_unused]] runtime::Gate:
       looked_at_ = checked_at_ = clock.now();
       is_asked_ = false;
       std::exchange(looked_, std::make_shared<runtime::StopSource>())->stop();
-    } else if (clock.now() - looked_at_ > kBalancerIdleConnections) {
-      co_await disks_.disconnect(false);
     }
     if (term->stop.stopped()) break;
     pause_ = std::make_shared<runtime::StopSource>();
@@ -128,11 +118,11 @@ runtime::Task<Controller::BalancerRun::Look> Controller::BalancerRun::look() {
   if (clock.now() - looked_at_ > interval + kBalancerMaxGap) balancer_ = std::make_unique<placement::Balancer>();
   brokers_ = image->cluster().brokers;
   std::vector<std::int32_t> asked;
-  std::vector<runtime::Task<DiskClient::Description>> requests;
+  std::vector<runtime::Task<Result<Blob>>> requests;
   for (const auto& [id, broker] : brokers_) {
     if (!broker->is_active()) continue;
     asked.push_back(id);
-    requests.push_back(disks_.describe(broker));
+    requests.push_back(describe_disks(&term_.calls, broker));
   }
   const auto descriptions = co_await runtime::start_all(std::move(requests));
   if (term_.stop.stopped()) co_return Look{};
@@ -150,10 +140,8 @@ runtime::Task<Controller::BalancerRun::Look> Controller::BalancerRun::look() {
   Look result = co_await runtime::run_on(*controller_.planner_thread_, [&] {
     placement::Cluster& cluster = observation.cluster = placement_cluster_of(*image);
     for (std::size_t i = 0; i < asked.size(); ++i) {
-      if (descriptions[i]) cluster.add_log_dirs(asked[i], descriptions[i]->message);
-      placement::Broker& broker = *cluster.broker(asked[i]);
-      if (!descriptions[i]) broker.why_disks_unknown = descriptions[i].error().message;
-      broker.unlisted_replicas = 0;  // of topics that were just created or deleted
+      add_disks(cluster, asked[i], descriptions[i]);
+      cluster.broker(asked[i])->unlisted_replicas = 0;  // of topics that were just created or deleted
     }
     cluster.add_health(reports);
     observation.throttles = throttle_configs_of(*image);
@@ -201,7 +189,7 @@ runtime::Task<void> Controller::BalancerRun::move_between_disks(const std::vecto
   for (const placement::DiskMove& move : moves) by_broker[move.destination.broker].push_back(move);
   std::vector<runtime::Task<std::map<TopicPartition, std::string>>> requests;
   requests.reserve(by_broker.size());
-  for (auto& [id, own] : by_broker) requests.push_back(disks_.move(brokers_.at(id), std::move(own)));
+  for (auto& [id, own] : by_broker) requests.push_back(start_disk_moves(&term_.calls, brokers_.at(id), std::move(own)));
   for (auto& failures : co_await runtime::start_all(std::move(requests))) failures_.merge(failures);
 }
 

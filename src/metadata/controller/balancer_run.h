@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include <controller/balancing/disk_client.h>
 #include <controller/core/record_list.h>
 #include <metadata/controller.h>
 #include <placement/balancer.h>
@@ -48,7 +47,6 @@ class Controller::BalancerRun {
 
   Controller& controller_;
   Term& term_;
-  DiskClient disks_;
   std::unique_ptr<placement::Balancer> balancer_ = std::make_unique<placement::Balancer>();
   std::map<TopicPartition, std::string> failures_;
   std::optional<std::int64_t> took_over_at_ms_;  // see placement::Observation

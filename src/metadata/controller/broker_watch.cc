@@ -67,6 +67,7 @@ runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass
     }
     if (broker->over.stopped()) break;
     if (peer->is_gone() && parts_.controller != nullptr) parts_.controller->broker_has_ended(broker->id, broker->epoch);
+    if (peer->is_gone() && reporter_) reporter_(broker->id, broker->epoch);
     const bool closes = reached.error().code == Errc::kClosed || reached.error().code == Errc::kWrongProtocol;
     co_await runtime::sleep_for(closes ? kWhileGone : kWhileUnreachable, &broker->over);
   }

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include <base/log.h>
 #include <controller/cluster/activation.h>
 #include <controller/controller_state.h>
@@ -52,7 +54,9 @@ void Controller::on_leader_change(const raft::LeaderAndEpoch& leader) {
 
 void Controller::claim(LeaderEpoch epoch) {
   const ImageRef& committed = loader_.image();
-  term_ = std::make_shared<Term>(epoch, committed, config_.broker_session_timeout, *managers_);
+  term_ = std::make_shared<Term>(epoch, committed, config_.broker_session_timeout, *managers_,
+                                 BrokerCalls::Parts{shard_, gate_, fmt::format("node-{}", config_.node_id),
+                                                    config_.inter_broker_listener, config_.broker_security});
   term_->next_write_offset = std::max(raft_.log_end(), committed->last_offset().next());
   for (const auto& [id, broker] : committed->cluster().brokers) {
     term_->registration_offsets[id] = committed->last_offset();
@@ -87,6 +91,20 @@ void Controller::renounce() {
   log::info(kModule, "This node is no longer the active controller of epoch {}.", term_->epoch.value());
   const auto term = std::exchange(term_, nullptr);
   term->stop.stop();
+  term->calls.close();
+}
+
+void Controller::close_broker_calls() {
+  if (term_ != nullptr) term_->calls.close();
+}
+
+std::vector<std::int32_t> Controller::brokers_without_calls() const {
+  std::vector<std::int32_t> ids;
+  if (term_ == nullptr) return ids;
+  for (const auto& [id, broker] : term_->image->cluster().brokers) {
+    if (!broker->fenced && term_->calls.is_known_not_to_poll({id, broker->epoch})) ids.push_back(id);
+  }
+  return ids;
 }
 
 ApiError Controller::write_activation_records() {
@@ -157,6 +175,7 @@ void Controller::note_brokers(const MetadataChanges& changes, const MetadataImag
   for (const std::int32_t id : changes.brokers) {
     const BrokerRegistration* now = term_->image->cluster().broker(id);
     const BrokerRegistration* then = before.cluster().broker(id);
+    if (now == nullptr || now->fenced) term_->calls.cancel(id);
     if (now == nullptr) {
       term_->heartbeats.remove(id);
       term_->registration_offsets.erase(id);

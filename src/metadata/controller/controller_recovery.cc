@@ -16,10 +16,6 @@ constexpr std::chrono::milliseconds kRecoveryPollInterval{100};
 constexpr std::chrono::microseconds kRecoveryPollPerPartition{50};
 constexpr std::chrono::milliseconds kLogQueryBackoff{400};
 
-runtime::Task<void> close_log_peer([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<transport::Peer> peer) {
-  co_await peer->close();
-}
-
 }  // namespace
 
 void Controller::on_batch_committed(const MetadataUpdate& update) {
@@ -61,28 +57,13 @@ runtime::Task<void> Controller::query_replica_logs([[maybe_unused]] runtime::Gat
                                                    std::shared_ptr<Term> term, std::int32_t id,
                                                    std::vector<ReplicaLogQuery> queries) {
   const BrokerRef broker = term->image->cluster().brokers.at(id);
+  const ReplicaLogs logs = co_await fetch_replica_logs(&term->calls, broker, queries);
+  if (term_ != term) co_return;
   std::size_t received = 0;
-  for (const auto& [address, security] :
-       broker_addresses(*broker, config_.inter_broker_listener, config_.broker_security)) {
-    const auto peer = std::make_shared<transport::Peer>(
-        shard_, address,
-        transport::ClientOptions{.client_id = fmt::format("node-{}", config_.node_id), .security = security});
-    const auto handle = term->stop.on_stop([this, peer] { runtime::spawn(close_log_peer(gate_.enter(), peer)); });
-    const auto logs = co_await fetch_replica_logs(peer, id, queries);
-    term->stop.remove(handle);
-    co_await peer->close();
-    if (term_ != term) co_return;
-    if (!logs) {
-      log::debug("metadata", "Cannot ask broker {} at {} about its logs: {}", id, address.to_string(),
-                 logs.error().message);
-      continue;
-    }
-    for (std::size_t i = 0; i < queries.size(); ++i) {
-      if (!(*logs)[i]) continue;
-      term->recovery.on_response(*term->image, {id, broker->epoch}, queries[i], *(*logs)[i]);
-      ++received;
-    }
-    break;
+  for (std::size_t i = 0; i < queries.size(); ++i) {
+    if (!logs[i]) continue;
+    term->recovery.on_response(*term->image, {id, broker->epoch}, queries[i], *logs[i]);
+    ++received;
   }
   if (received < queries.size()) co_await runtime::sleep_for(kLogQueryBackoff, &term->stop);
   term->queried_brokers.erase(id);

@@ -10,6 +10,7 @@
 #include <base/log.h>
 #include <controller/cluster/cluster_control.h>
 #include <controller/configs/configuration_control.h>
+#include <controller/core/broker_calls.h>
 #include <controller/core/broker_heartbeats.h>
 #include <controller/core/mutation_allowance.h>
 #include <controller/core/partition_index.h>
@@ -45,11 +46,12 @@ struct Controller::Managers {
 
 struct Controller::Term {
   Term(LeaderEpoch leader_epoch, ImageRef committed, runtime::Duration session_timeout,
-       const Managers& managers)
+       const Managers& managers, BrokerCalls::Parts call_parts)
       : epoch(leader_epoch),
         image(std::move(committed)),
         index(managers.index),
         heartbeats(session_timeout),
+        calls(std::move(call_parts), leader_epoch),
         recovery(managers.configs, *image, index, managers.complete) {}
   [[nodiscard]] ControlView view() const { return {*image, index, heartbeats, nullptr, &recovery}; }
 
@@ -58,6 +60,7 @@ struct Controller::Term {
   Offset next_write_offset;  // of the record that would be appended next
   const PartitionIndex& index;
   BrokerHeartbeats heartbeats;
+  BrokerCalls calls;
   // A broker is unfenced once its metadata has reached this: at or after its registration record.
   std::map<std::int32_t, Offset> registration_offsets;
   RecoveryTracker recovery;

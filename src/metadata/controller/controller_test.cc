@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <metadata/heartbeat_fields.h>
 #include <metadata/publisher.h>
 #include <metadata/storage_format.h>
 #include <protocol/messages/update_features_request.h>
@@ -195,6 +196,24 @@ TEST_F(ControllerTest, FencingFindsPartitionsThatAreNotCommittedYet) {
   shards.run_until_idle();
   ASSERT_TRUE(created->response.has_value());
   EXPECT_EQ(metadata.image()->topics().find("t", 0)->leader, kNoLeader);
+}
+
+TEST_F(ControllerTest, AHeartbeatCanReportThatABrokerHasEnded) {
+  EXPECT_EQ(controller.brokers_without_calls(), std::vector{1});
+  const auto report = [this](std::int64_t own_epoch, std::int64_t ended_epoch) {
+    protocol::BrokerHeartbeatRequest request;
+    request.broker_id = 1;
+    request.broker_epoch = own_epoch;
+    request.current_metadata_offset = -1;  // so that this heartbeat does not unfence it again
+    add_ended_brokers(request.unknown_tags, {{1, ended_epoch}});
+    return read_ended_brokers(call(request, 1).unknown_tags).has_value();
+  };
+  EXPECT_FALSE(report(broker_epoch - 1, broker_epoch));
+  EXPECT_TRUE(report(broker_epoch, broker_epoch - 1));
+  EXPECT_TRUE(metadata.image()->cluster().is_active(1));
+  EXPECT_TRUE(controller.brokers_without_calls().empty());
+  EXPECT_TRUE(report(broker_epoch, broker_epoch));
+  EXPECT_FALSE(metadata.image()->cluster().is_active(1));
 }
 
 TEST_F(ControllerTest, FencingFindsPartitionsWhoseDeletionWasLost) {

@@ -64,9 +64,31 @@ runtime::Task<protocol::BrokerRegistrationResponse> Controller::execute(
   co_return response;
 }
 
+runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::int32_t broker, CallFrame frame) {
+  using Response = protocol::BrokerHeartbeatResponse;
+  const auto pass = gate_.enter();
+  const std::shared_ptr<Term> term = term_;
+  if (term == nullptr || term->calls.is_closed()) co_return failure<Response>(ErrorCode::kNotController);
+  if (const ApiError error = term->view().check_broker_epoch(broker, frame.broker_epoch); error.failed()) {
+    co_return failure<Response>(error);
+  }
+  const CallFrame call = co_await term->calls.exchange(broker, std::move(frame));
+  Response response;
+  add_call_frame(response.unknown_tags, call);
+  co_return response;
+}
+
 runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const protocol::BrokerHeartbeatRequest& request,
                                                                      ControllerRequestContext /*context*/) {
   using Response = protocol::BrokerHeartbeatResponse;
+  if (auto frame = read_call_frame(request.unknown_tags)) {
+    co_return co_await exchange_call(request.broker_id, std::move(*frame));
+  }
+  const auto ended = read_ended_brokers(request.unknown_tags);
+  if (term_ != nullptr && !term_->view().check_broker_epoch(request.broker_id, request.broker_epoch).failed()) {
+    term_->calls.set_polls({request.broker_id, request.broker_epoch}, ended.has_value());
+    for (const auto& [id, epoch] : ended.value_or(EndedBrokers{})) broker_has_ended(id, epoch);
+  }
   const auto reply = co_await write<ClusterControl::HeartbeatReply>(
       [this, &request](Term& term) -> Decided<ClusterControl::HeartbeatReply> {
         const std::int32_t broker = request.broker_id;
@@ -83,7 +105,10 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const proto
         if (decided.in_controlled_shutdown)
           term.heartbeats.set_controlled_shutdown_offset(request.broker_id, end.value());
       });
-  co_return reply ? reply->response : failure<Response>(reply.error());
+  if (!reply) co_return failure<Response>(reply.error());
+  Response response = reply->response;
+  if (ended) add_ended_brokers(response.unknown_tags);
+  co_return response;
 }
 
 runtime::Task<protocol::ControllerRegistrationResponse> Controller::execute(

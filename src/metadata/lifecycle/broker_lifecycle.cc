@@ -8,6 +8,7 @@
 
 #include <base/backoff.h>
 #include <base/log.h>
+#include <metadata/heartbeat_fields.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/broker_heartbeat_request.h>
 #include <protocol/messages/broker_heartbeat_response.h>
@@ -134,6 +135,12 @@ void BrokerLifecycle::report_offline_directory(const Uuid& directory) {
   send_soon();
 }
 
+void BrokerLifecycle::report_ended_broker(std::int32_t id, std::int64_t epoch) {
+  if (!controller_has_calls_) return;
+  ended_[id] = epoch;
+  send_soon();
+}
+
 void BrokerLifecycle::send_soon() {
   send_now_ = true;
   if (pausing_ != nullptr) pausing_->stop();
@@ -201,6 +208,7 @@ runtime::Task<runtime::Duration> BrokerLifecycle::heartbeat() {
   request.want_fence = !ready_ || is_unfit_;
   request.want_shut_down = state_ == BrokerState::kPendingControlledShutdown;
   request.offline_log_dirs = offline_;
+  add_ended_brokers(request.unknown_tags, std::exchange(ended_, {}));
   // Before the broker has caught up it does not know which ones are cordoned now.
   if (state_ != BrokerState::kStarting) request.cordoned_log_dirs = config_.cordoned_directories;
   ControllerRequestContext context;
@@ -213,6 +221,7 @@ runtime::Task<runtime::Duration> BrokerLifecycle::heartbeat() {
     co_return heartbeat_failed(error, response ? std::string(protocol::name(error)) : response.error().message);
   }
   failing_since_.reset();
+  controller_has_calls_ = read_ended_brokers(response->unknown_tags).has_value();
   if (!response->is_fenced && config_.on_counted) config_.on_counted(sent_at);
   co_return heard(response->is_caught_up, response->is_fenced, response->should_shut_down);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace dohle::metadata {
 namespace {
@@ -79,6 +80,17 @@ std::optional<HealthProblem> assess_broker(const NodeEvidence& node) {
   return health_problem(kOutOfSync, fmt::format("{} of its {} replicas have left the ISR", count, role.replicas.total));
 }
 
+std::optional<HealthProblem> assess_peers(const NodeEvidence& node) {
+  if (node.older_brokers.empty() && !node.has_older_controller) return std::nullopt;
+  const std::string peers = node.has_older_controller ? "the active controller"
+                                                      : fmt::format("broker {}", fmt::join(node.older_brokers, ", "));
+  return health_problem(HealthCondition::kOlderPeer,
+                        fmt::format("failover may wait for the session timeout, and log comparison and the balancer "
+                                    "work only if the controller can log in to the brokers, because Apache Kafka or "
+                                    "Dohle 1.0 runs on {}",
+                                    peers));
+}
+
 }  // namespace
 
 bool is_out_of_space(std::int64_t total_bytes, std::int64_t usable_bytes) {
@@ -112,6 +124,7 @@ std::vector<HealthProblem> assess_health(const NodeEvidence& evidence) {
                        fmt::format("new connections to listener {} wait, because max.connections is reached",
                                    evidence.full_listener)));
   }
+  if (auto problem = assess_peers(evidence)) problems.push_back(std::move(*problem));
   // Serious problems first, because a report is cut off after kMaxHealthProblems.
   std::vector<HealthProblem> ordered;
   for (const bool is_serious : {true, false}) {

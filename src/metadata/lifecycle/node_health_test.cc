@@ -46,6 +46,18 @@ TEST(NodeHealthModel, GoodVerdictsNeedGoodEvidence) {
   }
 }
 
+TEST(NodeHealthModel, AnOlderPeerIsReportedAndDoesNotStopAnUpgrade) {
+  for (const bool is_controller : {true, false}) {
+    NodeEvidence node = healthy_broker();
+    if (is_controller) node.older_brokers = {2, 3};
+    node.has_older_controller = !is_controller;
+    const auto problems = assess_health(node);
+    ASSERT_EQ(problems.size(), 1U);
+    EXPECT_TRUE(problems[0].detail.ends_with(is_controller ? "broker 2, 3" : "the active controller"));
+    EXPECT_EQ(why_not_ready(problems) + why_unreliable(problems), "");
+  }
+}
+
 TEST(NodeHealthModel, SlowDiskOnlyKeepsOtherNodesFromStopping) {
   NodeEvidence node = healthy_broker();
   node.disks.front().write_age = kMaxReliableWriteAge;

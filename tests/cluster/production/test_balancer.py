@@ -4,7 +4,7 @@ import json
 
 import dohle
 from deployment import TIMEOUTS, acls
-from fixtures import eventually, expected_failure
+from fixtures import eventually
 
 
 def test_the_balancer_spreads_a_skewed_topic(production):
@@ -27,5 +27,4 @@ def test_a_controller_needs_no_credentials_for_the_brokers():
     """In the shared deployment, the login of the controllers' listener happens to be valid for the brokers too."""
     with dohle.Broker(controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=TIMEOUTS) as cluster:
         status = json.loads(cluster.run('balance', '--json'))
-    with expected_failure('A dedicated controller connects to the brokers for their disk sizes, and cannot log in'):
-        assert status['state'] == 'balanced'
+    assert status['state'] == 'balanced'

@@ -6,7 +6,7 @@ from ..checkers import CHECKERS
 from ..checkers.budget import views
 from ..checkers.history import History
 from ..checkers.self_test import T, ack, event, final
-from . import expected_failure, incidents, listeners, plan, workloads
+from . import incidents, listeners, plan, workloads
 from .cluster import TOPOLOGIES
 
 S = 1_000_000
@@ -52,16 +52,6 @@ class Listeners(unittest.TestCase):
         self.assertEqual(missing, [])
         self.assertEqual({','.join(drawn.cluster.roles) for drawn in PLANS[1:101]}, set(TOPOLOGIES))
         self.assertTrue(any('authorizer on' in drawn.text() and 'controllers minimal' in drawn.text() for drawn in PLANS[1:101]))
-
-    def test_the_expected_failure_excuses_only_its_symptoms(self):
-        affected = PLANS[expected_failure.SEEDS[0]]
-        leaderless = ['C16: the cluster did not settle: t-0 has leader -1 and ISR [] of [3,1,2]', 'C11: t-0 differs']
-        self.assertTrue(expected_failure.explains(affected, leaderless, ''))
-        self.assertFalse(expected_failure.explains(affected, leaderless[1:], ''))
-        self.assertFalse(expected_failure.explains(affected, [*leaderless, 'C1: lost'], ''))
-        for drawn in PLANS:
-            if 'c' not in drawn.cluster.roles or not re.search('protocol=S|security ', drawn.text()):
-                self.assertFalse(expected_failure.explains(drawn, leaderless, ''))
 
 
 class SurvivingCopy(unittest.TestCase):

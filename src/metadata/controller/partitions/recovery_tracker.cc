@@ -27,7 +27,9 @@ void ignore_unconfirmed_epoch(RecoveryState& state, std::int32_t leader_epoch) {
     return replica.log && replica.log->last_epoch > leader_epoch;
   };
   if (std::ranges::count_if(state.replicas, is_ahead) != 1) return;
-  std::ranges::find_if(state.replicas, is_ahead)->log->last_epoch.reset();
+  ReplicaLog& log = *std::ranges::find_if(state.replicas, is_ahead)->log;
+  log.last_epoch.reset();
+  log.epoch_starts.clear();
 }
 
 }  // namespace
@@ -80,8 +82,7 @@ std::map<std::int32_t, std::vector<ReplicaLogQuery>> RecoveryTracker::queries(co
 }
 
 void RecoveryTracker::on_response(const MetadataImage& image, BrokerIdAndEpoch broker, const ReplicaLogQuery& query,
-                                  ReplicaLog log) {
-  reachable_[broker.id] = broker.epoch;
+                                  const ReplicaLog& log) {
   const auto entry = leaderless_.find(query.id);
   if (entry == leaderless_.end()) return;
   entry->second.reports[broker.id] = {broker.epoch, query.leader_epoch, log};
@@ -106,8 +107,6 @@ RecoveryState RecoveryTracker::state_of(const ControlView& view, const TopicIdPa
     const BrokerRegistration* registration = view.image.cluster().broker(broker);
     if (registration == nullptr) continue;
     replica.starting = registration->fenced && view.heartbeats.has_valid_session({broker, registration->epoch}, now);
-    const auto reached = reachable_.find(broker);
-    replica.reachable = reached != reachable_.end() && reached->second == registration->epoch;
     const auto data = directories_with_data_.find(partition.directory(broker));
     replica.directory_has_data = data != directories_with_data_.end() && data->second == registration->epoch;
   }

@@ -39,7 +39,8 @@ class RecoveryTracker {
   // The logs that are still unknown, by broker.
   [[nodiscard]] std::map<std::int32_t, std::vector<ReplicaLogQuery>> queries(const MetadataImage& image) const;
   // Ignored when the broker has restarted or the partition has changed since the query was made.
-  void on_response(const MetadataImage& image, BrokerIdAndEpoch broker, const ReplicaLogQuery& query, ReplicaLog log);
+  void on_response(const MetadataImage& image, BrokerIdAndEpoch broker, const ReplicaLogQuery& query,
+                   const ReplicaLog& log);
 
   struct Outcome {
     TopicIdPartition id;
@@ -78,8 +79,6 @@ class RecoveryTracker {
   CompleteReplicas complete_;
   // Log directories in which a complete replica had records, with the epoch of the broker that reported it.
   std::map<Uuid, std::int64_t> directories_with_data_;
-  // Brokers that have reported a log, with their epoch at that time.
-  std::map<std::int32_t, std::int64_t> reachable_;
 };
 
 }  // namespace dohle::metadata

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include <base/log.h>
 #include <protocol/messages/describe_configs_request.h>
 #include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/list_offsets_request.h>
@@ -25,7 +26,7 @@ constexpr std::int32_t kDebuggingReplicaId = -2;
 constexpr std::int64_t kLogEndTimestamp = -1;
 constexpr std::string_view kFlushMessages = "flush.messages";
 
-protocol::ListOffsetsRequest log_end_request(const std::vector<ReplicaLogQuery>& queries) {
+protocol::ListOffsetsRequest log_end_request(std::span<const ReplicaLogQuery> queries) {
   protocol::ListOffsetsRequest request;
   request.replica_id = kDebuggingReplicaId;
   for (const ReplicaLogQuery& query : queries) {
@@ -41,8 +42,7 @@ protocol::ListOffsetsRequest log_end_request(const std::vector<ReplicaLogQuery>&
 }
 
 // A broker describes no broker but itself. That exposes an address such as localhost that leads to another one.
-protocol::DescribeConfigsRequest flush_config_request(std::int32_t broker,
-                                                      const std::vector<ReplicaLogQuery>& queries) {
+protocol::DescribeConfigsRequest flush_config_request(std::int32_t broker, std::span<const ReplicaLogQuery> queries) {
   protocol::DescribeConfigsRequest request;
   const auto add = [&request](ConfigResourceType type, const std::string& name, std::string_view key) {
     auto& resource = request.resources.emplace_back();
@@ -77,9 +77,9 @@ Result<std::map<std::string, bool>> read_flush_configs(std::int32_t broker,
   return out;
 }
 
-runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_log_batch(std::shared_ptr<transport::Peer> peer,
-                                                                              std::int32_t broker,
-                                                                              std::vector<ReplicaLogQuery> queries) {
+// Fills `out`. The body that it returns is empty, because these reports lack the start of each epoch.
+runtime::Task<Result<Blob>> fetch_logs_directly(std::shared_ptr<transport::Peer> peer, std::int32_t broker,
+                                                std::span<const ReplicaLogQuery> queries, ReplicaLogs* out) {
   const auto configs_request = flush_config_request(broker, queries);
   DOHLE_CO_ASSIGN(const auto configs, co_await peer->call(configs_request, kLogQueryTimeout));
   DOHLE_CO_ASSIGN(const auto flushes, read_flush_configs(broker, configs.message));
@@ -93,49 +93,45 @@ runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_log_batch(st
                                                              partition.timestamp};
     }
   }
-  std::vector<std::optional<ReplicaLog>> out;
   for (const ReplicaLogQuery& query : queries) {
-    auto& log = out.emplace_back();
+    auto& log = out->emplace_back();
     const auto end = ends.find({query.topic, query.id.partition});
     const auto flush = flushes.find(query.topic);
     if (end == ends.end() || flush == flushes.end()) continue;
     const auto [offset, epoch, high_watermark] = end->second;
     log = ReplicaLog{.end_offset = offset, .last_epoch = std::nullopt, .flushes = flush->second};
-    // In place of the timestamp, which is -1 from Apache Kafka.
+    // Release 1.0 puts it in place of the timestamp, which is -1 from Apache Kafka.
     if (high_watermark >= 0 && high_watermark <= offset) log->high_watermark = high_watermark;
     // Apache Kafka returns the current epoch, which has no leader and no record. A later one means old metadata.
     const bool is_ahead = epoch > query.leader_epoch && log->high_watermark;
     if (epoch >= 0 && (epoch < query.leader_epoch || is_ahead)) log->last_epoch = epoch;
   }
-  co_return out;
+  co_return Blob();
 }
 
 }  // namespace
 
-std::vector<BrokerAddress> broker_addresses(const BrokerRegistration& broker, std::string_view preferred_listener,
-                                            const transport::ClientSecurityRef& security) {
-  std::vector<BrokerAddress> out;
-  for (const EndpointImage& endpoint : broker.endpoints) {
-    const auto fitting = transport::security_for(endpoint.security_protocol, security);
-    if (!fitting) continue;
-    out.insert(endpoint.listener == preferred_listener ? out.begin() : out.end(),
-               BrokerAddress{{endpoint.host, endpoint.port}, *fitting});
-  }
-  return out;
-}
-
-runtime::Task<Result<std::vector<std::optional<ReplicaLog>>>> fetch_replica_logs(std::shared_ptr<transport::Peer> peer,
-                                                                                 std::int32_t broker,
-                                                                                 std::vector<ReplicaLogQuery> queries) {
-  std::vector<std::optional<ReplicaLog>> out;
+runtime::Task<ReplicaLogs> fetch_replica_logs(BrokerCalls* calls, BrokerRef broker,
+                                              std::vector<ReplicaLogQuery> queries) {
+  ReplicaLogs out;
   while (out.size() < queries.size()) {
     const auto rest = std::span(queries).subspan(out.size());
-    const auto part = rest.first(std::min(rest.size(), kMaxLogQueriesPerRequest));
-    std::vector<ReplicaLogQuery> batch(part.begin(), part.end());
-    const auto logs = co_await fetch_log_batch(peer, broker, std::move(batch));
-    if (!logs && out.empty()) co_return std::unexpected(logs.error());
-    if (!logs) break;
-    out.insert(out.end(), logs->begin(), logs->end());
+    const auto batch = rest.first(std::min(rest.size(), kMaxLogQueriesPerRequest));
+    std::vector<ReplicaLogRequest> requests;
+    for (const ReplicaLogQuery& query : batch) requests.push_back({query.id, LeaderEpoch(query.leader_epoch)});
+    ReplicaLogs logs;
+    BrokerCalls::DirectCall direct = [&](std::shared_ptr<transport::Peer> peer) {
+      return fetch_logs_directly(std::move(peer), broker->id, batch, &logs);
+    };
+    auto call = calls->call(broker, CallKind::kReplicaLogs, encode_log_requests(requests), std::move(direct));
+    const Result<Blob> body = co_await std::move(call);
+    if (body && logs.empty()) logs = decode_replica_logs(body->get());
+    if (logs.size() != batch.size()) {
+      log::debug("metadata", "Cannot ask broker {} about its logs: {}", broker->id,
+                 body ? "its response is malformed" : body.error().message);
+      break;
+    }
+    out.insert(out.end(), logs.begin(), logs.end());
   }
   out.resize(queries.size());
   co_return out;

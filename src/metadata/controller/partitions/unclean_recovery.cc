@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -49,14 +50,19 @@ bool is_complete_replica_away(const RecoveryState& state) {
   });
 }
 
-// Whether `log` continues `base`. A later epoch may also belong to a deposed leader whose records were never
-// committed, so it counts only when `base` may have lost records, or when all of `base` is committed in `log`.
-bool extends_log(const ReplicaLog& log, const ReplicaLog& base, bool base_is_durable) {
+// Of the record at `offset`; empty if the report does not reach back to it.
+std::optional<std::int32_t> reported_epoch_at(const ReplicaLog& log, std::int64_t offset) {
+  const auto next = log.epoch_starts.upper_bound(offset);
+  return next == log.epoch_starts.begin() ? std::nullopt : std::optional(std::prev(next)->second);
+}
+
+// Whether `log` is known to continue `base`. A later last epoch does not show that: it may belong to a deposed leader
+// whose records were never committed.
+bool extends_log(const ReplicaLog& log, const ReplicaLog& base) {
   if (log.end_offset <= base.end_offset) return false;
-  if (base.end_offset == 0) return true;
-  if (!log.last_epoch || !base.last_epoch) return false;
-  if (*log.last_epoch <= *base.last_epoch) return *log.last_epoch == *base.last_epoch;
-  return !base_is_durable || log.high_watermark.value_or(-1) >= base.end_offset;
+  if (log.high_watermark.value_or(0) >= base.end_offset) return true;
+  return base.last_epoch &&
+         (log.last_epoch == base.last_epoch || reported_epoch_at(log, base.end_offset - 1) == base.last_epoch);
 }
 
 // Whether the best reported log is known to hold every committed record. An empty log can also be the result of a
@@ -74,6 +80,8 @@ std::ptrdiff_t count_reported(const RecoveryState& state) {
   return std::ranges::count_if(state.replicas, [](const ReplicaState& replica) { return replica.log.has_value(); });
 }
 
+bool is_reported_complete(const ReplicaState& replica) { return replica.was_complete && replica.log; }
+
 bool is_expected_soon(const ReplicaState& replica) { return (replica.online || replica.starting) && !replica.log; }
 
 // A single witness may have lost its end unnoticed: to corruption, or to a snapshot of its last run. While a complete
@@ -88,36 +96,14 @@ bool needs_second_witness(const RecoveryState& state, const ReplicaLog& best) {
          (is_alone || is_contradicted);
 }
 
-// With unclean.leader.election.enable, availability comes first.
-std::optional<RecoveryChoice> choose_quickly(const RecoveryState& state, const ReplicaState* best, bool proven) {
-  const bool overdue = state.waited >= kRecoveryShortWait;
-  if (best != nullptr) {
-    const bool settled = best->log->end_offset > 0 && std::ranges::none_of(state.replicas, is_expected_soon);
-    return settled || overdue ? std::optional(RecoveryChoice{best->broker, proven}) : std::nullopt;
-  }
-  const auto online = std::ranges::find_if(state.replicas, &ReplicaState::online);
-  if (!overdue || online == state.replicas.end()) return std::nullopt;
-  return RecoveryChoice{online->broker, false};
-}
-
-// Every member of the last ISR and ELR has restarted, and each may have lost records that it had not flushed.
-std::optional<RecoveryChoice> choose_among_restarted(const RecoveryState& state, const ReplicaState* best) {
-  const auto complete = std::ranges::count_if(state.replicas, &ReplicaState::was_complete);
-  const auto reported = std::ranges::count_if(
-      state.replicas, [](const ReplicaState& replica) { return replica.was_complete && replica.log; });
-  if (best != nullptr && reported > 0) {
-    const bool not_wiped = best->log->end_offset > 0 || reported >= 2 || best->directory_has_data;
-    if (!not_wiped && (reported < complete || count_reported(state) < 2)) return std::nullopt;
-    const bool settled = reported == complete && not_wiped && std::ranges::none_of(state.replicas, is_expected_soon);
-    if (state.waited >= (settled ? kRecoveryShortWait : kRecoveryLongWait)) return RecoveryChoice{best->broker, false};
-    return std::nullopt;
-  }
-  // The controller may have no route to the brokers' listeners.
-  const auto last = std::ranges::find(state.replicas, state.last_known_leader, &ReplicaState::broker);
-  if (last == state.replicas.end() || !last->online) return std::nullopt;
-  const bool no_route = best == nullptr && std::ranges::none_of(state.replicas, &ReplicaState::reachable);
-  if (state.waited < (no_route ? kRecoveryUnreachableWait : kRecoveryLongWait)) return std::nullopt;
-  return RecoveryChoice{last->broker, false};
+// The election that may lose records, once every member of the last ISR and ELR has restarted: how long it waits, or
+// nothing if it must not happen. `best` is the log of the candidate; a complete replica has reported.
+std::optional<runtime::Duration> wait_without_proof(const RecoveryState& state, const ReplicaState& best) {
+  const auto reported = std::ranges::count_if(state.replicas, is_reported_complete);
+  const bool may_be_wiped = best.log->end_offset == 0 && reported == 1 && !best.directory_has_data;
+  if (may_be_wiped || needs_second_witness(state, *best.log)) return std::nullopt;
+  const bool is_settled = !is_complete_replica_away(state) && std::ranges::none_of(state.replicas, is_expected_soon);
+  return is_settled ? runtime::Duration(kRecoveryShortWait) : runtime::Duration(kRecoveryLongWait);
 }
 
 }  // namespace
@@ -132,11 +118,9 @@ const ReplicaState* most_complete_replica(const RecoveryState& state) {
     if (!replica.was_complete || !is_candidate(replica)) continue;
     if (base == nullptr || replica.log->end_offset > base->log->end_offset) base = &replica;
   }
-  const bool durable = std::ranges::any_of(
-      state.replicas, [&](const ReplicaState& replica) { return is_witness(replica) && is_candidate(replica); });
   std::vector<const ReplicaState*> candidates;
   for (const ReplicaState& replica : state.replicas) {
-    if (is_candidate(replica) && (base == nullptr || extends_log(*replica.log, *base->log, durable))) {
+    if (is_candidate(replica) && (base == nullptr || extends_log(*replica.log, *base->log))) {
       candidates.push_back(&replica);
     }
   }
@@ -149,30 +133,33 @@ const ReplicaState* most_complete_replica(const RecoveryState& state) {
   });
 }
 
+// The numbers are those of the rules in docs/decisions/012-unclean-recovery.md.
 std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& claimed) {
   const RecoveryState state = without_disproved_claims(claimed);
   const ReplicaState* best = most_complete_replica(state);
-  bool proven = false;
+  const bool is_overdue = state.waited >= kRecoveryShortWait;
+  const bool is_settled = std::ranges::none_of(state.replicas, is_expected_soon);
   if (best != nullptr) {
-    const auto reported = count_reported(state);
-    const bool all_reported = reported == std::ssize(state.replicas);
-    proven = is_proven_complete(state, *best, all_reported);
-    const auto witnesses = std::ranges::count_if(state.replicas, is_witness);
-    const bool confirmed = witnesses >= 2 && std::ranges::none_of(state.replicas, is_expected_soon);
-    if (all_reported || confirmed) return RecoveryChoice{best->broker, proven};
-    const bool is_doubtful = needs_second_witness(state, *best->log);
-    if (is_doubtful && !state.unclean_allowed) return std::nullopt;
-    proven = proven && !is_doubtful;
-    if (proven && state.waited >= kRecoveryShortWait) return RecoveryChoice{best->broker, true};
-    // A second replica confirms that the partition never had a record.
-    if (witnesses > 0 && reported >= 2 && best->log->end_offset == 0 && state.waited >= kRecoveryLongWait) {
-      return RecoveryChoice{best->broker, false};
-    }
+    const bool all_reported = count_reported(state) == std::ssize(state.replicas);
+    const bool proven = is_proven_complete(state, *best, all_reported) && !needs_second_witness(state, *best->log);
+    const RecoveryChoice choice{best->broker, proven};
+    const bool is_confirmed = is_settled && std::ranges::count_if(state.replicas, is_witness) >= 2;
+    if (all_reported) return choice;                                                                        // 1
+    if (proven && (is_overdue || is_confirmed)) return choice;                                              // 2
+    if (state.unclean_allowed && (is_overdue || (is_settled && best->log->end_offset > 0))) return choice;  // 4
+  } else if (state.unclean_allowed && is_overdue) {
+    const auto online = std::ranges::find_if(state.replicas, &ReplicaState::online);
+    if (online != state.replicas.end()) return RecoveryChoice{online->broker, false};  // 4
   }
-  if (state.unclean_allowed) return choose_quickly(state, best, proven);
-  // A member of the ISR or ELR that has not restarted may be the only one with every record.
+  // 3. A member of the ISR or ELR that has not restarted may be the only one with every record.
   if (std::ranges::any_of(state.replicas, &ReplicaState::eligible)) return std::nullopt;
-  return choose_among_restarted(state, best);
+  if (best != nullptr && std::ranges::any_of(state.replicas, is_reported_complete)) {
+    const auto wait = wait_without_proof(state, *best);
+    return wait && state.waited >= *wait ? std::optional(RecoveryChoice{best->broker, false}) : std::nullopt;
+  }
+  const auto last = std::ranges::find(state.replicas, state.last_known_leader, &ReplicaState::broker);
+  if (last == state.replicas.end() || !last->online || state.waited < kRecoveryLongWait) return std::nullopt;
+  return RecoveryChoice{last->broker, false};
 }
 
 std::string describe_replica_logs(const RecoveryState& state) {

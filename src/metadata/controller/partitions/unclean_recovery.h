@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <metadata/heartbeat_fields.h>
 #include <metadata/partition_registration.h>
 #include <runtime/clock.h>
 
@@ -15,19 +16,8 @@ namespace dohle::metadata {
 
 // How long a good candidate waits for replicas that are about to return.
 inline constexpr std::chrono::seconds kRecoveryShortWait{5};
-// After this time without any response, the last known leader is elected as in Apache Kafka.
-inline constexpr std::chrono::seconds kRecoveryUnreachableWait{30};
 // How long a doubtful candidate waits for a better one.
 inline constexpr std::chrono::minutes kRecoveryLongWait{5};
-
-// What a broker reported about its replica.
-struct ReplicaLog {
-  std::int64_t end_offset = 0;
-  std::optional<std::int32_t> last_epoch;  // of the last record; Apache Kafka does not report it
-  bool flushes = false;                    // flush.messages is 1 for this topic on this broker
-  // Apache Kafka and earlier releases do not report it. After a crash it is that of the last checkpoint.
-  std::optional<std::int64_t> high_watermark;
-};
 
 struct ReplicaState {
   std::int32_t broker = -1;
@@ -37,7 +27,6 @@ struct ReplicaState {
   bool directory_has_data = false;  // another partition shows that its log directory was not wiped
   bool online = false;              // can lead now
   bool starting = false;            // registered and sending heartbeats, but still fenced
-  bool reachable = false;           // its broker has reported the log of some partition
   std::optional<ReplicaLog> log;    // only of online replicas
 };
 

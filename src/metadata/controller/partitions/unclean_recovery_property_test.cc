@@ -19,7 +19,7 @@ RecoveryState draw_recovery(std::mt19937& random) {
     replica.broker = broker;
     replica.was_complete = below(2) == 0;
     replica.directory_has_data = below(2) == 0;
-    replica.online = replica.reachable = below(4) != 0;
+    replica.online = below(4) != 0;
     replica.eligible = !replica.online && below(3) == 0;
     if (!replica.online) continue;
     ReplicaLog& log = replica.log.emplace();

@@ -398,7 +398,7 @@ TEST_F(UncleanRecoveryTest, FallsBackToTheLastKnownLeaderWhenNoBrokerResponds) {
   cut_power();
   brokers_respond = false;
   for (const std::int32_t id : {3, 2, 1}) boot(id);
-  EXPECT_EQ(run(30s), kNoLeader);
+  EXPECT_EQ(run(300s), kNoLeader);
   EXPECT_EQ(run(15s), 1);
 }
 
@@ -425,7 +425,9 @@ TEST(ChooseRecoveryLeader, AnEmptyWitnessNeedsEvidenceThatItsDirectoryWasNotWipe
   state.waited = kRecoveryLongWait;
   EXPECT_EQ(choose_recovery_leader(state), std::nullopt);
   state.replicas.push_back({.broker = 3, .online = true, .log = ReplicaLog{0, std::nullopt, true}});
-  EXPECT_EQ(choose_recovery_leader(state), (RecoveryChoice{2, false}));
+  EXPECT_EQ(choose_recovery_leader(state), std::nullopt) << "a replica that was not complete confirms nothing";
+  state.replicas.back().was_complete = true;
+  EXPECT_EQ(choose_recovery_leader(state), (RecoveryChoice{2, true}));
 }
 
 TEST_F(UncleanRecoveryTest, ElectsAboveTheEpochsOfLogsThatAreNewerThanTheMetadata) {

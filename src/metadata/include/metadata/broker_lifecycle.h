@@ -73,6 +73,8 @@ class BrokerLifecycle final : public MetadataListener {
   void set_unfit(bool is_unfit);
   // From the heartbeat on that is sent now, the controller moves leaderships away from it.
   void report_offline_directory(const Uuid& directory);
+  // The process of another broker has ended. The heartbeat that is sent now reports it, once.
+  void report_ended_broker(std::int32_t id, std::int64_t epoch);
   // Replaces BrokerLifecycleConfig::cordoned_directories, and reports a change at once.
   void set_cordoned_directories(std::vector<Uuid> directories);
 
@@ -86,6 +88,8 @@ class BrokerLifecycle final : public MetadataListener {
 
   [[nodiscard]] BrokerState state() const { return state_; }
   [[nodiscard]] std::int64_t broker_epoch() const { return broker_epoch_; }  // -1 before the registration
+  // Whether the controller that last accepted a heartbeat knows <metadata/heartbeat_fields.h>.
+  [[nodiscard]] bool controller_has_calls() const { return controller_has_calls_; }
 
  private:
   runtime::Task<void> run(runtime::Gate::Pass pass);
@@ -111,6 +115,8 @@ class BrokerLifecycle final : public MetadataListener {
   bool send_now_ = false;                                // asked for while a heartbeat was out
   std::optional<runtime::MonotonicTime> failing_since_;  // heartbeats
   std::vector<Uuid> offline_;
+  std::map<std::int32_t, std::int64_t> ended_;  // for the next heartbeat
+  bool controller_has_calls_ = false;
   enum class Amendment : std::uint8_t { kNone, kSubstitutes, kOwnIds };  // what is to be sent next
   Amendment amendment_ = Amendment::kNone;
   std::map<Uuid, Uuid> substitutes_;  // by the id of a directory that has lost records

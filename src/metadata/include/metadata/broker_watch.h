@@ -1,9 +1,9 @@
 // BrokerWatch: sees at once when another broker's process ends, so that its partitions need not wait for its session.
 //
-// It keeps one connection to each unfenced broker. A process that died closes it and refuses a new one: that is
-// evidence, and the active controller fences the broker. A broker that is silent, or was never reached from here, keeps
-// its session's time, as in Kafka. One that was taken for dead by mistake loses leaderships, never a record: its next
-// heartbeat unfences it.
+// Each broker keeps one connection to each other unfenced broker. A process that died closes it and refuses a new one.
+// The watching broker reports that in a heartbeat, and the active controller fences the dead one. A broker that is
+// silent, or was never reached from here, keeps its session's time, as in Kafka. One that was taken for dead by mistake
+// loses leaderships, never a record: its next heartbeat unfences it.
 //
 // Clients lose their connections at the same moment, and ask for metadata at once. librdkafka asks again only a second
 // after a response that still names the dead broker, so Metadata requests wait for the failover.
@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -38,8 +39,11 @@ class BrokerWatch final : public MetadataListener {
   // All parts outlive it.
   explicit BrokerWatch(Parts parts) : parts_(std::move(parts)) {}
 
-  // Every node watches, so that a new active controller knows at once who died with the old one.
+  // Every broker watches, so that a new active controller knows at once which brokers died with the old one.
   void start() { parts_.metadata.add_listener(this); }
+  // Called with the id and epoch of a dead broker, repeatedly until it is fenced.
+  using Reporter = std::function<void(std::int32_t, std::int64_t)>;
+  void set_reporter(Reporter reporter) { reporter_ = std::move(reporter); }
   void on_metadata_update(const MetadataUpdate& update) override;
   // Whether a connection to a broker was lost so recently that wait_for_failover() may wait. Any shard.
   [[nodiscard]] bool may_be_failing_over(runtime::MonotonicTime now) const {
@@ -68,6 +72,7 @@ class BrokerWatch final : public MetadataListener {
   [[nodiscard]] runtime::Task<bool> wait_for_lost_brokers(std::set<std::int32_t> brokers);
 
   Parts parts_;
+  Reporter reporter_;
   std::atomic<runtime::MonotonicTime> failover_deadline_{};  // of the latest loss that has not ended
   std::map<std::int32_t, std::shared_ptr<Watched>> watched_;
   runtime::Gate gate_;

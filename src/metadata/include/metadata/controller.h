@@ -46,7 +46,7 @@ struct ControllerConfig {
   bool delete_topic_enable = true;
   // Written to an empty log when there is no bootstrap snapshot; see read_bootstrap_records in storage_format.h.
   std::vector<EncodedRecord> fallback_bootstrap_records;
-  std::string inter_broker_listener{};  // tried first to ask brokers about their logs
+  std::string inter_broker_listener{};  // tried first for a broker that does not poll for calls
   security::AuthorizerConfigRef authorizer{};
   TokenConfig tokens{};
   transport::ClientSecurityRef broker_security{};
@@ -59,6 +59,7 @@ struct ControllerStatistics {
 };
 
 class MutationAllowance;
+struct CallFrame;
 struct ReplicaLogQuery;
 
 class Controller final : public LeadershipListener {
@@ -100,6 +101,10 @@ class Controller final : public LeadershipListener {
   // The process of this incarnation has ended, as refused connections show: the active controller fences it without
   // waiting for its session to run out. No effect on standby.
   void broker_has_ended(std::int32_t broker, std::int64_t epoch);
+  // The unfenced brokers that do not poll for calls, so that this controller has to connect to them. Empty on standby.
+  [[nodiscard]] std::vector<std::int32_t> brokers_without_calls() const;
+  // When the node begins to stop: releases the polls, which would hold up its listener.
+  void close_broker_calls();
 
  private:
   class BalancerRun;
@@ -117,6 +122,7 @@ class Controller final : public LeadershipListener {
   // What a client's request may do to the topics; strict from that version of the message on.
   [[nodiscard]] MutationAllowance allowance(const Term& term, const ControllerRequestContext& context,
                                             std::int16_t strict_from);
+  runtime::Task<protocol::BrokerHeartbeatResponse> exchange_call(std::int32_t broker, CallFrame frame);
   void claim(LeaderEpoch epoch);
   void renounce();
   void note_processed(runtime::MonotonicTime start);

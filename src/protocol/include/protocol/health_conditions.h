@@ -27,6 +27,7 @@ enum class HealthCondition : std::uint8_t {
   kOutOfSync,
   kDescriptorsLow,
   kConnectionsFull,
+  kOlderPeer,
 };
 
 struct ConditionTraits {
@@ -54,6 +55,7 @@ inline constexpr auto kHealthConditions = std::to_array<ConditionTraits>({
     {HealthCondition::kOutOfSync, "out_of_sync", true, true, false},
     {HealthCondition::kDescriptorsLow, "descriptors_low", false, false, false},
     {HealthCondition::kConnectionsFull, "connections_full", false, false, false},
+    {HealthCondition::kOlderPeer, "older_peer", false, false, false},
 });
 
 // In the order of HealthCondition.
