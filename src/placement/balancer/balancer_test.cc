@@ -262,6 +262,7 @@ TEST(BalancerTest, NamesTheCauseOfAStuckMoveOnceAndGivesUpOnAFullBroker) {
   World world;
   world.round();
   world.is_frozen = true;
+  world.round();  // the write rates are known, so the other four moves start
   world.round();
   EXPECT_THAT(world.round(61'000).moves.at(0).stuck_cause, HasSubstr("broker 3 has copied nothing"));
   world.cluster.broker(3)->problem = "log directory /disk0 is full";
