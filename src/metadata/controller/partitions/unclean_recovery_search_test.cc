@@ -6,8 +6,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -223,7 +223,7 @@ class ElectionSearch {
 
   SearchOptions options_;
   std::vector<Visit> states_;
-  std::unordered_set<std::int64_t> seen_;
+  std::set<std::int64_t> seen_;
   std::size_t current_ = 0;
 };
 
