@@ -90,7 +90,7 @@ runtime::Task<void> ControllerCalls::poll([[maybe_unused]] runtime::Gate::Pass p
 runtime::Task<void> ControllerCalls::serve([[maybe_unused]] runtime::Gate::Pass pass, metadata::CallFrame call) {
   Blob result = co_await execute_call(&parts_.broker, call.kind, call.body.get());
   call.body = std::move(result);
-  co_await send(&parts_.quorum.channel(), std::move(call));
+  co_await send(&parts_.quorum.result_channel(), std::move(call));
 }
 
 runtime::Task<std::optional<metadata::CallFrame>> ControllerCalls::send(metadata::ControllerChannel* channel,

@@ -50,8 +50,10 @@ class QuorumPart {
   [[nodiscard]] metadata::ControllerApis* apis() { return apis_.get(); }
   [[nodiscard]] metadata::BrokerWatch& broker_watch() { return *broker_watch_; }
   [[nodiscard]] metadata::ControllerChannel& channel() { return *channel_; }
-  // With a connection of its own, on which a long poll delays no other request.
+  // For the controller's calls. A connection serves one request at a time, so each has its own: a poll would delay other
+  // requests, and a forwarded request for the balancer's status waits for a result.
   [[nodiscard]] metadata::ControllerChannel& poll_channel() { return *poll_channel_; }
+  [[nodiscard]] metadata::ControllerChannel& result_channel() { return *result_channel_; }
   [[nodiscard]] metadata::ShardMetadata& metadata(std::size_t shard) { return *metadata_[shard]; }
   [[nodiscard]] metadata::Publisher& publisher() { return *publisher_; }
 
@@ -80,6 +82,7 @@ class QuorumPart {
   std::unique_ptr<metadata::BrokerWatch> broker_watch_;
   std::unique_ptr<metadata::QuorumChannel> channel_;
   std::unique_ptr<metadata::QuorumChannel> poll_channel_;
+  std::unique_ptr<metadata::QuorumChannel> result_channel_;
   bool is_broker_ = false;
 };
 

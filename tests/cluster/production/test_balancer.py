@@ -27,4 +27,4 @@ def test_a_controller_needs_no_credentials_for_the_brokers():
     """In the shared deployment, the login of the controllers' listener happens to be valid for the brokers too."""
     with dohle.Broker(controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=TIMEOUTS) as cluster:
         status = json.loads(cluster.run('balance', '--json'))
-    assert status['state'] == 'balanced'
+    assert status['state'] == 'balanced', status['summary']
