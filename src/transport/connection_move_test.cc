@@ -140,5 +140,27 @@ TEST(ConnectionMove, PipelinedRequestsKeepTheirOrder) {
   EXPECT_GT(moves, 200U);
 }
 
+// Each seed closes the listener at another point of the moves. A new listener of that name keeps its connections.
+TEST(ConnectionMove, ClosingAListenerReachesMovingConnections) {
+  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+    MovingServer world(seed);
+    for (std::size_t i = 0; i < 8; ++i) world.connect();
+    for (const auto& client : world.clients) {
+      MovingServer::call(*client, fmt::format("prefer {}", world.shards.random().below(MovingServer::kShards)));
+    }
+    for (const auto& client : world.clients) client->send(frame_of(1, "next"));
+    world.shards.run_until([&world] { return world.moves() > 0; });
+    {
+      const auto scope = world.shards.enter(0);
+      world.server->close_listener("PLAINTEXT");
+      ASSERT_TRUE(world.server->listen({.name = "PLAINTEXT", .bind = {.port = world.port}}));
+    }
+    RawClient& later = world.connect();
+    for (const char* body : {"prefer 1", "prefer 2", "next"}) MovingServer::call(later, body);
+    world.shards.run_until_idle();
+    ASSERT_EQ(world.server->connections(), 1) << "seed " << seed;
+  }
+}
+
 }  // namespace
 }  // namespace dohle::transport

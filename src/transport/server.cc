@@ -33,19 +33,35 @@ Server::Server(runtime::Shards& shards, const std::function<RequestSink&(std::si
 Server::~Server() { DOHLE_CHECK(listeners_.empty() || stopping_); }
 
 Result<std::uint16_t> Server::listen(const ListenerOptions& listener) {
-  DOHLE_CHECK(!stopping_ && shards_->at(0).executor().is_current());
+  DOHLE_CHECK(shards_->at(0).executor().is_current());
+  if (stopping_) return fail(Errc::kClosed, "the server is stopping");
   DOHLE_ASSIGN(auto opened, shards_->at(0).network().listen_with(listener.bind, listener.backlog, listener.buffers));
-  listeners_.push_back(std::make_unique<Accepting>(listener, std::move(opened)));
-  spawn(accept(listeners_.back().get(), accepting_.enter()));
+  listeners_.push_back(std::make_shared<Accepting>(listener, std::move(opened)));
+  spawn(accept(listeners_.back(), accepting_.enter()));
   return listeners_.back()->listener->port();
 }
 
-Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
+void Server::close_listener(const std::string& name) {
+  std::erase_if(listeners_, [&name](const auto& accepting) {
+    if (accepting->options.name != name) return false;
+    accepting->is_closed = true;
+    accepting->listener->close();
+    return true;
+  });
+  room_.set();
+  for (std::size_t id = 0; id < parts_.size(); ++id) {
+    shards_->at(id).executor().post(
+        [part = parts_[id].get(), name, end = next_connection_] { part->close_listener(name, end); });
+  }
+}
+
+Task<void> Server::accept(std::shared_ptr<Accepting> accepting, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
   ListenerCounts& counts = listener_counts_[accepting->options.name];
   for (;;) {
     auto peer = co_await accepting->listener->accept();
-    while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_) {
+    while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_ &&
+           !accepting->is_closed) {
       warn_of_limit(accepting->options.name);
       room_.reset();
       const auto blocked_at = shards_->at(0).clock().now();
@@ -62,7 +78,7 @@ Task<void> Server::accept(Accepting* accepting, runtime::Gate::Pass pass) {
       co_await runtime::sleep_for(kEvictionInterval, &stop_);
       if (options_.is_short_of_descriptors()) continue;  // which closes the new connection
     }
-    if (stopping_) co_return;
+    if (stopping_ || accepting->is_closed) co_return;
     if (!peer && peer.error().code == Errc::kClosed) co_return;
     if (!peer) {
       log::warn("transport", "listener {}: {}", accepting->options.name, peer.error().message);
@@ -95,7 +111,7 @@ void Server::hand_over(const ListenerOptions& listener, std::unique_ptr<runtime:
   }
   ++listener_counts_[listener.name].opened;
   const std::size_t id = next_shard_++ % parts_.size();
-  auto serve = [part = parts_[id].get(), &listener, peer = std::move(peer), number = next_connection_++]() mutable {
+  auto serve = [part = parts_[id].get(), listener, peer = std::move(peer), number = next_connection_++]() mutable {
     part->serve(listener, std::move(peer), number);
   };
   shards_->at(id).executor().post(std::move(serve));

@@ -17,12 +17,12 @@ using runtime::Task;
 namespace {
 
 std::unique_ptr<runtime::Connection> with_tls(ShardServer& server, std::unique_ptr<runtime::Connection> connection,
-                                              const ListenerSecurity* security) {
+                                              const ListenerSecurity* security, runtime::IoThread* file_reader) {
   if (security == nullptr || security->tls == nullptr) return connection;
   return std::make_unique<tls::TlsConnection>(std::move(connection), security->tls,
                                               tls::TlsOptions{.now_ms = server.shard().clock().wall_ms(),
                                                               .pacer = &server.pacer(),
-                                                              .file_reader = server.options().file_reader});
+                                                              .file_reader = file_reader});
 }
 
 }  // namespace
@@ -32,7 +32,7 @@ ServerConnection::ServerConnection(ShardServer& server, std::unique_ptr<runtime:
     : server_(&server),
       number_(number),
       security_(listener.security != nullptr ? listener.security->get() : nullptr),
-      connection_(with_tls(server, std::move(connection), security_.get())),
+      connection_(with_tls(server, std::move(connection), security_.get(), listener.file_reader)),
       input_(*connection_, server.scratch(), server.options().max_frame_bytes),
       last_active_(server.now()) {
   listener_ = listener.name;

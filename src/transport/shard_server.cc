@@ -64,7 +64,9 @@ void ShardServer::take_over(ServerConnectionRef connection) {
   DOHLE_MARK("transport.connection_moved");
   ++moves_;
   connection->attach(*this);
-  if (!stopping_) return spawn(run(std::move(connection), gate_.enter()));
+  const auto closed = closed_listeners_.find(connection->listener());
+  const bool has_listener = closed == closed_listeners_.end() || connection->number() >= closed->second;
+  if (has_listener && !stopping_) return spawn(run(std::move(connection), gate_.enter()));
   std::string address = connection->peer().host;
   std::string listener = connection->listener();
   connection.reset();
@@ -96,6 +98,13 @@ void ShardServer::watch() {
     for (const auto& [number, connection] : connections_) connection->check_time(now);
     watch();
   });
+}
+
+void ShardServer::close_listener(const std::string& name, std::uint64_t end) {
+  closed_listeners_[name] = end;
+  for (const auto& [number, connection] : connections_) {
+    if (number < end && connection->listener() == name) connection->close();
+  }
 }
 
 runtime::Task<bool> ShardServer::stop() {

@@ -35,6 +35,8 @@ class ShardServer {
 
   // On its shard: makes a connection of an accepted peer and serves it.
   void serve(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer, std::uint64_t number);
+  // Closes the listener's connections with a number below `end`, including those that move here later.
+  void close_listener(const std::string& name, std::uint64_t end);
   // Closes all connections and waits until their requests have ended.
   [[nodiscard]] runtime::Task<bool> stop();
 
@@ -99,6 +101,7 @@ class ShardServer {
   std::array<std::map<Admission::Ticket, ServerConnection*>, 3> waiting_;
   std::map<std::uint64_t, ServerConnection*> connections_;
   std::atomic<std::size_t> assigned_ = 0;  // those, and the ones that are moving here
+  std::map<std::string, std::uint64_t> closed_listeners_;  // the arguments of close_listener()
   std::uint64_t moves_ = 0;
   std::uint64_t evictions_ = 0;
   std::uint64_t waits_for_memory_ = 0;

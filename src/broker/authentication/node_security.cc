@@ -14,6 +14,7 @@
 #include <metadata/local_credentials.h>
 #include <security/ldap_stores.h>
 
+#include "config/listener_checks.h"
 #include "config/listener_prefix.h"
 
 namespace dohle::broker {
@@ -101,6 +102,14 @@ Result<> check_none_is_invalid(const config::TextMap& invalid_settings, const st
   return {};
 }
 
+// Whether both have the listener with one protocol. Its address may differ.
+bool is_listener_kept(const std::string& name, const std::vector<config::Endpoint>& before,
+                      const std::vector<config::Endpoint>& after) {
+  const auto old = std::ranges::find(before, name, &config::Endpoint::listener);
+  const auto next = std::ranges::find(after, name, &config::Endpoint::listener);
+  return old != before.end() && next != after.end() && old->protocol == next->protocol;
+}
+
 void add_expiry(const std::string& listener, std::string_view store,
                 const std::vector<tls::CertificateInfo>& certificates, Samples& out) {
   if (certificates.empty()) return;
@@ -116,7 +125,8 @@ NodeSecurity::NodeSecurity(runtime::Shards& shards, const config::ServerConfig& 
     : environment_{.shards = shards, .java = security::load_java_environment(jvm_options, shards.at(0).files())},
       resolver_(std::move(resolver)),
       config_(config),
-      file_settings_(config.originals()) {
+      file_settings_(config.originals()),
+      endpoints_(config.listeners()) {
   const std::string token_secret = config.values().find_string("delegation.token.secret.key").value_or("");
   for (std::size_t id = 0; id < shards.size(); ++id) {
     environment_.credentials.push_back(std::make_unique<ImageCredentials>(token_secret));
@@ -138,18 +148,25 @@ Result<> NodeSecurity::add(const std::string& name, ListenerUse use) {
     log::warn("security", "ssl.client.auth has no effect on the SASL_SSL listener {} without the listener's prefix",
               name);
   }
+  Entry entry{make_listener(settings, name, use), source_of(settings), {settings.tls(), settings.sasl()}};
+  const std::int64_t now_ms = environment_.shards.at(0).clock().wall_ms();
+  DOHLE_ASSIGN(auto prepared, entry.listener->prepare(settings, StoreCheck::kStandalone, now_ms));
+  entry.listener->apply(std::move(prepared));
+  entries_.push_back(std::move(entry));
+  return {};
+}
+
+std::shared_ptr<SecuredListener> NodeSecurity::make_listener(const ListenerSettings& settings, const std::string& name,
+                                                             ListenerUse use) {
   runtime::Shard& shard = environment_.shards.at(0);
   if (environment_.salt_key.empty()) {
     environment_.salt_key = shard.random().uuid().to_string() + shard.random().uuid().to_string();
   }
-  if (settings.has_tls() && !file_thread_) file_thread_ = environment_.shards.make_io_thread("tls-files");
-  Entry entry{std::make_unique<SecuredListener>(environment_, name, use),
-              source_of(settings),
-              {settings.tls(), settings.sasl()}};
-  DOHLE_ASSIGN(auto prepared, entry.listener->prepare(settings, StoreCheck::kStandalone, shard.clock().wall_ms()));
-  entry.listener->apply(std::move(prepared));
-  entries_.push_back(std::move(entry));
-  return {};
+  // Providers read files too.
+  if (!file_thread_ && (settings.has_tls() || !DynamicVariables(config_, name).empty())) {
+    file_thread_ = environment_.shards.make_io_thread("tls-files");
+  }
+  return std::make_shared<SecuredListener>(environment_, name, use);
 }
 
 runtime::Task<Result<>> NodeSecurity::load() {
@@ -205,25 +222,64 @@ Result<> NodeSecurity::start(const std::vector<metadata::ShardMetadata*>& metada
   for (std::size_t id = 0; id < metadata.size(); ++id) environment_.credentials[id]->attach(*metadata[id], local);
   metadata_ = metadata.front();
   metadata_->add_listener(this);
-  if (!entries_.empty()) runtime::spawn(watch(gate_.enter()));
+  runtime::spawn(watch(gate_.enter()));
   return {};
 }
 
 runtime::Task<Result<>> NodeSecurity::wait_reloaded() {
   constexpr std::chrono::milliseconds kPollInterval{5};
   if (metadata_ != nullptr && local_offset_) use_dynamic_settings(*metadata_->image());
-  while (metadata_ != nullptr && !entries_.empty() && (config_changed_ || pause_ == nullptr)) {
+  while (metadata_ != nullptr && (config_changed_ || pause_ == nullptr)) {
     co_await runtime::sleep_for(kPollInterval);
   }
   // A PLAINTEXT listener cannot be closed, but a stored principal.builder.class applies to it too.
-  for (const auto& endpoint : config_.from_file().listeners()) {
-    if (of_listener(endpoint.listener) != nullptr) continue;
-    const auto scope = option_scope(config_.from_file(), endpoint.listener);
+  for (const auto& endpoint : endpoints_) {
+    if (endpoint.protocol != config::SecurityProtocol::kPlaintext) continue;
+    const auto scope = option_scope(config_.current(), endpoint.listener);
     DOHLE_CO_TRY(security::check_options(config_.current().originals(), environment_.java, scope));
   }
   // The setting can only be corrected while controllers run.
   if (why_closed().empty() || config_.from_file().is_controller()) co_return Result<>{};
   co_return fail(Errc::kInvalidConfig, "the dynamic configuration cannot be applied: " + why_closed());
+}
+
+Result<> NodeSecurity::follow_listeners(Listen listen) {
+  listen_ = std::move(listen);
+  auto opened = update_ports();
+  if (!opened && pause_ != nullptr) pause_->stop();  // so that watch() retries
+  return opened;
+}
+
+Result<> NodeSecurity::update_ports() {
+  if (!listen_ || metadata_ == nullptr) return {};
+  auto loaded = endpoints_;
+  std::erase_if(loaded, [this](const config::Endpoint& endpoint) {
+    return endpoint.protocol != config::SecurityProtocol::kPlaintext && of_listener(endpoint.listener) == nullptr;
+  });
+  auto opened = listen_(loaded);
+  const std::string cause = opened ? "" : opened.error().message;
+  if (std::exchange(listen_failure_, cause) != cause && !opened)
+    log::error("broker", "A listener is closed: {}", cause);
+  return opened;
+}
+
+// The reload that follows loads the new entries. Ports are closed here, because a reload may hang.
+runtime::Task<void> NodeSecurity::add_and_remove_entries() {
+  const auto before = std::exchange(endpoints_, config::effective_listeners(config_));
+  std::vector<std::shared_ptr<SecuredListener>> removed;
+  std::erase_if(entries_, [&](const Entry& entry) {
+    if (!entry.listener->use().accepts || is_listener_kept(entry.listener->name(), before, endpoints_)) return false;
+    removed.push_back(entry.listener);
+    return true;
+  });
+  for (const config::Endpoint& endpoint : endpoints_) {
+    const std::string& name = endpoint.listener;
+    if (endpoint.protocol == config::SecurityProtocol::kPlaintext || is_listener_kept(name, before, endpoints_))
+      continue;
+    entries_.push_back({.listener = make_listener(ListenerSettings(config_.current(), name), name, {.accepts = true})});
+  }
+  (void)update_ports();
+  for (const auto& listener : removed) co_await listener->cancel();
 }
 
 runtime::Task<void> NodeSecurity::stop() {
@@ -269,13 +325,15 @@ runtime::Task<void> NodeSecurity::watch([[maybe_unused]] runtime::Gate::Pass pas
     if (!config_changed_) {
       runtime::StopSource pause;
       pause_ = &pause;
-      co_await runtime::sleep_for(file_thread_ ? kStoreCheckInterval : std::chrono::hours(1), &pause);
+      const bool polls = file_thread_ || !why_closed().empty();
+      co_await runtime::sleep_for(polls ? kStoreCheckInterval : std::chrono::hours(1), &pause);
       pause_ = nullptr;
     }
-    config_changed_ = false;
+    if (std::exchange(config_changed_, false)) co_await add_and_remove_entries();
     for (Entry& entry : entries_) {
       if (metadata_ != nullptr) co_await reload_if_changed(entry);
     }
+    (void)update_ports();
   }
 }
 
@@ -323,7 +381,7 @@ NodeSecurity::Reload NodeSecurity::begin_reload(const Entry& entry) const {
   const std::string& name = entry.listener->name();
   const config::ServerConfig& config = config_.current();
   Reload reload{.settings = ListenerSettings(config, name), .variables = DynamicVariables(config_, name)};
-  reload.was_closed = entry.listener->is_closed();
+  reload.was_closed = entry.listener->is_closed() || !entry.listener->is_loaded();
   reload.accepted = check_none_is_invalid(invalid_settings_, name);
   if (reload.accepted && !config_.broker().empty()) {
     reload.accepted = security::check_options(config.originals(), environment_.java, option_scope(config, name));
@@ -389,7 +447,7 @@ void NodeSecurity::finish_reload(Entry& entry, Reload reload) {
 }
 
 std::string NodeSecurity::why_closed() const {
-  std::string causes;
+  std::string causes = listen_failure_;
   for (const Entry& entry : entries_) {
     if (entry.listener->is_closed()) causes += (causes.empty() ? "" : "; ") + entry.failure;
   }
@@ -420,26 +478,44 @@ transport::ListenerSecurityRef NodeSecurity::of_listener(std::string_view name) 
 
 runtime::Task<Result<>> NodeSecurity::validate(const config::NodeConfig& after,
                                                const config::NodeConfig* before_deletion, std::int64_t now_ms) const {
-  const auto check = [&] { return check_listeners(after, before_deletion, now_ms); };
-  if (entries_.empty()) co_return check();
+  const SecuredListeners listeners =
+      co_await runtime::submit_to(environment_.shards.at(0), [this, &after] { return listeners_for(after); });
+  const auto check = [&] { return check_listeners(listeners, after, before_deletion, now_ms); };
+  if (listeners.empty()) co_return check();
   // A large CRL takes seconds, and fetches over TLS wait for file_thread_.
   const auto thread = environment_.shards.make_io_thread("tls-validate");
   co_return co_await runtime::run_on(*thread, check);
 }
 
-Result<> NodeSecurity::check_listeners(const config::NodeConfig& after, const config::NodeConfig* before_deletion,
-                                       std::int64_t now_ms) const {
+NodeSecurity::SecuredListeners NodeSecurity::listeners_for(const config::NodeConfig& after) const {
+  const auto endpoints = config::effective_listeners(after);
+  SecuredListeners out;
+  for (const Entry& entry : entries_) {
+    const SecuredListener& listener = *entry.listener;
+    const bool is_kept = !listener.use().accepts || is_listener_kept(listener.name(), endpoints_, endpoints);
+    if (is_kept && listener.is_loaded()) out.push_back(entry.listener);
+  }
+  for (const config::Endpoint& endpoint : endpoints) {
+    const auto is_same = [&endpoint](const auto& listener) { return listener->name() == endpoint.listener; };
+    if (endpoint.protocol == config::SecurityProtocol::kPlaintext || std::ranges::any_of(out, is_same)) continue;
+    out.push_back(std::make_shared<SecuredListener>(environment_, endpoint.listener, ListenerUse{.accepts = true}));
+  }
+  return out;
+}
+
+Result<> NodeSecurity::check_listeners(const SecuredListeners& listeners, const config::NodeConfig& after,
+                                       const config::NodeConfig* before_deletion, std::int64_t now_ms) const {
   const config::ServerConfig& proposed = after.current();
   DOHLE_TRY(check_restrictions(proposed));
   DOHLE_TRY(security::check_options(proposed.originals(), environment_.java, option_scope(proposed)));
-  for (const Entry& entry : entries_) {
-    const std::string& name = entry.listener->name();
+  for (const auto& listener : listeners) {
+    const std::string& name = listener->name();
     const DynamicVariables variables(after, name);
     const auto settings = variables.empty() ? ListenerSettings(proposed, name) : resolve(variables, name);
     if (!settings && before_deletion != nullptr && !resolve(DynamicVariables(*before_deletion, name), name)) continue;
     if (!settings) return fail(Errc::kInvalidConfig, settings.error().message);
     DOHLE_TRY(check_dynamic_logins(settings->sasl(), file_settings_, environment_.java.properties));
-    const auto prepared = entry.listener->prepare(*settings, StoreCheck::kReplacement, now_ms);
+    const auto prepared = listener->prepare(*settings, StoreCheck::kReplacement, now_ms);
     if (!prepared) return fail(variables.without_values(prepared.error()));
     if (prepared->server_sasl == nullptr) continue;
     const auto stores =
@@ -455,6 +531,7 @@ void NodeSecurity::add_samples(Samples& out) const {
     if (listener.use().accepts) {
       out.put(Metric::kListenerClosed, label_text({{"listener", listener.name()}}), listener.is_closed() ? 1 : 0);
     }
+    if (!listener.is_loaded()) continue;
     const auto context = listener.server() != nullptr ? listener.loaded()->tls : listener.client()->get()->tls;
     if (context == nullptr) continue;
     add_expiry(listener.name(), "keystore", context->own_certificates(), out);

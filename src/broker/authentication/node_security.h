@@ -1,7 +1,9 @@
 // NodeSecurity: TLS and SASL of all listeners and outgoing connections of a node. It reloads a listener when its
-// dynamic configuration or the content of its store files changes. On shard 0, unless stated otherwise.
+// dynamic configuration or the content of its store files changes, and follows the listeners that are added and
+// removed. On shard 0, unless stated otherwise.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,10 +39,14 @@ class NodeSecurity final : public metadata::MetadataListener {
   // Waits until the listeners have been reloaded with the dynamic configuration that is known so far. Fails with
   // kInvalidConfig if it cannot be applied and the node must not start. A controller starts with the listener closed.
   [[nodiscard]] runtime::Task<Result<>> wait_reloaded();
+  // Calls `listen` now and after each reload, with the listeners that can be open. A secured listener is left out until
+  // its settings have been loaded. A failed call is repeated, and why_closed() reports it. Returns the first result.
+  using Listen = std::function<Result<>(const std::vector<config::Endpoint>&)>;
+  [[nodiscard]] Result<> follow_listeners(Listen listen);
   [[nodiscard]] runtime::Task<void> stop();
   void on_metadata_update(const metadata::MetadataUpdate& update) override;
 
-  // After load(), from any shard. Null for PLAINTEXT.
+  // After load(). Null for PLAINTEXT.
   [[nodiscard]] transport::ListenerSecurityRef of_listener(std::string_view name) const;
   [[nodiscard]] const transport::ClientSecurityRef& to_controllers() const { return to_controllers_; }
   // A node that is only a controller and has no settings for the inter-broker listener uses those for controllers.
@@ -70,7 +76,7 @@ class NodeSecurity final : public metadata::MetadataListener {
     friend bool operator==(const Source&, const Source&) = default;
   };
   struct Entry {
-    std::unique_ptr<SecuredListener> listener;
+    std::shared_ptr<SecuredListener> listener;  // shared with validate()
     Source source;
     Source stored;        // the settings of the last reload that has ended, with their variables
     std::string failure;  // why the listener is closed
@@ -85,7 +91,15 @@ class NodeSecurity final : public metadata::MetadataListener {
     std::optional<Result<SecuredListener::Prepared>> prepared;  // nothing: there is no change
   };
 
+  using SecuredListeners = std::vector<std::shared_ptr<const SecuredListener>>;
+
   [[nodiscard]] Result<> add(const std::string& name, ListenerUse use);
+  [[nodiscard]] std::shared_ptr<SecuredListener> make_listener(const ListenerSettings& settings,
+                                                               const std::string& name, ListenerUse use);
+  [[nodiscard]] runtime::Task<void> add_and_remove_entries();
+  [[nodiscard]] Result<> update_ports();
+  // The listeners in use that `after` keeps, and unloaded ones for those that it adds.
+  [[nodiscard]] SecuredListeners listeners_for(const config::NodeConfig& after) const;
   [[nodiscard]] Source source_of(const ListenerSettings& settings) const;
   [[nodiscard]] runtime::Task<void> watch(runtime::Gate::Pass pass);
   [[nodiscard]] runtime::Task<void> reload_if_changed(Entry& entry);
@@ -94,8 +108,8 @@ class NodeSecurity final : public metadata::MetadataListener {
   [[nodiscard]] Reload begin_reload(const Entry& entry) const;
   // Blocks; any thread.
   [[nodiscard]] Result<ListenerSettings> resolve(const DynamicVariables& variables, const std::string& listener) const;
-  [[nodiscard]] Result<> check_listeners(const config::NodeConfig& after, const config::NodeConfig* before_deletion,
-                                         std::int64_t now_ms) const;
+  [[nodiscard]] Result<> check_listeners(const SecuredListeners& listeners, const config::NodeConfig& after,
+                                         const config::NodeConfig* before_deletion, std::int64_t now_ms) const;
   void prepare_reload(Entry& entry, Reload& reload, std::int64_t now_ms) const;
   static void finish_reload(Entry& entry, Reload reload);
   void use_dynamic_settings(const metadata::MetadataImage& image);
@@ -107,7 +121,10 @@ class NodeSecurity final : public metadata::MetadataListener {
   config::TextMap invalid_settings_;  // stored for this node, but left out of config_
   // While the metadata is before this offset, config_ is from the node's own copy of the log, which is newer.
   std::optional<Offset> local_offset_;
-  std::vector<Entry> entries_;
+  std::vector<Entry> entries_;               // after start(), only watch() adds and removes them
+  std::vector<config::Endpoint> endpoints_;  // the listeners that entries_ was last matched to
+  Listen listen_;
+  std::string listen_failure_;
   transport::ClientSecurityRef to_controllers_;
   transport::ClientSecurityRef to_brokers_;
   metadata::ShardMetadata* metadata_ = nullptr;  // set while it is listened to

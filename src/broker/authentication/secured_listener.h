@@ -52,7 +52,7 @@ class SecuredListener {
   };
 
   // `environment` outlives it.
-  SecuredListener(SecurityEnvironment& environment, std::string name, ListenerUse use)
+  SecuredListener(const SecurityEnvironment& environment, std::string name, ListenerUse use)
       : environment_(environment), name_(std::move(name)), use_(use) {}
 
   // Reads the stores, so it blocks; any thread.
@@ -63,6 +63,8 @@ class SecuredListener {
   // so that the node can still receive a correction. On shard 0, as is is_closed().
   void close();
   [[nodiscard]] bool is_closed() const { return is_closed_ && use_.accepts; }
+  // Whether apply() has been called. On shard 0.
+  [[nodiscard]] bool is_loaded() const { return protocol_.has_value(); }
   // Ends pending requests to identity providers. On shard 0.
   [[nodiscard]] runtime::Task<void> cancel();
 
@@ -79,7 +81,7 @@ class SecuredListener {
   [[nodiscard]] Result<> check_stores(const Prepared& next, const PropertyMap& settings, StoreCheck check,
                                       std::int64_t now_ms) const;
 
-  SecurityEnvironment& environment_;
+  const SecurityEnvironment& environment_;
   std::string name_;
   ListenerUse use_;
   std::optional<config::SecurityProtocol> protocol_;  // set by the first apply()

@@ -7,6 +7,7 @@
 
 #include "authentication/dynamic_settings.h"
 #include "authentication/node_security.h"
+#include "config/listener_checks.h"
 
 namespace dohle::broker {
 namespace {
@@ -79,6 +80,20 @@ std::optional<ConfigError> check_has_effect(const NodeSecurity& node_security, c
   return std::nullopt;
 }
 
+std::optional<ConfigError> check_ports_are_free(runtime::Network& network, const config::NodeConfig& node,
+                                                const config::NodeConfig& proposed) {
+  const auto open = config::effective_listeners(node);
+  for (const config::Endpoint& endpoint : config::effective_listeners(proposed)) {
+    if (std::ranges::count(open, endpoint.port, &config::Endpoint::port) > 0) continue;
+    const runtime::Endpoint bind{endpoint.host.value_or(""), static_cast<std::uint16_t>(endpoint.port)};
+    if (const auto free = network.listen(bind, 0); !free) {
+      return invalid(
+          fmt::format("cannot listen on {} for {}: {}", bind.to_string(), endpoint.listener, free.error().message));
+    }
+  }
+  return std::nullopt;
+}
+
 // Also when a store is set to the value that it has, which is how Kafka's users have it reloaded.
 runtime::Task<std::optional<ConfigError>> check_security(RequestContext& ctx, const config::NodeConfig& node,
                                                          const std::vector<Alteration>& alterations,
@@ -92,11 +107,8 @@ runtime::Task<std::optional<ConfigError>> check_security(RequestContext& ctx, co
   if (!is_affected || ctx.broker.node_security() == nullptr) co_return std::nullopt;
   const config::NodeConfig proposed =
       per_broker ? node.with_dynamic(node.cluster(), values) : node.with_dynamic(values, node.broker());
-  // Accepting this would report a listener as closed or secured while it stays open. A stored value may remain.
-  const auto& listeners = proposed.current().listeners();
-  if (listeners != node.from_file().listeners() && listeners != node.current().listeners()) {
-    co_return invalid("listeners and their security protocols cannot change dynamically; edit the file and restart");
-  }
+  if (auto allowed = config::check_listener_change(node, proposed); !allowed) co_return invalid(allowed.error().message);
+  if (auto error = check_ports_are_free(ctx.here.shard().network(), node, proposed)) co_return error;
   if (auto error = check_has_effect(*ctx.broker.node_security(), node, proposed)) co_return error;
   const bool only_deletes =
       std::ranges::count(alterations, AlterOperation::kDelete, &Alteration::operation) == std::ssize(alterations);

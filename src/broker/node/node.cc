@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -75,7 +76,9 @@ class NodeOfRoles final : public Node {
   void connect_audit_log();
   Result<> open_listeners();
   void follow_connection_limits();
+  [[nodiscard]] std::vector<transport::ListenerOptions> options_of(const std::vector<config::Endpoint>& endpoints);
   Result<> listen(const transport::ListenerOptions& listener);
+  Result<> set_listeners(const std::vector<config::Endpoint>& endpoints);
   Result<> listen_for_clients();
   void watch_health(const Uuid& incarnation);
   Result<> open_metrics();
@@ -117,7 +120,7 @@ class NodeOfRoles final : public Node {
   std::unique_ptr<transport::Server> server_;
   std::unique_ptr<LimitResolver> limit_resolver_;
   std::unique_ptr<DynamicConfig> connection_limits_;
-  std::vector<transport::ListenerOptions> for_clients_;  // known to be free, and not open yet
+  std::vector<transport::ListenerOptions> open_listeners_;
   std::unique_ptr<ElectionCounts> elections_;
   std::unique_ptr<ClientTelemetry> telemetry_;
   std::unique_ptr<Watchdog> watchdog_;
@@ -255,7 +258,6 @@ Result<> NodeOfRoles::open_listeners() {
   }
   server_options.is_short_of_descriptors = options_.is_short_of_descriptors;
   server_options.audit_log = audit_log_.get();
-  server_options.file_reader = security_->file_thread();
   const QuotaWindow window = broker_->broker().settings().quota_window;
   connection_quotas_ = std::make_unique<ConnectionQuotas>(quorum_->metadata(0), window.burst());
   server_options.refusal = [this](const std::string& address) {
@@ -272,8 +274,7 @@ Result<> NodeOfRoles::open_listeners() {
       },
       std::move(server_options));
   follow_connection_limits();
-  for (auto& listener : config::listener_options(config_, config_.listeners())) {
-    listener.security = security_->of_listener(listener.name);
+  for (const auto& listener : options_of(config_.listeners())) {
     // A client that was let in before this broker serves would wait here for as long as the logs take to load, while
     // others lead what it asks for. A port that is still to be chosen has to be known for the registration, though.
     if (std::ranges::find(controllers, listener.name) != controllers.end() || listener.bind.port == 0) {
@@ -284,7 +285,6 @@ Result<> NodeOfRoles::open_listeners() {
     const auto free = shards_.at(0).network().listen(listener.bind, 0);
     if (!free) return cannot_listen(listener, free.error());
     ports_[listener.name] = listener.bind.port;
-    for_clients_.push_back(std::move(listener));
   }
   return {};
 }
@@ -298,16 +298,52 @@ void NodeOfRoles::follow_connection_limits() {
   connection_limits_ = std::make_unique<DynamicConfig>(broker_->broker().config(), quorum_->metadata(0), apply);
 }
 
+std::vector<transport::ListenerOptions> NodeOfRoles::options_of(const std::vector<config::Endpoint>& endpoints) {
+  auto listeners = config::listener_options(config_, endpoints);
+  for (auto& listener : listeners) {
+    listener.security = security_->of_listener(listener.name);
+    listener.file_reader = security_->file_thread();
+  }
+  return listeners;
+}
+
 Result<> NodeOfRoles::listen(const transport::ListenerOptions& listener) {
   const auto port = server_->listen(listener);
   if (!port) return cannot_listen(listener, port.error());
   ports_[listener.name] = *port;
+  open_listeners_.push_back(listener);
   return {};
 }
 
+// Closes first, so that a new listener can take the port of a removed one. Returns the first failure to open one.
+Result<> NodeOfRoles::set_listeners(const std::vector<config::Endpoint>& endpoints) {
+  const auto identity = [](const transport::ListenerOptions& of) { return std::tie(of.name, of.bind, of.security); };
+  const auto wanted = options_of(endpoints);
+  std::erase_if(open_listeners_, [&](const transport::ListenerOptions& listener) {
+    if (std::ranges::count(wanted, identity(listener), identity) > 0) return false;
+    server_->close_listener(listener.name);
+    log::info("broker", "Closed listener {} and its connections.", listener.name);
+    return true;
+  });
+  Result<> result;
+  for (const auto& listener : wanted) {
+    if (std::ranges::count(open_listeners_, identity(listener), identity) > 0) continue;
+    const auto opened = listen(listener);
+    if (result) result = opened;
+    if (opened && std::ranges::count(config_.listeners(), listener.name, &config::Endpoint::listener) == 0) {
+      log::info("broker", "Opened listener {} on port {}.", listener.name, ports_[listener.name]);
+    }
+  }
+  return result;
+}
+
+// Only the advertised listeners have to open, since a dynamic setting is corrected through the running broker.
 Result<> NodeOfRoles::listen_for_clients() {
-  for (const auto& listener : std::exchange(for_clients_, {})) DOHLE_TRY(listen(listener));
-  return {};
+  const auto opened = security_->follow_listeners([this](const auto& endpoints) { return set_listeners(endpoints); });
+  const auto is_open = [this](const config::Endpoint& endpoint) {
+    return std::ranges::count(open_listeners_, endpoint.listener, &transport::ListenerOptions::name) > 0;
+  };
+  return std::ranges::all_of(config_.advertised_broker_listeners(), is_open) ? Result<>{} : opened;
 }
 
 void NodeOfRoles::watch_health(const Uuid& incarnation) {

@@ -38,8 +38,6 @@ struct ServerOptions {
   // For the TLS handshake and the first SASL exchange together.
   runtime::Duration authentication_timeout = std::chrono::seconds(30);
   runtime::Duration failed_authentication_delay = std::chrono::milliseconds(100);
-  // Reads file ranges that are not in the page cache for TLS connections. Outlives the server.
-  runtime::IoThread* file_reader = nullptr;
   // Receives the logins. May be null; outlives the server.
   security::AuditLog* audit_log = nullptr;
   // A connection may have one frame of this size without waiting for memory.
@@ -72,6 +70,8 @@ struct ListenerOptions {
   bool authenticated = true;       // false: connections begin with the small pool, until set_authenticated()
   // With it, a connection is authenticated by TLS or SASL, and only ApiVersions reaches the sink before that.
   ListenerSecurityRef security;
+  // Reads file ranges that are not in the page cache for TLS connections. Outlives the server.
+  runtime::IoThread* file_reader = nullptr;
 };
 
 struct AuthenticationCounts {
@@ -135,6 +135,8 @@ class Server {
 
   // Opens a listener and accepts. Returns its port. kAddressInUse when that is taken.
   [[nodiscard]] Result<std::uint16_t> listen(const ListenerOptions& listener);
+  // Frees the listener's port at once, and closes its connections on all shards soon after.
+  void close_listener(const std::string& name);
   // Accepts nothing more.
   void stop_accepting();
   // Closes all connections and waits until their requests have ended.
@@ -153,8 +155,9 @@ class Server {
   struct Accepting {
     ListenerOptions options;
     std::unique_ptr<runtime::Listener> listener;
+    bool is_closed = false;
   };
-  [[nodiscard]] runtime::Task<void> accept(Accepting* accepting, runtime::Gate::Pass pass);
+  [[nodiscard]] runtime::Task<void> accept(std::shared_ptr<Accepting> accepting, runtime::Gate::Pass pass);
   void warn_of_limit(const std::string& listener);
   void hand_over(const ListenerOptions& listener, std::unique_ptr<runtime::AcceptedPeer> peer);
   void connection_ended(const std::string& listener, const std::string& address);
@@ -175,7 +178,7 @@ class Server {
   std::optional<runtime::MonotonicTime> evicted_at_;
   runtime::MonotonicTime warn_at_;  // the earliest time of the next warning about evictions
   runtime::MonotonicTime warn_of_limit_at_;
-  std::vector<std::unique_ptr<Accepting>> listeners_;
+  std::vector<std::shared_ptr<Accepting>> listeners_;
   std::vector<std::unique_ptr<ShardServer>> parts_;
 };
 
