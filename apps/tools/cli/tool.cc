@@ -10,6 +10,7 @@
 #include <base/properties.h>
 #include <base/property_lists.h>
 #include <fmt/core.h>
+#include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 
@@ -67,7 +68,7 @@ Arguments with_new_names(const OptionParser& parser, Arguments arguments) {
 Checked<> check_servers(const client::ClientConfig& config) {
   std::vector<std::string> unknown;
   for (const auto& server : config.bootstrap_servers) {
-    if (auto found = runtime::look_up_host(server.host); !found) unknown.push_back(found.error().message);
+    if (auto found = runtime::addresses_of_host(server.host); !found) unknown.push_back(found.error().message);
   }
   if (unknown.size() == config.bootstrap_servers.size()) {
     return complain("No resolvable bootstrap urls given in bootstrap.servers: " + join(unknown, "; "));

@@ -7,7 +7,6 @@
 #include <cstring>
 
 #include <runtime/live/host_addresses.h>
-#include <runtime/live/system.h>
 
 namespace dohle::runtime {
 
@@ -60,11 +59,6 @@ Result<std::vector<std::string>> addresses_of_host(const std::string& host) {
   std::vector<std::string> out;
   for (const SocketAddress& address : addresses) out.push_back(address.endpoint().host);
   return out;
-}
-
-Result<> look_up_host(const std::string& host) {
-  DOHLE_TRY(resolve({host, 0}));
-  return {};
 }
 
 }  // namespace dohle::runtime

@@ -38,8 +38,6 @@ void return_free_memory();
 [[nodiscard]] std::optional<std::size_t> error_terminal_columns();
 // `path` from the root on, to be shown; as it is where nobody knows the current directory.
 [[nodiscard]] std::string absolute_path(const std::string& path);
-// Whether `host`, a name or an address, has an address; kNotFound says why not. Blocks as long as name servers take.
-[[nodiscard]] Result<> look_up_host(const std::string& host);
 // Without links and dots; nothing when there is no such file.
 [[nodiscard]] std::optional<std::string> real_path(const std::string& path);
 
