@@ -99,7 +99,7 @@ std::vector<HealthProblem> assess_health(const NodeEvidence& evidence) {
   }
   if (evidence.has_closed_listener) {  // without the cause, because the health endpoints need no login
     problems.push_back(health_problem(HealthCondition::kListenerClosed,
-                                      "a listener is closed, because its security settings cannot be applied"));
+                                      "a listener is closed, because its settings cannot be applied"));
   }
   if (auto problem = assess_broker(evidence)) problems.push_back(std::move(*problem));
   if (evidence.is_short_of_descriptors) {
