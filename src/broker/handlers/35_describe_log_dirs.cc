@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include <metadata/features.h>
 #include <placement/latency_report.h>
 #include <placement/tiering_report.h>
 #include <protocol/messages/describe_log_dirs_request.h>
@@ -73,6 +74,7 @@ Answer<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& ctx, co
   Broker& broker = ctx.broker;
   const auto directories =
       co_await runtime::submit_to(broker.at(0).shard(), [&broker] { return broker.logs().describe(); });
+  const metadata::MetadataVersion version(ctx.here.image()->features().metadata_version());
   DescribeLogDirsResponse out;
   for (const auto& directory : directories) {
     auto& result = out.results.emplace_back();
@@ -83,7 +85,7 @@ Answer<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& ctx, co
     }
     result.total_bytes = static_cast<std::int64_t>(directory.total_bytes);
     result.usable_bytes = static_cast<std::int64_t>(directory.usable_bytes);
-    result.is_cordoned = directory.is_cordoned;
+    result.is_cordoned = directory.is_cordoned && version.has_cordoned_directories();
     add_replicas(request, directory, result);
   }
   if (placement::read_latency_report(request.unknown_tags)) {

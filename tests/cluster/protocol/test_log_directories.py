@@ -8,7 +8,7 @@ import pytest
 from fixtures import eventually, eventually_equal
 from node import wire
 
-from .requests_by_hand import ALTER_REPLICA_LOG_DIRS, call, topic_t
+from .requests_by_hand import ALTER_REPLICA_LOG_DIRS, DESCRIBE_LOG_DIRS, call, topic_t
 
 UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT = 3, 39
 
@@ -68,6 +68,22 @@ def test_directories_may_end_in_a_slash(broker):
     for directory, suffix in zip(node.log_dirs, ['', '/'], strict=True):
         eventually_equal(lambda name=f'{directory}{suffix}': move(node, name, range(4)), {0})
         eventually_equal(lambda directory=directory: replicas_in(directory), 4)
+
+
+def test_cordon_is_not_reported_before_the_metadata_version_has_it(broker, tmp_path):
+    node = broker.nodes[0]
+
+    def is_cordoned():
+        """The last field of the only directory, before the tagged fields of it and of the response."""
+        return call(node, DESCRIBE_LOG_DIRS, 5, bytes([0, 1, 0]))[-3] == 1
+    node.stop()
+    node.settings |= {'log.dirs': tmp_path, 'cordoned.log.dirs': '*'}
+    file = broker.properties_file(node.settings)
+    broker.sandbox.run([dohle.binary(), 'storage', 'format', '--release-version', '4.2', '--standalone', '-t', broker.cluster_id, '-c', file])
+    node.start()
+    assert not is_cordoned()
+    broker.run('features', 'upgrade', '--release-version', '4.3')
+    eventually(is_cordoned)
 
 
 def test_cordoned_directory_gets_no_replicas(broker):
