@@ -36,7 +36,7 @@ help:
 	@echo 'make lint       the lint, with clang-tidy'
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
-	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, librdkafka, releases, connectors, upgrade, arm64, distributions or soak; hours'
+	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, kafka, librdkafka, releases, connectors, upgrade, arm64, distributions or soak; hours'
 	@echo 'make format     clang-format over the sources that the lint checks; writes docs/CONFIGURATION.md and the version of the chart'
 	@echo 'make install    install below PREFIX ($(PREFIX))'
 	@echo 'make package    Debian packages of the node and of the client library, in build/packages'
@@ -154,6 +154,7 @@ long_seeds         = $(MAKE) sim BRIEF=1 SEEDS=$(or $(DOHLE_SEEDS),100000) FIRST
 long_fuzz          = $(MAKE) fuzz SECONDS=$(or $(DOHLE_FUZZ_SECONDS),$$((900 * $$(find src apps -name '*_fuzz.cc' | wc -l))))
 long_crash         = DOHLE_CRASH_SECONDS=$(or $(DOHLE_CRASH_SECONDS),3600) $(call for_hours,crash)
 long_librdkafka    = $(call for_hours,compat/librdkafka) --script-argument all
+long_kafka         = $(call for_hours,compat/kafka_tests) --script-argument all
 long_releases      = $(call for_hours,compat/takeover_releases) --script-argument all
 long_upgrade       = DOHLE_FROM="$(FROM)" $(call for_hours,upgrade)
 long_soak          = $(call for_hours,soak)
@@ -162,7 +163,7 @@ long_distributions = $(call for_hours,distributions) --no-build
 for_hours = tests/run $(unlimited) -k 'not shards1' tests/$(1)
 
 .PHONY: test-long
-test-long: $(if $(filter extra shards connectors crash librdkafka releases,$(TIER)),interop-packages,test-packages)
+test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases,$(TIER)),interop-packages,test-packages)
 	$(if $(long_$(TIER)),,$(error TIER must be one of: $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))))
 	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(build_for_tests))
 	@$(long_$(TIER))

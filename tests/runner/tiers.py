@@ -35,7 +35,7 @@ CONNECTORS = [f'compat/connect_{name}' for name in ('binlog', 'changes', 'databa
 # Scripts that start no node, or choose its shards themselves.
 WITHOUT_SHARDS = ['node/options', 'scenarios', 'builds', 'console/web_lint', 'compat/streams_differential', 'compat/console_kafka', 'node/compatibility',
                   'node/package', 'node/wheel', 'bench/parquet', 'bench/controller_scale', 'cluster/balancer_kafka', 'cluster/shard_affinity', 'arm64',
-                  'distributions']
+                  'distributions', 'compat/kafka_tests']
 # A tier runs with one shard and with four. These lists say which of the two runs is left to `make test-long TIER=shards`.
 # The subject is a program beside the node.
 ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
@@ -54,7 +54,7 @@ LONGEST = ['unit/modules', 'builds/sanitizers', 'scenarios/mutants', 'compat/lib
            'node/first_mistakes', 'compat/mirror', 'cluster/kill', 'crash/kill', 'compat/connect_binlog', 'compat/connect_values', 'compat/kafka_broker',
            'compat/streams_library', 'cluster/production', 'console/browser', 'cluster/kubernetes', 'crash/disk', 'compat/library', 'compat/connect_changes',
            'node/wheel', 'compat/connect_search', 'console/web_lint', 'compat/connect_s3', 'compat/connect_positions',
-           'compat/connect_java', 'cluster/monitoring', 'compat/transactions', 'node/metrics', 'crash/rot',
+           'compat/connect_java', 'compat/kafka_tests', 'cluster/monitoring', 'compat/transactions', 'node/metrics', 'crash/rot',
            'compat/mirror_migration', 'compat/mirror_verify', 'oracle/share_groups', 'crash/clock', 'compat/consumer_protocol', 'cluster/takeover_secured',
            'crash/power', 'compat/security', 'compat/streams', 'compat/takeover', 'node/tarball', 'unit/runner', 'oracle/fetch']
 # A session fixture exists once for each worker. These tiers run on the worker of another, to share its servers.

@@ -1,0 +1,149 @@
+package harness;
+
+import java.io.IOException;
+import java.net.*;
+import java.nio.file.Files;
+import java.util.*;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.*;
+import kafka.server.KafkaConfig;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.auth.*;
+import org.apache.kafka.common.utils.Utils;
+
+/** The properties file for one start of a node. Every difference from the test's own settings is made here. */
+final class NodeSettings {
+  private static final Pattern TEST_CLASS = Pattern.compile("(^|,)(kafka|org\\.apache\\.kafka)\\.[\\w.]*(Test|Mock|NoOp|Local|Dummy|InMemory|Grouped|\\$)");
+  private static final String PROBE = "PROBE";
+
+  private final boolean isBroker;
+  private final Map<String, String> values = new TreeMap<>();
+  private final Map<String, Integer> bound, advertised;
+  private final Map<String, SecurityProtocol> protocols = new LinkedHashMap<>();
+  /** A broker's listeners, or those of a dedicated controller. */
+  private final List<String> ownListeners;
+  private final List<ServerSocket> relays = new ArrayList<>();
+  private int probePort, metricsPort;
+
+  NodeSettings(KafkaConfig config, Map<String, Integer> ports, Map<Integer, InetSocketAddress> voters) throws Exception {
+    config.originals().forEach((key, value) -> {
+      if (value != null) values.put(key, text(value));
+    });
+    config.effectiveListenerSecurityProtocolMap().forEach((name, protocol) -> protocols.put(name.value(), protocol));
+    isBroker = values.get("process.roles").contains("broker");
+    bound = new LinkedHashMap<>(ports);
+    advertised = new LinkedHashMap<>(ports);
+    ownListeners = ports.keySet().stream().filter(name -> isBroker != config.controllerListenerNames().contains(name)).toList();
+
+    values.put("shards", "2");
+    if (!isBroker) values.putIfAbsent("log.dirs", config.metadataLogDir());
+    if (!voters.isEmpty()) {
+      values.put("controller.quorum.voters", voters.entrySet().stream().map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort()).collect(Collectors.joining(",")));
+    }
+    replacePrincipalBuilder();
+    replaceTestPlugins();
+    values.forEach((key, value) -> {
+      if (TEST_CLASS.matcher(value).find()) Unsupported.note("a Java class in " + key);
+    });
+    addProbeListener();
+    addMetricsListener();
+    values.put("listeners", join(bound, "://localhost:"));
+    if (!relays.isEmpty() || values.containsKey("advertised.listeners")) values.put("advertised.listeners", join(advertised, "://localhost:"));
+  }
+
+  Properties properties() {
+    var properties = new Properties();
+    properties.putAll(values);
+    return properties;
+  }
+
+  int probePort() { return probePort; }
+  /** 0 if the node has no metrics. */
+  int metricsPort() { return metricsPort; }
+  void closeRelays() { relays.forEach(relay -> Utils.closeQuietly(relay, "relay")); }
+
+  /** A test's principal builder on plain listeners becomes a {@link Relay} in front of each. */
+  private void replacePrincipalBuilder() throws Exception {
+    boolean isPlain = bound.keySet().stream().allMatch(name -> protocols.get(name) == SecurityProtocol.PLAINTEXT);
+    if (!isPlain || !TEST_CLASS.matcher(values.getOrDefault("principal.builder.class", "")).find()) return;
+    var constructor = Class.forName(values.remove("principal.builder.class")).getDeclaredConstructor();
+    constructor.setAccessible(true);
+    var builder = (KafkaPrincipalBuilder) constructor.newInstance();
+    values.merge("super.users", "User:ANONYMOUS", (given, added) -> given + ";" + added);
+    if (!isBroker) return;
+    for (String name : ownListeners) {
+      Supplier<KafkaPrincipal> principal = () -> builder.build(new PlaintextAuthenticationContext(Node.LOOPBACK, name));
+      if (!principal.get().getPrincipalType().equals("User")) throw new Unsupported("a principal that is not a user");
+      bound.put(name, freePort());
+      protocols.put(name, SecurityProtocol.SASL_PLAINTEXT);
+      // The builder of ControllerMutationQuotaTest switches between the last three.
+      String users = Stream.of(principal.get().getName(), "ANONYMOUS", "ThrottledPrincipal", "UnboundedPrincipal").distinct()
+          .map(user -> " user_" + user + "=\"" + Relay.PASSWORD + "\"").collect(Collectors.joining());
+      values.put(prefix(name) + "sasl.enabled.mechanisms", "PLAIN");
+      values.put(prefix(name) + "plain.sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required" + users + ";");
+      relays.add(Relay.open(advertised.get(name), bound.get(name), () -> principal.get().getName()));
+    }
+    values.remove("security.inter.broker.protocol");
+    values.put("inter.broker.listener.name", PROBE);
+  }
+
+  private void replaceTestPlugins() throws IOException {
+    // The SCRAM tests' subclass only checks the principal of each request.
+    values.computeIfPresent("authorizer.class.name", (key, value) -> value.contains("Credentials") ? "org.apache.kafka.metadata.authorizer.StandardAuthorizer" : value);
+    if (values.getOrDefault("remote.log.storage.manager.class.name", "").contains("NoOp")) {
+      values.keySet().removeIf(key -> key.matches("remote.log.(storage|metadata).manager.class.name"));
+      values.put("remote.log.storage.url", "file://" + Files.createDirectories(Nodes.FILES.resolveSibling("remote")));
+    }
+    // Kafka then keeps no state of share groups. Dohle always does, and needs a topic that fits the cluster.
+    if ("".equals(values.get("group.share.persister.class.name"))) {
+      for (String key : List.of("replication.factor", "min.isr", "num.partitions")) values.putIfAbsent("share.coordinator.state.topic." + key, "1");
+    }
+    // Dohle accepts unsigned tokens only if this handler is named.
+    if (values.getOrDefault("sasl.enabled.mechanisms", "").contains("OAUTHBEARER")) {
+      for (String name : ownListeners) {
+        values.putIfAbsent(prefix(name) + "oauthbearer.sasl.server.callback.handler.class",
+            "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler");
+      }
+    }
+  }
+
+  /** The harness needs a plain listener for its own requests. */
+  private void addProbeListener() throws IOException {
+    probePort = ownListeners.stream().filter(name -> protocols.get(name) == SecurityProtocol.PLAINTEXT).map(bound::get).findFirst().orElse(0);
+    if (probePort != 0) return;
+    probePort = freePort();
+    bound.put(PROBE, probePort);
+    advertised.put(PROBE, probePort);
+    protocols.put(PROBE, SecurityProtocol.PLAINTEXT);
+    values.put("listener.security.protocol.map", join(protocols, ":"));
+    if (!isBroker) values.merge("controller.listener.names", "," + PROBE, String::concat);
+  }
+
+  /** Tests with SASL count logins. Others get no metrics, which would add the telemetry APIs to ApiVersions. */
+  private void addMetricsListener() throws IOException {
+    if (!isBroker || !values.containsKey("connections.max.reauth.ms") && !values.getOrDefault("sasl.enabled.mechanisms", "").contains("GSSAPI")) return;
+    metricsPort = freePort();
+    values.put("metrics.listener", "localhost:" + metricsPort);
+    values.put("metrics.naming", "strimzi");
+  }
+
+  private static String prefix(String listener) { return "listener.name." + listener.toLowerCase(Locale.ROOT) + "."; }
+
+  private static int freePort() throws IOException {
+    try (var socket = new ServerSocket(0, 1, Node.LOOPBACK)) {
+      return socket.getLocalPort();
+    }
+  }
+
+  private static String text(Object value) {
+    if (value instanceof Password password) return password.value();
+    if (value instanceof Class<?> type) return type.getName();
+    if (value instanceof Collection<?> items) return items.stream().map(NodeSettings::text).collect(Collectors.joining(","));
+    return value.toString();
+  }
+
+  private static String join(Map<String, ?> map, String separator) {
+    return map.entrySet().stream().map(entry -> entry.getKey() + separator + entry.getValue()).collect(Collectors.joining(","));
+  }
+}
