@@ -13,6 +13,7 @@
 #include <connect/mirror_maker.h>
 #include <connect/plugins.h>
 #include <fmt/format.h>
+#include <mirror/migrating/differences.h>
 #include <runtime/live/allocator.h>
 
 #include "dohle/connect.h"
@@ -175,12 +176,6 @@ Checked<PropertyMap> cluster_options(const ParsedOptions& options, const std::st
   return settings;
 }
 
-std::string excluded_configs(const ParsedOptions& options) {
-  const connect::Config defaults(connect::all_keys(*connect::find_plugin("MirrorSourceConnector")), {});
-  const std::string& usual = defaults.text("config.properties.exclude");
-  return options.has("exclude-configs") ? usual + "," + options.text("exclude-configs", "") : usual;
-}
-
 // The MirrorMaker file that the options stand for.
 Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   PropertyMap file{{"replication.policy.class", "org.apache.kafka.connect.mirror.IdentityReplicationPolicy"},
@@ -196,7 +191,8 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"groups", options.text("groups", ".*")},
                    {"topics.exclude", options.text("exclude-topics", "")},
                    {"groups.exclude", options.text("exclude-groups", "")},
-                   {"config.properties.exclude", excluded_configs(options)},
+                   {"config.properties.exclude", options.text("exclude-configs", "")},
+                   {"migration.enabled", "true"},
                    {"sync.topic.configs.interval.seconds", "5"},
                    {"sync.topic.acls.enabled", options.has("exclude-acls") ? "false" : "true"},
                    {"sync.topic.acls.interval.seconds", "5"},
@@ -251,34 +247,63 @@ Checked<int> fail_over(const ParsedOptions& options) {
   return promote_topics(target, selection_of(options), gap);
 }
 
-connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker) {
-  const bool keeps_offsets = options.has("keep-offsets") || options.has("promote");
+connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker,
+                                          bool keeps_offsets) {
   connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
                                     .requires_equal_offsets = keeps_offsets,
                                     .allows_extra_records = keeps_offsets && options.has("allow-reverse"),
                                     .ignores_expired_records = options.has("ignore-expired"),
-                                    // A producer that is still running would lose what it writes afterwards.
-                                    .min_quiet_ms = options.has("promote") ? 5'000 : 0};
+                                    .accepted = options.all("accept"),
+                                    .tool_options = "--bootstrap-server " + mirror::shell_word(options.text("to", ""))};
+  if (options.has("to-config"))
+    verifier.tool_options += " --command-config " + mirror::shell_word(options.text("to-config", ""));
   if (options.has("source-alias")) {
     verifier.flow["source.cluster.alias"] = options.text("source-alias", "");
     verifier.flow.erase("replication.policy.class");
+    verifier.flow.erase("migration.enabled");
   }
   return verifier;
 }
 
-Checked<int> verify_or_promote(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+int exit_status(const connect::Verification& result) {
   constexpr int kExitUnknown = 2;
-  const connect::VerifierOptions verifier = verifier_options(options, worker);
-  const auto result = connect::verify_mirror(verifier);
+  if (!result.differences.empty() || !result.warnings.empty()) return kExitFailure;
+  return result.is_complete() ? 0 : kExitUnknown;
+}
+
+Checked<int> plan(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  auto planned = connect::plan_migration(verifier_options(options, worker, options.has("keep-offsets")));
+  if (!planned) return complain(planned.error());
+  fmt::print("{}", plan_report(*planned));
+  planned->remaining.is_source_unchanged = true;
+  return exit_status(planned->remaining);
+}
+
+Checked<int> verify(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  const auto result = connect::verify_mirror(verifier_options(options, worker, options.has("keep-offsets")));
   if (!result) return complain(result.error());
   fmt::print("{}", verification_report(*result));
-  if (!result->is_complete())
-    return result->differences.empty() && result->warnings.empty() ? kExitUnknown : kExitFailure;
-  if (!options.has("promote")) return 0;
+  return result->deferred.empty() ? exit_status(*result) : kExitFailure;
+}
+
+Checked<int> promote(const ParsedOptions& options, const connect::WorkerOptions& worker) {
+  const PropertyMap& flow = worker.connectors.front().second;
+  const PropertyMap target = settings_under(flow, "target.cluster.");
   connect::MirrorTopicSelection selection = selection_of(options);
-  selection.source_cluster = verifier.flow.at("source.cluster.alias");
+  selection.source_cluster = flow.at("source.cluster.alias");
+  DOHLE_ASSIGN(const bool has_links, has_mirror_topics(target, selection));
+  connect::VerifierOptions verifier = verifier_options(options, worker, has_links || options.has("keep-offsets"));
+  // A producer that is still running would lose what it writes afterwards.
+  verifier.min_quiet_ms = 5'000;
+  verifier.checkpoints = connect::VerifierOptions::Checkpoints::kContinue;
+  const auto result = connect::verify_mirror(verifier);
+  if (!result) return complain(result.error());
+  fmt::print("Read {} records that the mirror had not verified.\n{}", result->read_records,
+             verification_report(*result));
+  if (!result->is_complete()) return exit_status(*result);
+  if (!verifier.requires_equal_offsets) return promote_ordinary_copies(target, result->deferred_settings);
   selection.verified = result->topics;
-  return promote_topics(settings_under(verifier.flow, "target.cluster."), selection, 0);
+  return promote_topics(target, selection, 0);
 }
 
 runtime::Task<int> acknowledge_and_print(client::Admin& target, PropertyMap flow) {
@@ -293,7 +318,7 @@ runtime::Task<int> acknowledge_and_print(client::Admin& target, PropertyMap flow
 }
 
 Checked<int> acknowledge(const ParsedOptions& options, const connect::WorkerOptions& worker) {
-  const PropertyMap flow = verifier_options(options, worker).flow;
+  const PropertyMap flow = verifier_options(options, worker, false).flow;
   return with_admin(settings_under(flow, "target.cluster."),
                     [&flow](client::Admin& target) { return acknowledge_and_print(target, flow); });
 }
@@ -341,8 +366,9 @@ int run_migration(const ParsedOptions& options, const PropertyMap& file, connect
   };
   worker.replaced_error = "Another mirror with other options has taken over between these clusters, so this one ends.";
   MirrorProgress progress(options.has("keep-offsets"));
-  worker.beside_tasks = [verifier = verifier_options(options, worker), &progress](runtime::Shard& shard,
-                                                                                  runtime::StopSource& stopped) {
+  connect::VerifierOptions verifier = verifier_options(options, worker, options.has("keep-offsets"));
+  verifier.checkpoints = connect::VerifierOptions::Checkpoints::kStore;
+  worker.beside_tasks = [verifier, &progress](runtime::Shard& shard, runtime::StopSource& stopped) {
     return verify_until_stopped(shard, stopped, verifier, progress);
   };
   worker.on_progress = [&progress](const std::vector<connect::TaskReport>& tasks) {
@@ -376,7 +402,8 @@ int run_connect_mirror_maker(const Arguments& arguments) {
 
 int run_mirror(const Arguments& arguments) {
   const OptionParser parser{
-      "This tool copies topics under their own names, with their settings and consumer groups, to another cluster. It "
+      "This tool copies topics under their own names, with their settings, ACLs and consumer groups, to another "
+      "cluster. It "
       "runs until it is stopped, continues where it was, and says when it is safe to switch clients.",
       {{"from", Takes::kText, "HOST:PORT", "REQUIRED: The cluster to read. Nothing is written to it."},
        {"to", Takes::kText, "HOST:PORT", "REQUIRED: The cluster to write."},
@@ -392,22 +419,26 @@ int run_mirror(const Arguments& arguments) {
         "Copy a topic although the target has the same records, or another mirror copies them back."},
        {"keep-offsets", Takes::kNothing, "",
         "Give each record its source offset. The target must be Dohle; copies are read-only until they are promoted."},
+       {"plan", Takes::kNothing, "", "Only print what would be copied, and the differences that would remain."},
+       {"accept", Takes::kText, "name",
+        "A difference that does not prevent the switch, or the first parts of its name. May be repeated.", true},
        {"verify", Takes::kNothing, "", "Only compare the clusters. Exit status: 0 equal, 1 different, 2 unknown."},
        {"source-alias", Takes::kText, "name",
         "With --verify or --acknowledge: the copies are named NAME.topic, as by MirrorMaker."},
-       {"ignore-expired", Takes::kNothing, "", "Do not require records that are older than the source's retention.ms."},
+       {"ignore-expired", Takes::kNothing, "", "Do not require expired records that a group has not read."},
        {"acknowledge", Takes::kNothing, "", "Only print and delete the stored warnings about lost records."},
-       {"promote", Takes::kNothing, "", "Verify the copies of --keep-offsets, and then make them writable."},
+       {"promote", Takes::kNothing, "", "Finish the verification, and then make the copies ready for clients."},
        {"fail-over", Takes::kNothing, "", "Promote the copies of a lost source, unverified. Needs --to and --topics."},
        {"offset-gap", Takes::kLong, "number", "The offsets that --fail-over skips. (default: 1000000000)"},
        {"from-config", Takes::kText, "properties file", "Client settings for the source cluster."},
        {"to-config", Takes::kText, "properties file", "Client settings for the target cluster."},
-       {"replication-factor", Takes::kText, "number", "The replication factor of the copies. (default: the target's)"},
+       {"replication-factor", Takes::kText, "number",
+        "The replication factor of the copies. (default: the source's, or the target's if higher)"},
        {"tasks", Takes::kText, "number", "How many threads copy; 1 by default."}}};
   return run_dohle_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
     const auto is_given = [&options](const char* mode) { return options.has(mode); };
-    if (std::ranges::count_if(std::array{"verify", "promote", "fail-over", "acknowledge"}, is_given) > 1)
-      return complain("Only one of --verify, --promote, --fail-over and --acknowledge can be given.");
+    if (std::ranges::count_if(std::array{"plan", "verify", "promote", "fail-over", "acknowledge"}, is_given) > 1)
+      return complain("Only one of --plan, --verify, --promote, --fail-over and --acknowledge can be given.");
     if (options.has("offset-gap")) DOHLE_TRY(require(options, {"fail-over"}));
     if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
@@ -416,7 +447,9 @@ int run_mirror(const Arguments& arguments) {
     auto workers = mirror_workers(file, {});
     if (!workers) return complain(workers.error());
     if (options.has("acknowledge")) return acknowledge(options, workers->front());
-    if (options.has("verify") || options.has("promote")) return verify_or_promote(options, workers->front());
+    if (options.has("plan")) return plan(options, workers->front());
+    if (options.has("verify")) return verify(options, workers->front());
+    if (options.has("promote")) return promote(options, workers->front());
     return run_migration(options, file, std::move(workers->front()));
   });
 }

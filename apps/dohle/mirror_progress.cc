@@ -1,7 +1,6 @@
 #include "dohle/mirror_progress.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -14,19 +13,40 @@ std::string totals(const connect::Verification& result) {
   return fmt::format("{} records in {} partitions, and {} groups", result.records, result.partitions, result.groups);
 }
 
-}  // namespace
-
-std::string verification_report(const connect::Verification& result) {
+std::string findings_of(const connect::Verification& result) {
   std::string text;
   for (const std::string& line : result.differences) text += "DIFFERENT: " + line + "\n";
   for (const std::string& line : result.unknowns) text += "UNKNOWN: " + line + "\n";
   for (const std::string& line : result.warnings) text += "LOST: " + line + "\n";
+  for (const std::string& line : result.deferred) text += "AT THE SWITCH: " + line + "\n";
   for (const std::string& line : result.notes) text += "Note: " + line + "\n";
+  return text;
+}
+
+}  // namespace
+
+std::string plan_report(const connect::MigrationPlan& plan) {
+  std::string text;
+  for (const std::string& step : plan.steps) text += step + "\n";
+  const connect::Verification& remaining = plan.remaining;
+  text += findings_of(remaining);
+  text += fmt::format("To copy: {} in {} partitions, and {} groups. Nothing was written.\n",
+                      plan.bytes ? fmt::format("{} bytes", *plan.bytes) : "an unknown number of bytes",
+                      remaining.partitions, remaining.groups);
+  if (!remaining.deferred.empty()) text += "--promote makes the changes that are due at the switch.\n";
+  if (!remaining.differences.empty())
+    text += "Fix each difference before the switch, or accept it with --accept NAME.\n";
+  return text;
+}
+
+std::string verification_report(const connect::Verification& result) {
+  const std::string text = findings_of(result);
   if (!result.differences.empty()) return text + "The target differs from the source.\n";
   if (!result.warnings.empty()) return text + "The mirror has warnings. --acknowledge deletes them.\n";
   if (!result.unknowns.empty()) return text + "The comparison is incomplete.\n";
   if (!result.is_source_unchanged) return text + "The source changed during the comparison. Stop its clients.\n";
-  return text + fmt::format("Verified {}: no difference.\n", totals(result));
+  return text + fmt::format("Verified {}: {}.\n", totals(result),
+                            result.deferred.empty() ? "no difference" : "only the settings that --promote sets differ");
 }
 
 void MirrorProgress::end_verification(connect::Verification result) {
@@ -41,9 +61,6 @@ void MirrorProgress::end_verification(connect::Verification result) {
 std::string MirrorProgress::verdict(const std::string& warning) const {
   const bool is_current = verified_ && seconds_ <= verified_until_ && verified_from_ > seconds_ - quiet_seconds_;
   std::string findings = warning;
-  constexpr std::string_view kAclSetting = "sync.topic.acls.enabled";
-  if (const std::size_t at = findings.find(kAclSetting); at != std::string::npos)
-    findings.replace(at, kAclSetting.size(), "--exclude-acls");
   if (is_current) {
     if (!verified_->warnings.empty()) {
       const std::string& first = verified_->warnings.front();
@@ -51,9 +68,14 @@ std::string MirrorProgress::verdict(const std::string& warning) const {
       findings += " (see --acknowledge)";
     }
     for (const auto* texts : {&verified_->differences, &verified_->unknowns}) {
-      if (!texts->empty()) findings += (findings.empty() ? "" : ". ") + texts->front();
+      if (texts->empty()) continue;
+      const std::string& first = texts->front();
+      findings += (findings.empty() ? "" : ". ") + first.substr(0, first.find('\n'));
       if (texts->size() > 1) findings += fmt::format(" (and {} more, which --verify lists)", texts->size() - 1);
+      if (texts->size() == 1 && first.contains('\n')) findings += " (--verify prints the command that fixes it)";
     }
+    if (findings.empty() && verified_->is_complete() && !verified_->deferred.empty())
+      findings = "all is copied and verified; stop the mirror, and run --promote for " + verified_->deferred.front();
   }
   if (!findings.empty()) return ". The source is quiet, but check this before you switch clients: " + findings;
   if (!is_current || !verified_->is_complete()) return "; caught up. Comparing both clusters.";

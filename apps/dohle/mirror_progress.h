@@ -39,7 +39,9 @@ class MirrorProgress {
   std::string last_line_;
 };
 
-// What `dohle mirror --verify` prints.
+// The output of `dohle mirror --verify`, and of --promote before it promotes.
 [[nodiscard]] std::string verification_report(const connect::Verification& result);
+// The output of `dohle mirror --plan`.
+[[nodiscard]] std::string plan_report(const connect::MigrationPlan& plan);
 
 }  // namespace dohle::app

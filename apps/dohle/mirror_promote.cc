@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -48,7 +49,37 @@ runtime::Task<int> promote_selected(client::Admin& admin, connect::MirrorTopicSe
   co_return status;
 }
 
+runtime::Task<int> find_mirror_topics(client::Admin& admin, connect::MirrorTopicSelection selection,
+                                      Result<bool>* found) {
+  const auto topics = co_await connect::list_mirror_topics(admin, std::move(selection));
+  *found = topics ? Result<bool>(!topics->mirrored.empty() || !topics->promoted.empty()) : fail(topics.error());
+  co_return 0;
+}
+
+runtime::Task<int> apply_and_print(client::Admin& admin, connect::DeferredSettings settings) {
+  if (const auto applied = co_await connect::apply_deferred_settings(admin, settings); !applied) {
+    fmt::print(stderr, "{}\n", applied.error().message);
+    co_return kExitFailure;
+  }
+  for (const auto& [topic, changes] : settings) {
+    for (const auto& [key, value] : changes) fmt::print("Set {}={} on the topic {}.\n", key, *value, topic);
+  }
+  fmt::print("The copies are complete: it is safe to switch clients.\n");
+  co_return 0;
+}
+
 }  // namespace
+
+Checked<bool> has_mirror_topics(const PropertyMap& target, const connect::MirrorTopicSelection& selection) {
+  Result<bool> found = false;
+  DOHLE_TRY(with_admin(target, [&](client::Admin& admin) { return find_mirror_topics(admin, selection, &found); }));
+  if (!found) return complain(found.error());
+  return *found;
+}
+
+Checked<int> promote_ordinary_copies(const PropertyMap& target, const connect::DeferredSettings& settings) {
+  return with_admin(target, [&](client::Admin& admin) { return apply_and_print(admin, settings); });
+}
 
 Checked<int> promote_topics(const PropertyMap& target, const connect::MirrorTopicSelection& selection,
                             std::int64_t gap) {

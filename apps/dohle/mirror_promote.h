@@ -15,4 +15,11 @@ namespace dohle::app {
 [[nodiscard]] Checked<int> promote_topics(const PropertyMap& target, const connect::MirrorTopicSelection& selection,
                                           std::int64_t gap);
 
+// Whether any of the selected topics is a mirror topic, or was one.
+[[nodiscard]] Checked<bool> has_mirror_topics(const PropertyMap& target,
+                                              const connect::MirrorTopicSelection& selection);
+// The promotion of copies with their own offsets, which only lack some settings. Returns the exit status.
+[[nodiscard]] Checked<int> promote_ordinary_copies(const PropertyMap& target,
+                                                   const connect::DeferredSettings& settings);
+
 }  // namespace dohle::app

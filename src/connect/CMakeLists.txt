@@ -33,7 +33,7 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         connectors/mirror/mirror_checkpoint.cc connectors/mirror/mirror_heartbeat.cc connectors/mirror/replication_policy.cc
                         connectors/mirror/topic_sync.cc connectors/mirror/copy_evidence.cc connectors/mirror/duplicate_check.cc
                         connectors/mirror/group_offsets.cc connectors/mirror/mirror_promotion.cc
-                        connectors/mirror/verifying/mirror_*.cc
+                        connectors/mirror/verifying/mi*.cc
                         connectors/mysql/ddl/*_parser.cc connectors/mysql/ddl/schema_catalog.cc connectors/mysql/ddl/table_edits.cc
                         connectors/mysql/*history*.cc connectors/mysql/server_state.cc connectors/mysql/column_schema.cc connectors/mysql/mysql_tables.cc
                         connectors/debezium/heartbeats.cc connectors/debezium/name_patterns.cc connectors/debezium/signal_topic.cc

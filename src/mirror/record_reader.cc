@@ -26,7 +26,47 @@ Fingerprint fingerprint_of(const client::ConsumerRecord& record) {
           key_or_value};
 }
 
+runtime::Task<client::Answer<FetchedLog>> fetch_once(client::Cluster& cluster, TopicPartition partition,
+                                                     std::int64_t offset, client::IsolationLevel isolation) {
+  constexpr std::int16_t kLastVersionByName = 12;
+  constexpr std::int32_t kFetchBytes = 1 << 20;
+  const client::PartitionInfo* info = cluster.metadata().partition(partition.topic, partition.partition);
+  if (info == nullptr || info->leader == client::kNoNode)
+    co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
+  protocol::FetchRequest request;
+  // The records exist, but a broker may have to read them from remote storage.
+  request.max_wait_ms = 2'000;
+  request.min_bytes = 1;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
+  request.topics.emplace_back().topic = partition.topic;
+  auto& asked = request.topics.back().partitions.emplace_back();
+  asked.partition = partition.partition;
+  asked.current_leader_epoch = info->leader_epoch;
+  asked.fetch_offset = offset;
+  asked.partition_max_bytes = request.max_bytes = kFetchBytes;
+  const auto reply = co_await cluster.send(info->leader, std::move(request), {.max_version = kLastVersionByName});
+  if (!reply) co_return std::unexpected(reply.error());
+  if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
+  const auto& topics = reply->body.responses;
+  if (topics.empty() || topics.front().partitions.empty())
+    co_return client::failure(protocol::ErrorCode::kNetworkException, "The response has no records");
+  const auto& data = topics.front().partitions.front();
+  if (data.error_code != 0) co_return client::failure(data.error_code);
+  const Bytes batches = data.records ? data.records->bytes() : Bytes{};
+  if (batches.empty()) co_return client::failure(protocol::ErrorCode::kNetworkException, "The response has no records");
+  std::vector<client::AbortedTransaction> aborted;
+  if (data.aborted_transactions) {
+    for (const auto& one : *data.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});
+  }
+  co_return FetchedLog{reply->frame, batches, std::move(aborted)};
+}
+
 }  // namespace
+
+runtime::Task<client::Answer<FetchedLog>> fetch_log(client::Cluster& cluster, TopicPartition partition,
+                                                    std::int64_t offset, client::IsolationLevel isolation) {
+  co_return co_await cluster.retry(5'000, [&] { return fetch_once(cluster, partition, offset, isolation); });
+}
 
 void RecordReader::read_headers(Bytes batches) {
   records::BatchCursor cursor(batches);
@@ -42,48 +82,16 @@ void RecordReader::read_headers(Bytes batches) {
   }
 }
 
-runtime::Task<client::Answer<>> RecordReader::fetch() {
-  constexpr std::int16_t kLastVersionByName = 12;
-  constexpr std::int32_t kFetchBytes = 1 << 20;
-  const client::PartitionInfo* info = cluster_.metadata().partition(partition_.topic, partition_.partition);
-  if (info == nullptr || info->leader == client::kNoNode)
-    co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
-  protocol::FetchRequest request;
-  // The records exist, but a broker may have to read them from remote storage.
-  request.max_wait_ms = 2'000;
-  request.min_bytes = 1;
-  request.isolation_level = static_cast<std::int8_t>(isolation_);
-  request.topics.emplace_back().topic = partition_.topic;
-  auto& asked = request.topics.back().partitions.emplace_back();
-  asked.partition = partition_.partition;
-  asked.current_leader_epoch = info->leader_epoch;
-  asked.fetch_offset = position_;
-  asked.partition_max_bytes = request.max_bytes = kFetchBytes;
-  const auto reply = co_await cluster_.send(info->leader, std::move(request), {.max_version = kLastVersionByName});
-  if (!reply) co_return std::unexpected(reply.error());
-  if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
-  const auto& topics = reply->body.responses;
-  if (topics.empty() || topics.front().partitions.empty())
-    co_return client::failure(protocol::ErrorCode::kNetworkException, "The response has no records");
-  const auto& data = topics.front().partitions.front();
-  if (data.error_code != 0) co_return client::failure(data.error_code);
-  const Bytes batches = data.records ? data.records->bytes() : Bytes{};
-  if (batches.empty()) co_return client::failure(protocol::ErrorCode::kNetworkException, "The response has no records");
-  std::vector<client::AbortedTransaction> aborted;
-  if (data.aborted_transactions) {
-    for (const auto& one : *data.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});
-  }
-  read_headers(batches);
-  fetched_ = std::make_unique<client::FetchedRecords>(partition_, reply->frame, batches, position_, std::move(aborted),
-                                                      isolation_, true);
-  co_return client::Answer<>{};
-}
-
 runtime::Task<client::Answer<>> RecordReader::fill() {
   constexpr std::size_t kChunkRecords = 2'048;
   while (needs_fill()) {
     const bool fetches = !fetched_ || fetched_->exhausted();
-    if (fetches) DOHLE_CO_TRY(co_await cluster_.retry(5'000, [this] { return fetch(); }));
+    if (fetches) {
+      DOHLE_CO_ASSIGN(FetchedLog log, co_await fetch_log(cluster_, partition_, position_, isolation_));
+      read_headers(log.batches);
+      fetched_ = std::make_unique<client::FetchedRecords>(partition_, log.frame, log.batches, position_,
+                                                          std::move(log.aborted), isolation_, true);
+    }
     client::ConsumerRecords chunk;
     DOHLE_CO_TRY(fetched_->take(kChunkRecords, chunk));
     if (fetches && fetched_->position() <= position_)

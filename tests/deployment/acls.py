@@ -54,13 +54,13 @@ def sink_connector(name, topic):
 
 def mirror_source(topics, groups):
     """MIRRORING.md"""
-    return [*on('topic', topics, 'READ DESCRIBE_CONFIGS'), *on('group', groups, 'DESCRIBE'), *on_cluster('DESCRIBE')]
+    return [*on('topic', topics, 'READ DESCRIBE_CONFIGS'), *on('group', groups, 'DESCRIBE DESCRIBE_CONFIGS'), *on_cluster('DESCRIBE DESCRIBE_CONFIGS')]
 
 
 def mirror_target(topics, groups, source_alias):
     """MIRRORING.md"""
-    return [*on('topic', topics, 'CREATE WRITE READ ALTER DESCRIBE_CONFIGS ALTER_CONFIGS'), *on('group', groups, 'READ'), *on_cluster('ALTER'),
-            *on('topic', ['mm2-*', f'{source_alias}.checkpoints.internal', 'heartbeats'], 'ALL'), ('group', f'{source_alias}-mm2', 'ALL')]
+    return [*on('topic', topics, 'CREATE WRITE READ ALTER DESCRIBE_CONFIGS ALTER_CONFIGS'), *on('group', groups, 'READ ALTER_CONFIGS'),
+            *on_cluster('ALTER ALTER_CONFIGS'), *on('topic', ['mm2-*', f'{source_alias}.checkpoints.internal', 'heartbeats'], 'ALL'), ('group', f'{source_alias}-mm2', 'ALL')]
 
 
 def streams(application_id, source, sink):

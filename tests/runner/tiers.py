@@ -40,7 +40,7 @@ WITHOUT_SHARDS = ['node/options', 'scenarios', 'builds', 'console/web_lint', 'co
 # The subject is a program beside the node.
 ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'cluster/operations_page', 'console', 'bench/console', 'node/getting_started',
                   'compat/mirror', 'compat/mirror_takeover', 'compat/mirror_kafka', 'compat/mirror_migration', 'compat/mirror_secured', 'bench/mirror',
-                  'compat/mirror_offsets', 'compat/mirror_verify', 'node/first_mistakes',
+                  'compat/mirror_offsets', 'compat/mirror_verify', 'compat/mirror_switch', 'bench/promotion', 'node/first_mistakes',
                   'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/security', 'bench/share',
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
                   'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/connect_java', 'bench/streams']
@@ -67,7 +67,7 @@ TARGETS = {'bench': ['all'], 'bench/instructions': ['dohle_instructions'],
            'compat/connect_s3': ['objects_test'], 'bench/parquet': ['all', 'connect_bench'], 'bench/controller_scale': ['dohle_load', 'dohle_floor', 'dohle_controller_scale'],
            'compat/kerberos': ['security_test'], 'compat/streams_differential': ['streams_cases'], 'compat/streams_library': ['dohle_streams_library'],
            'node/streams_demo': ['dohle_streams_library'], 'node/package': ['dohle_streams_library'], 'compat/streams_extensions': ['dohle_streams_library'],
-           'node/tarball': ['dohle_streams_library'], 'cluster/production': ['dohle_streams_library'],
+           'node/tarball': ['dohle_streams_library'], 'cluster/production': ['dohle_streams_library'], 'compat/mirror_switch': ['dohle_streams_library'],
            'console/browser': ['dohle_streams_workloads'], 'compat/console_kafka': ['dohle_streams_workloads'], 'compat/tiered_s3': ['dohle_streams_workloads']}
 
 # What `make sanitize` runs. A tier that measures memory or speed would measure the sanitizer.

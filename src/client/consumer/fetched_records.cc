@@ -47,7 +47,7 @@ bool FetchedRecords::is_aborted(const records::BatchView& batch) {
 }
 
 // True when batch_ is one to read from.
-Answer<bool> FetchedRecords::next_batch() {
+Answer<bool> FetchedRecords::next_batch(std::map<std::int64_t, std::int64_t>* marker_times) {
   for (;;) {
     const auto next = cursor_.next();
     if (!next) return corrupt(next.error());
@@ -59,6 +59,7 @@ Answer<bool> FetchedRecords::next_batch() {
     if (batch_->last_offset().value() < position_) continue;
     if (check_crcs_ && !batch_->crc_ok()) return corrupt({Errc::kCorrupt, "the CRC does not match"});
     leader_epoch_ = batch_->leader_epoch().value();
+    if (marker_times != nullptr && batch_->is_control()) (*marker_times)[batch_->base_offset().value()] = batch_->max_timestamp();
     if (is_aborted(*batch_) || batch_->is_control()) {
       end_batch();
       continue;
@@ -102,9 +103,9 @@ Answer<> FetchedRecords::take(std::size_t max_records, ConsumerRecords& out) {
   return {};
 }
 
-Answer<> FetchedRecords::take_batches(std::vector<Slice>& out) {
+Answer<> FetchedRecords::take_batches(std::vector<Slice>& out, std::map<std::int64_t, std::int64_t>& marker_times) {
   for (;;) {
-    const auto any = next_batch();
+    const auto any = next_batch(&marker_times);
     if (!any) return std::unexpected(any.error());
     if (!*any) return {};
     out.push_back(frame_.sub(batch_->bytes()));

@@ -389,7 +389,7 @@ Answer<> Fetcher::take_batches(std::vector<FetchedBatches>& out) {
     if (!state.fetched || state.paused || state.unvalidated) continue;
     const auto fetched = std::move(state.fetched);
     FetchedBatches taken{.partition = partition, .from = fetched->position(), .to = *state.position, .batches = {}};
-    const Answer<> outcome = fetched->take_batches(taken.batches);
+    const Answer<> outcome = fetched->take_batches(taken.batches, taken.marker_times);
     taken.to.offset = fetched->position();
     if (fetched->leader_epoch() >= 0) taken.to.leader_epoch = fetched->leader_epoch();
     state.position = taken.to;

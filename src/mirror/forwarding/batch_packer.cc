@@ -33,13 +33,9 @@ bool is_small_batch(const BatchView& batch, const PackLimits& limits) {
   return batch.size_bytes() < limits.min_whole_bytes / (batch.is_compressed() ? 4 : 1);
 }
 
-// For a new batch that begins with `record`. Small batches are merged without compression, to save CPU time. Others
-// keep their codec, and so does a record that may fit into the copy only with it.
-records::Compression compression_for(const BatchView& batch, const records::RecordView& record,
-                                     const PackLimits& limits) {
-  const bool keeps_codec =
-      !is_small_batch(batch, limits) || batch.size_bytes() > limits.max_bytes || record.size_bytes > batch.size_bytes();
-  if (limits.compression.type != records::CompressionType::kNone || !keeps_codec) return limits.compression;
+// Records keep their codec, or the copy would outgrow its retention.bytes.
+records::Compression compression_for(const BatchView& batch, const PackLimits& limits) {
+  if (limits.compression.type != records::CompressionType::kNone) return limits.compression;
   return {*batch.compression(), std::nullopt};
 }
 
@@ -93,6 +89,7 @@ class AppendingPacker final : public BatchPacker {
   Result<bool> take_records(const PackLimits& limits, std::optional<records::BatchBuilder>& builder,
                             OutgoingBatch& out) {
     const BatchView batch = view_of_batch(front().batch);
+    if (builder && !compresses_ && batch.is_compressed()) return false;
     if (!reader_) reader_.emplace(batch, &decompressor_);
     for (;; has_record_ = false) {
       if (!has_record_) {
@@ -106,7 +103,10 @@ class AppendingPacker final : public BatchPacker {
       if (offset < front().from) continue;
       const std::size_t max_bytes = std::min(limits.merged_bytes, limits.max_bytes);
       if (builder && builder->uncompressed_bytes() + record.size_bytes > max_bytes) return false;
-      if (!builder) builder.emplace(records::BuilderOptions{.compression = compression_for(batch, record, limits)});
+      if (!builder) {
+        builder.emplace(records::BuilderOptions{.compression = compression_for(batch, limits)});
+        compresses_ = compression_for(batch, limits).type != records::CompressionType::kNone;
+      }
       builder->append_at(Offset(out.records++), record.timestamp_ms, record.key, record.value, record.headers);
       if (out.ranges.empty() || out.ranges.back().first + out.ranges.back().count != offset) {
         out.ranges.push_back({offset, 0});
@@ -121,6 +121,7 @@ class AppendingPacker final : public BatchPacker {
   records::Decompressor decompressor_;
   std::optional<records::RecordReader> reader_;  // of the first batch, once it has been begun
   bool has_record_ = false;                      // the reader's record has not been taken yet
+  bool compresses_ = false;                      // the batch that is being built
 };
 
 // The records of `batch` from offset `from` on, with magic 2 and the same offsets. Empty if there are none.
@@ -177,7 +178,7 @@ class OffsetKeepingPacker final : public BatchPacker {
   // As far as the append that begins at `first` has room for it.
   void add_gap(OutgoingBatch& out, std::int64_t first, std::int64_t gap_end) {
     gap_end = std::min(gap_end, first + kMaxGapBatchOffsets);
-    if (gap_end > end_) add_part(out, gap_batch(std::exchange(end_, gap_end), gap_end));
+    if (gap_end > end_) add_part(out, gap_batch(std::exchange(end_, gap_end), gap_end, front().marker_time_ms));
   }
 
   // False if the rest of it has to go into the next append.
@@ -211,8 +212,9 @@ class OffsetKeepingPacker final : public BatchPacker {
 
 }  // namespace
 
-Slice gap_batch(std::int64_t first, std::int64_t end) {
+Slice gap_batch(std::int64_t first, std::int64_t end, std::int64_t timestamp_ms) {
   records::BatchBuilder builder({.base_offset = Offset(first)});
+  builder.set_max_timestamp_ms(timestamp_ms);
   builder.override_last_offset(Offset(end - 1));
   return builder.build();
 }
@@ -225,13 +227,22 @@ std::unique_ptr<BatchPacker> BatchPacker::keeping_offsets(std::int64_t log_end, 
 
 void BatchPacker::add(client::FetchedBatches fetched) {
   std::int64_t from = fetched.from;
+  auto marker = fetched.marker_times.begin();
+  const auto take_markers = [&](std::int64_t end) {
+    std::int64_t latest_ms = -1;
+    for (; marker != fetched.marker_times.end() && marker->first < end; ++marker)
+      latest_ms = std::max(latest_ms, marker->second);
+    return latest_ms;
+  };
   for (Slice& batch : fetched.batches) {
     const BatchView view = view_of_batch(batch);
     const client::ConsumerPosition end{view.next_offset().value(), view.leader_epoch().value()};
     bytes_ += view.size_bytes();
-    items_.push_back({std::move(batch), std::exchange(from, end.offset), end, view.size_bytes()});
+    items_.push_back(
+        {std::move(batch), std::exchange(from, end.offset), end, view.size_bytes(), take_markers(end.offset)});
   }
-  if (fetched.batches.empty() || from < fetched.to.offset) items_.push_back({{}, from, fetched.to, 0});
+  if (fetched.batches.empty() || from < fetched.to.offset)
+    items_.push_back({{}, from, fetched.to, 0, take_markers(INT64_MAX)});
 }
 
 void BatchPacker::pop_front() {

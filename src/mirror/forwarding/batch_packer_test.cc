@@ -82,6 +82,26 @@ TEST(BatchPacker, AppendsEachRecordOnceAndNamesItsSourceOffset) {
   }
 }
 
+TEST(BatchPacker, KeepsTheCodecOfSmallBatchesAndTheTimeOfMarkers) {
+  runtime::MemoryShards shards(1);
+  const auto scope = shards.enter(0);
+  client::FetchedBatches fetched;
+  for (const auto codec : {records::CompressionType::kNone, records::CompressionType::kZstd}) {
+    records::BatchBuilder builder({.compression = {codec, std::nullopt}, .base_offset = Offset(fetched.to.offset++)});
+    builder.append(5, std::nullopt, as_bytes("value"));
+    fetched.batches.push_back(builder.build());
+  }
+  fetched.marker_times[fetched.to.offset++] = 900;
+  const PackLimits limits{.merged_bytes = 10'000, .min_whole_bytes = 10'000, .max_bytes = 10'000};
+  const auto last_batch = [&](BatchPacker& packer) {
+    Slice last;
+    for (packer.add(fetched); !packer.empty();) last = packer.next(limits).value().parts.back();
+    return last;
+  };
+  EXPECT_TRUE(records::BatchView::parse(last_batch(*BatchPacker::appending()).bytes())->is_compressed());
+  EXPECT_EQ(records::BatchView::parse(last_batch(*BatchPacker::keeping_offsets(0, true)).bytes())->max_timestamp(), 900);
+}
+
 TEST(BatchPacker, CoversEveryOffsetWhenItKeepsThem) {
   runtime::MemoryShards shards(1);
   const auto scope = shards.enter(0);

@@ -6,8 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
+#include <mirror/describing/cluster_admin.h>
 #include <protocol/messages/describe_groups_request.h>
 #include <protocol/messages/describe_groups_response.h>
 #include <security/acl.h>
@@ -66,25 +65,12 @@ Task<std::optional<std::set<std::string>>> list_stored_topics(client::Admin& adm
 
 // The topics that have ACLs. Nothing without Describe on the cluster, or if the broker does not list ACLs.
 Task<std::optional<PatternNames>> list_topics_with_acls(client::Admin& admin) {
-  constexpr std::int8_t kAnyValue = 1;
-  const protocol::DescribeAclsRequest request{std::to_underlying(security::AclResource::kTopic),
-                                              std::nullopt,
-                                              kAnyValue,
-                                              std::nullopt,
-                                              std::nullopt,
-                                              kAnyValue,
-                                              kAnyValue};
-  const auto reply = co_await admin.call(request);
-  if (!reply) co_return std::nullopt;
-  const ErrorCode code = protocol::error_code_from(reply->body.error_code);
-  if (code != ErrorCode::kNone && code != ErrorCode::kSecurityDisabled) co_return std::nullopt;
+  const auto acls = co_await list_acls(admin);
+  if (!acls && acls.error().code != ErrorCode::kSecurityDisabled) co_return std::nullopt;
   PatternNames found;
-  for (const auto& resource : reply->body.resources) {
-    if (resource.pattern_type == std::to_underlying(security::AclPattern::kPrefixed)) {
-      found.prefixes.push_back(resource.resource_name.str());
-    } else if (resource.resource_name.get() != security::kWildcard) {
-      found.names.push_back(resource.resource_name.str());
-    }
+  for (const security::Acl& acl : acls.value_or(std::set<security::Acl>{})) {
+    if (acl.resource != security::AclResource::kTopic || acl.name == security::kWildcard) continue;
+    (acl.pattern == security::AclPattern::kPrefixed ? found.prefixes : found.names).push_back(acl.name);
   }
   co_return found;
 }

@@ -5,6 +5,7 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <mirror/describing/cluster_admin.h>
 #include <protocol/mirror_produce.h>
 
 namespace dohle::mirror {
@@ -74,24 +75,11 @@ runtime::Task<client::Answer<LinkedTopics>> describe_links(client::Admin& admin,
 
 runtime::Task<client::Answer<>> set_link(client::Admin& admin, std::string name, std::string mirror_source,
                                          std::string promoted_from) {
-  constexpr std::int8_t kSetConfig = 0;
-  constexpr std::int8_t kDeleteConfig = 1;
-  protocol::IncrementalAlterConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kTopicConfigResource;
-  resource.resource_name = name;
-  const auto add = [&resource](std::string_view key, const std::string& value) {
-    resource.configs.push_back({Text(key), value.empty() ? kDeleteConfig : kSetConfig,
-                                value.empty() ? std::nullopt : std::optional(Text(value))});
-  };
-  add(protocol::kMirrorSourceConfig, mirror_source);
-  add(protocol::kMirrorPromotedFromConfig, promoted_from);
-  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  for (const auto& response : reply->responses) {
-    if (response.error_code == 0) continue;
-    co_return client::failure(response.error_code, response.error_message ? response.error_message->str() : "");
-  }
-  co_return client::Answer<>{};
+  std::map<std::string, SettingChanges> changes;
+  for (const auto& [key, value] : {std::pair(protocol::kMirrorSourceConfig, mirror_source),
+                                   std::pair(protocol::kMirrorPromotedFromConfig, promoted_from)})
+    changes[name][std::string(key)] = value.empty() ? std::nullopt : std::optional(value);
+  co_return co_await alter_settings(admin, ConfigResource::kTopic, std::move(changes));
 }
 
 runtime::Task<client::Answer<Links>> link_topics(client::Admin& source, client::Admin& target,

@@ -194,6 +194,8 @@ Result<std::optional<TimestampOffset>> LogReader::offset_for_timestamp(std::int6
     if (largest.timestamp < timestamp) continue;
     LeaderEpoch epoch = kNoLeaderEpoch;
     DOHLE_ASSIGN(const auto found, segment->find_by_timestamp(timestamp, log_.log_start, &epoch, probe_));
+    // The largest timestamp may be that of a batch without records, such as a mirror's gap.
+    if (!found && segment->base() >= log_.log_start) continue;
     if (!found) return std::optional<TimestampOffset>{};
     return TimestampOffset{found->timestamp, found->offset, epoch};
   }
@@ -220,6 +222,7 @@ Result<std::optional<TimestampOffset>> LogReader::offset_of_max_timestamp() {
     BatchFileReader reader(file, place->position, place->end(), probe_);
     DOHLE_ASSIGN(const auto batch, reader.next());
     if (!batch) return std::optional<TimestampOffset>{};
+    if (batch->record_count() == 0 && largest.timestamp >= 0) return TimestampOffset{largest.timestamp, place->last_offset, place->leader_epoch};
     records::RecordReader records(*batch, &log_.services.decompressor);
     for (;;) {
       DOHLE_ASSIGN(const bool more, records.next());

@@ -3,36 +3,43 @@ import dohle
 import pytest
 from deployment import AUTHORIZER, TIMEOUTS, Clients, acls
 from deployment.traffic import CONSUMER, GROUP, NOTICES, ORDERS, STOCK
-from fixtures import WAIT_S, expected_failure
+from fixtures import WAIT_S
+from fixtures.migration import fix_differences
 
 LAST_WRITE = 'last-write'
 TOPICS = [ORDERS, STOCK, NOTICES, LAST_WRITE]
 
 
-def start_mirror(source, target):
+def mirror_command(source, target):
     source.add_user('mirror', acls.mirror_source(TOPICS, [GROUP]))
     target.add_user('mirror', acls.mirror_target(TOPICS, [GROUP], source.cluster.cluster_id))
     command = [dohle.binary(), 'mirror', '--topics', ','.join(TOPICS), '--groups', GROUP]
     for option, cluster in {'--from': source.cluster, '--to': target.cluster}.items():
         command += [option, cluster.bootstrap_servers, f'{option}-config', cluster.properties_file(cluster.java_config('mirror'))]
-    return target.cluster.sandbox.spawn('mirror', command)
+    return command
 
 
 @pytest.fixture(scope='module')
 def target(production):
-    """The new cluster, once the mirror has reported that it is safe to switch. The traffic stays stopped for the comparisons."""
+    """The new cluster, once --promote has reported that it is safe to switch. The traffic stays stopped for the comparisons."""
     with dohle.Cluster(security='SASL_SSL', settings={**AUTHORIZER, **TIMEOUTS, 'auto.create.topics.enable': False}, timeout_s=WAIT_S) as cluster:
         target = Clients(cluster)
         target.add_user(CONSUMER, [])
         production.create_topic(LAST_WRITE)
-        mirror = start_mirror(production, target)
+        command = mirror_command(production, target)
+        mirror = cluster.sandbox.spawn('mirror', command)
         mirror.wait_until(lambda: 'caught up' in mirror.log)
         with production.traffic.stopped():
             # The log may have a verdict from a moment in which the traffic had stalled. Another record forces a new one.
             production.produce(LAST_WRITE, ['x'])
             earlier = len(mirror.log)
-            mirror.wait_until(lambda: 'it is safe to switch clients' in mirror.log[earlier:])
+            mirror.wait_until(lambda: 'check this before you switch clients' in mirror.log[earlier:])
+            assert 'it is safe' not in mirror.log
+            # The mirror's own user has the rights that these commands need.
+            assert 'quota:user=default:producer_byte_rate' in fix_differences(command)
+            mirror.wait_until(lambda: 'run --promote' in mirror.log[earlier:])
             assert mirror.stop() == 0
+            assert 'it is safe to switch clients' in cluster.sandbox.run([*command, '--promote'])
             yield target
 
 
@@ -62,12 +69,12 @@ def test_the_group_continues_where_it_stopped(production, target):
 
 def test_the_consumer_has_access(target):
     visible = target.cluster.run('topics', '--list', user=CONSUMER).split()
-    with expected_failure('The mirror reports that it is safe to switch, but has not copied prefixed and group ACLs'):
-        assert ORDERS in visible
+    assert ORDERS in visible
 
 
 def test_the_copy_has_the_settings_of_the_source_brokers(production, target):
     original, copy = (clients.settings('topic', ORDERS) for clients in (production, target))
     assert copy['max.message.bytes'] == original['max.message.bytes']
-    with expected_failure("The mirror reports that it is safe to switch, but the copy lacks the source brokers' timestamp type"):
-        assert copy['message.timestamp.type'] == original['message.timestamp.type']
+    assert copy['message.timestamp.type'] == original['message.timestamp.type']
+    assert copy['min.insync.replicas'] == original['min.insync.replicas']
+    assert len(target.partitions(ORDERS)[0].replicas) == 3

@@ -56,14 +56,14 @@ def all_topics_and_groups_are_copied():
     a.commit('connect-sink', 'x.replica', {0: 1})
     a.create('device-heartbeats', 1)
     (WORK / 'worker.properties').write_text('header.converter=SimpleHeaderConverter\nvalue.converter=JsonConverter\n')
-    with Migration(a, b, '--exclude-configs', 'segment.*', '--to-config', WORK / 'worker.properties') as mirror:
-        mirror.wait_for(SAFE)
+    with Migration(a, b, '--exclude-configs', 'segment.*', '--accept', 'setting:segment.ms', '--to-config', WORK / 'worker.properties') as mirror:
+        mirror.wait_for('run --promote for setting:message.timestamp.before.max.ms:x.replica')
     assert 'device-heartbeats' in b.topics(), b.topics()
     assert 'header.converter in --to-config has no effect' in mirror.log.read_text()
     assert b.contents('x.replica') == a.contents('x.replica') and b.unread('connect-sink', 'x.replica') == a.unread('connect-sink', 'x.replica')
     settings = b.tool('topics', '--describe', '--topic', 'x.replica')
     assert 'retention.ms=123456789' in settings and 'timestamp' not in settings and 'segment.ms' not in settings, settings
-    assert 'message.timestamp.before.max.ms=600000 of the topic x.replica is not copied' in mirror.log.read_text()
+    assert 'segment.ms=999999 of the topic x.replica is not copied' in mirror.log.read_text()
 
 
 def an_open_transaction_delays_the_switch():

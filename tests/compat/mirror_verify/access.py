@@ -27,6 +27,8 @@ def client_file(name, password, *lines):
 
 (a, restricted_a), (b, restricted_b) = secured('a'), secured('b')
 CLIENT = client_file('client.properties', 'hunter2')
+# These cases are about records and hidden names. Their ACLs differ on purpose, and the mirror may not read quotas.
+ACCEPT = [f'--accept={name}' for name in ('acl', 'quota', 'user', 'group')]
 PREFIXED = '--resource-pattern-type=prefixed'
 
 
@@ -47,7 +49,7 @@ def topics_and_groups_that_may_be_hidden_are_not_verified():
     create(a, 'h-hidden', 'abc')
     a.commit('hidden', 'h-seen', {0: 1})
     add_acl(a, 'allow', 'mirror', 'All', '--topic=h-seen')
-    options = ('--verify', '--from-config', CLIENT)
+    options = ('--verify', *ACCEPT, '--from-config', CLIENT)
     expect(restricted_a, b, 'h-seen|h-hidden', 2, 'may not describe the topic h-hidden', *options, '--groups', '')
     expect(restricted_a, b, 'h-seen', 2, 'may hide groups that .* matches', *options)
     expect(restricted_a, b, 'h-seen', 0, 'Verified 3 records', *options, '--groups', '')
@@ -58,7 +60,7 @@ def topics_and_groups_that_may_be_hidden_are_not_verified():
 
 def with_describe_on_the_cluster_exactly_the_hidden_topics_are_named():
     add_acl(a, 'allow', 'mirror', 'Describe', '--cluster')
-    options = ('--verify', '--from-config', CLIENT, '--groups', '')
+    options = ('--verify', *ACCEPT, '--from-config', CLIENT, '--groups', '')
     expect(restricted_a, b, 'h-.*', 2, 'may not describe the topic h-hidden', *options)
     expect(restricted_a, b, '.*', 0, 'Verified 3 records', *options, '--exclude-topics', 'h-hidden')
 
@@ -76,7 +78,7 @@ def a_client_file_may_use_config_providers():
     (WORK / 'secrets').write_text('password=hunter2\n')
     client = client_file('provided.properties', f'${{file:{WORK}/secrets:password}}', 'config.providers=file',
                          'config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider')
-    expect(restricted_a, b, 'p', 0, 'Verified 1 records', '--verify', '--from-config', client)
+    expect(restricted_a, b, 'p', 0, 'Verified 1 records', '--verify', *ACCEPT, '--from-config', client)
 
 
 def copied_patterns_open_nothing_that_was_closed():
@@ -99,7 +101,7 @@ def a_copy_without_its_original_gets_no_offsets_and_is_not_promoted():
     for topic in ('k-fine', 'k-gone', 'k-new'):
         create(a, topic, 'abc')
     a.commit('k-new', 'k-new', {0: 1})
-    with Migration(a, b, '--topics', 'k-.*', '--keep-offsets') as mirror:
+    with Migration(a, b, '--topics', 'k-.*', '--keep-offsets', *ACCEPT) as mirror:
         mirror.wait_for(SAFE)
         a.tool('topics', '--delete', '--topic', 'k-new')
         create(a, 'k-new', 'xyz')
@@ -111,7 +113,7 @@ def a_copy_without_its_original_gets_no_offsets_and_is_not_promoted():
     assert committed(b, 'k-new') == {0: 1}
     append(a, 'k-gone', 'd')
     a.tool('topics', '--delete', '--topic', 'k-gone')
-    expect(a, b, 'k-.*', 1, 'k-gone was not promoted', '--promote', '--exclude-topics', 'k-new')
+    expect(a, b, 'k-.*', 1, 'k-gone was not promoted', '--promote', '--exclude-topics', 'k-new', *ACCEPT)
     append(b, 'k-fine', 'd')
 
 
@@ -121,7 +123,7 @@ def a_group_that_moves_on_the_target_during_the_comparison_prevents_the_promotio
     with Migration(a, b, '--topics', 'moving', '--keep-offsets'):
         eventually(lambda: committed(b, 'moving') == {0: 1} and b.contents('moving') == a.contents('moving'))
     # The promotion takes five seconds from its start.
-    promotion = Migration(a, b, '--topics', 'moving', '--promote')
+    promotion = Migration(a, b, '--topics', 'moving', '--promote', *ACCEPT)
     time.sleep(2)
     b.commit('moving', 'moving', {0: 3})
     assert promotion.process.wait(150) != 0 and 'group moving' in promotion.log.read_text()
@@ -131,7 +133,7 @@ def a_mirror_that_may_not_create_acls_can_leave_them_out():
     create(a, 'ord-plain', 'a')
     add_acl(a, 'allow', 'plain', 'Read', '--topic=ord-plain')
     add_acl(b, 'deny', 'mirror', 'Alter', '--cluster')
-    with Migration(a, restricted_b, '--topics', 'ord-plain', '--to-config', CLIENT, '--exclude-acls') as mirror:
+    with Migration(a, restricted_b, '--topics', 'ord-plain', '--to-config', CLIENT, '--exclude-acls', *ACCEPT) as mirror:
         mirror.wait_for(SAFE)
 
 
@@ -142,7 +144,7 @@ def a_broker_that_is_down_matters_only_if_it_is_a_coordinator():
     subprocess.run([DOHLE, 'storage', 'format', '-t', a.id, '-c', file], check=True, stdout=subprocess.DEVNULL)
     second = spawn('second.log', DOHLE, 'server', file)
     eventually(lambda: 'id: 2' in (a.responds() or ''))
-    options = ('--verify', '--from-config', CLIENT)
+    options = ('--verify', *ACCEPT, '--from-config', CLIENT)
 
     def stop_second():
         stop(second)

@@ -45,16 +45,20 @@ def a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target():
     eventually(is_cleaned)
     verify('table', 1, 'offset 0 of the target has a value for a key that the source has deleted')
     append(b, 'table', None)
-    verify('table', 0, 'Verified')
+    verify('table', 1, 'setting:delete.retention.ms:table: the source has 0 and the target 86400000')
+    verify('table', 0, 'Verified', '--verify', '--accept', 'setting')
 
 
-def expired_records_are_required_unless_they_are_ignored():
+def expired_records_are_required_only_if_a_group_has_not_read_them():
     for cluster in (a, b):
         cluster.create('aging', 1)
         for days in (30, 29, 1, 0):
             append(cluster, 'aging', 'x', timestamp=NOW - days * DAY)
     delete_records(b, 'aging', 2)
-    verify('aging', 1, 'offsets 0 to 1')
+    verify('aging', 0, 'offsets 0 to 1 have expired')
+    a.commit('aging', 'aging', {0: 1})
+    b.commit('aging', 'aging', {0: 2})
+    verify('aging', 1, 'see --ignore-expired')
     verify('aging', 0, 'offsets 0 to 1 have expired', '--verify', '--ignore-expired')
     delete_records(b, 'aging', 3)
     verify('aging', 1, 'offsets 2 to 2', '--verify', '--ignore-expired')
@@ -167,9 +171,23 @@ def a_promotion_verifies_first():
     append(b, 'kept', 'e')
 
 
+def a_promotion_continues_only_a_verification_that_is_still_valid():
+    create(a, 'continued', 'ab', 'message.timestamp.type=LogAppendTime')
+    with Migration(a, b, '--topics', 'continued') as mirror:
+        mirror.wait_for('run --promote for setting:message.timestamp.type:continued')
+    verify('continued', 1, 'AT THE SWITCH: setting:message.timestamp.type:continued')
+    verify('continued', 0, 'Read 0 records', '--promote')
+    verify('continued', 0, 'no difference')
+    # A restart gives the copy a new leader epoch.
+    b.kill()
+    b.start()
+    verify('continued', 0, 'Read 2 records', '--promote')
+
+
 run_cases(each_difference_of_records_is_named, a_group_may_repeat_records_but_not_skip_them, a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target,
-          expired_records_are_required_unless_they_are_ignored, a_record_without_a_timestamp_has_not_expired,
+          expired_records_are_required_only_if_a_group_has_not_read_them, a_record_without_a_timestamp_has_not_expired,
           a_group_may_not_start_later_in_a_partition_in_which_it_has_not_committed, a_compacted_copy_needs_the_same_number_of_partitions,
           a_tombstone_that_a_group_has_not_read_must_be_on_the_target, a_record_that_fits_only_compressed_is_copied,
           the_loss_of_a_first_record_that_was_rejected_is_reported_after_a_restart, a_loss_is_reported_until_it_is_acknowledged,
-          a_rejected_record_stops_only_its_partition_and_its_loss_is_reported, a_promotion_verifies_first)
+          a_rejected_record_stops_only_its_partition_and_its_loss_is_reported, a_promotion_verifies_first,
+          a_promotion_continues_only_a_verification_that_is_still_valid)

@@ -21,8 +21,10 @@ STRICT = ['log.retention.ms=1', 'log.retention.bytes=1', 'message.max.bytes=2000
 a = Cluster('a', *CLEANER, *choices.sample(['log.retention.ms=-1', 'log.message.timestamp.type=LogAppendTime', 'compression.type=gzip'], 1))
 b = Cluster('b', *CLEANER, *choices.sample(STRICT, 2))
 TOPICS = {'log': (), 'table': ('cleanup.policy=compact', 'segment.ms=500', 'delete.retention.ms=600000', 'min.cleanable.dirty.ratio=0')}
+# An ordinary copy gets LogAppendTime only from --promote.
+ACCEPTED = ('--accept', 'setting:message.timestamp.type')
 NUMBERS = itertools.count()
-OPTIONS = ('--to-config', WORK / 'to.properties', '--tasks', choices.choice('12'), *['--keep-offsets'] * KEEPS_OFFSETS)
+OPTIONS = ('--to-config', WORK / 'to.properties', '--tasks', choices.choice('12'), *ACCEPTED, *['--keep-offsets'] * KEEPS_OFFSETS)
 STEPS = ['commit', 'commit', 'abort', 'kill mirror', 'kill source', 'kill target']
 LOSSES = ['delete on source', 'delete on target', 'delete while stopped', 're-create', 'delete copy', 'delete group', 'truncate source', 'truncate target']
 mirror = None

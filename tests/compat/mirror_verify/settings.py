@@ -22,7 +22,7 @@ def the_copy_keeps_what_the_source_keeps_whatever_the_client_file_says():
     b.create('ledger', 1, 'max.message.bytes=9000000')
     client = WORK / 'application.properties'
     client.write_text('group.id=audit\nauto.offset.reset=latest\nconsumer.auto.offset.reset=latest\nacks=0\n')
-    with Migration(a, b, '--topics', 'ledger', '--from-config', client, '--to-config', client) as mirror:
+    with Migration(a, b, '--topics', 'ledger', '--from-config', client, '--to-config', client, '--accept', 'setting:max.message.bytes') as mirror:
         eventually(lambda: b.contents('ledger'))
         expect(a, b, 'other', 1, 'Another mirror is running', '--tasks', 1)
         mirror.wait_for(SAFE)

@@ -161,6 +161,23 @@ class Copies(unittest.TestCase):
         self.assertTrue(found('C8', *self.history(2, 0, 1, 0)))
 
 
+class Mirrors(unittest.TestCase):
+    def violations(self, copy, *more, same_offsets=0):
+        return found('C25', event(1, 'm', 'mirrors', to='out', same_offsets=same_offsets), event(2, 'm', 'mirrored', tp=T, o=2), *final((0, 'a', 5), (1, 'b', 5)),
+                     event(100, 'final', 'poll', tp=['out', 0], r=[[offset, value, 5] for offset, value in enumerate(copy)]), *more)
+
+    def test_records_may_be_repeated_but_not_lost_reordered_or_invented(self):
+        self.assertFalse(self.violations('aab'))
+        self.assertFalse(self.violations('ab', same_offsets=1))
+        self.assertTrue(self.violations('aab', same_offsets=1))
+        for copy in ('a', 'ba', 'abx'):
+            self.assertTrue(self.violations(copy))
+
+    def test_a_sync_pairs_equal_records(self):
+        self.assertFalse(self.violations('aab', event(2, 'm', 'mirror_sync', tp=T, up=1, down=2, length=2)))
+        self.assertTrue(self.violations('aab', event(2, 'm', 'mirror_sync', tp=T, up=0, down=2, length=1)))
+
+
 class Acknowledged(unittest.TestCase):
     def test_what_is_there_passes(self):
         self.assertFalse(found('C1', ack('p1-1', 0), ack('p1-2', 1), *final((0, 'p1-1', 5), (1, 'p1-2', 6))))

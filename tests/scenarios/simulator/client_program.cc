@@ -91,6 +91,7 @@ std::unique_ptr<ClientProgram> make_client(const std::string& kind, ClientSurrou
   if (kind == "nuisance") return make_nuisance(std::move(surroundings));
   if (kind == "transactions") return make_transaction_client(std::move(surroundings));
   if (kind == "copier") return make_copier(std::move(surroundings));
+  if (kind == "mirror") return make_mirror(std::move(surroundings));
   if (kind == "streams") return make_streams_client(std::move(surroundings));
   if (kind == "comparison") return make_streams_comparison(std::move(surroundings));
   if (kind == "transformer") return make_transformer(std::move(surroundings));

@@ -105,6 +105,7 @@ class ClientProgram {
 [[nodiscard]] std::unique_ptr<ClientProgram> make_nuisance(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_transaction_client(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_copier(ClientSurroundings surroundings);
+[[nodiscard]] std::unique_ptr<ClientProgram> make_mirror(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_transformer(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_streams_client(ClientSurroundings surroundings);
 [[nodiscard]] std::unique_ptr<ClientProgram> make_streams_comparison(ClientSurroundings surroundings);

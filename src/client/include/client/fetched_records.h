@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -38,11 +39,12 @@ class FetchedRecords {
 
   // Moves up to `max_records` into `out`. On an error the position is that of the bad record.
   [[nodiscard]] Answer<> take(std::size_t max_records, ConsumerRecords& out);
-  // Moves all batches that have records at or after the position into `out`, unread. Not after take().
-  [[nodiscard]] Answer<> take_batches(std::vector<Slice>& out);
+  // Moves all batches that have records at or after the position into `out`, unread, and adds the timestamps of
+  // the transaction markers by their offsets. Not after take().
+  [[nodiscard]] Answer<> take_batches(std::vector<Slice>& out, std::map<std::int64_t, std::int64_t>& marker_times);
 
  private:
-  [[nodiscard]] Answer<bool> next_batch();
+  [[nodiscard]] Answer<bool> next_batch(std::map<std::int64_t, std::int64_t>* marker_times = nullptr);
   [[nodiscard]] Answer<bool> next_record();
   [[nodiscard]] bool is_aborted(const records::BatchView& batch);
   void end_batch();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct FetchedBatches {
   // In any format, without control batches and, with read_committed, without those of aborted transactions. The caller
   // may change their bytes.
   std::vector<Slice> batches;
+  std::map<std::int64_t, std::int64_t> marker_times = {};  // the timestamps of the control batches, by offset
 };
 
 class PartitionReader {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <mirror/describing/cluster_admin.h>
 #include <mirror/forwarding/batch_forwarder.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
@@ -74,13 +75,41 @@ runtime::Task<client::Answer<>> check_promoted(client::Admin& admin, const std::
   co_return client::Answer<>{};
 }
 
+runtime::Task<client::Answer<>> check_settings(client::Admin& admin, const DeferredSettings& settings) {
+  std::vector<std::string> topics;
+  for (const auto& [topic, changes] : settings) topics.push_back(topic);
+  DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
+  for (const std::int32_t broker : brokers) {
+    DOHLE_CO_ASSIGN(auto described,
+                    co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics, broker));
+    for (const auto& [topic, changes] : settings) {
+      PropertyMap& values = described[topic].values;
+      if (std::ranges::all_of(changes, [&values](const auto& change) { return values[change.first] == change.second; }))
+        continue;
+      co_return client::failure(protocol::ErrorCode::kRequestTimedOut,
+                                fmt::format("Broker {} still has the old settings of {}", broker, topic));
+    }
+  }
+  co_return client::Answer<>{};
+}
+
 }  // namespace
+
+runtime::Task<Result<>> apply_deferred_settings(client::Admin& target, DeferredSettings settings) {
+  client::Answer<> outcome = co_await mirror::alter_settings(target, mirror::ConfigResource::kTopic, settings);
+  if (outcome)
+    outcome = co_await target.cluster().retry(target.cluster().config().default_api_timeout_ms,
+                                              [&] { return check_settings(target, settings); });
+  if (!outcome) co_return mm2::failed_to("change the settings of the copies", outcome.error());
+  co_return Result<>{};
+}
 
 runtime::Task<Result<MirrorTopics>> list_mirror_topics(client::Admin& target, MirrorTopicSelection selection) {
   // No topic's name begins with one of these aliases, so none is left out as a copy that has come back.
   selection.filters.insert({{"source.cluster.alias", "<source>"},
                             {"target.cluster.alias", "<target>"},
-                            {"heartbeats.replication.enabled", "false"}});
+                            {"heartbeats.replication.enabled", "false"},
+                            {"migration.enabled", "true"}});
   DOHLE_CO_ASSIGN(const auto policy, mm2::ReplicationPolicy::from(Config(mm2::mirror_keys(), selection.filters)));
   if (const auto listed = co_await target.refresh_metadata(); !listed) {
     co_return mm2::failed_to("list the topics", listed.error());

@@ -16,7 +16,7 @@
 #include <base/ids.h>
 #include <base/uuid.h>
 #include <connect/value.h>
-#include <mirror/offset_map.h>
+#include <mirror/copying/partition_copy.h>
 
 namespace dohle::connect::mm2 {
 
@@ -56,22 +56,7 @@ struct Checkpoint {
 [[nodiscard]] KeyAndValue encode(const Checkpoint& checkpoint);
 [[nodiscard]] std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);
 
-// Where copying of a partition continues, and what that offset is valid for. Java and users store only the offset.
-struct SourcePosition {
-  std::int64_t next = -1;          // on the source; -1 if it is not known
-  std::int32_t leader_epoch = -1;  // of the record before it
-  Uuid source_id = {};             // zero if it is not known
-  Uuid target_id = {};
-  bool replaces = false;         // of the run that the next record begins
-  std::int64_t target_end = -1;  // the target offset after the last record that was copied; -1 if it is not known
-  mirror::ForeignRange foreign = {};
-  // The source offset that corresponds to target_end; -1 if that is `next`. Single records are acknowledged later.
-  std::int64_t acknowledged = -1;
-  mirror::ForeignRange inherited =
-      {};  // target offsets that another mirror has written, and that have not been inspected
-  // The largest jump in source offsets that has not been compared with the log start offset yet.
-  mirror::ForeignRange unchecked_gap = {};
-};
+using mirror::SourcePosition;
 [[nodiscard]] Value encode(const SourcePosition& position);
 [[nodiscard]] SourcePosition decode_source_position(const Value& offset);
 // An integer field of a stored offset.

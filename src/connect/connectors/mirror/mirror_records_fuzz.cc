@@ -3,6 +3,7 @@
 
 #include <base/bytes.h>
 #include <base/check.h>
+#include <mirror/comparison_checkpoint.h>
 
 #include "connectors/mirror/mirror_records.h"
 
@@ -21,6 +22,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (const auto checkpoint = decode_checkpoint(key, value)) {
       DOHLE_CHECK(decode_checkpoint(encode(*checkpoint).key, encode(*checkpoint).value) == checkpoint);
     }
+    if (const auto verified = dohle::mirror::ComparisonCheckpoint::decode(value))
+      DOHLE_CHECK(verified->encode() == value);
     if (const auto sync = decode_offset_sync(key, value, line())) {
       map.add(sync->run);
       DOHLE_CHECK(map.translate(sync->run.upstream) <= sync->run.downstream);

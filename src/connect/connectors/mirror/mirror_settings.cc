@@ -91,6 +91,10 @@ ConfigKeys topic_keys() {
        .type = kBoolean,
        .otherwise = "false",
        .about = "Whether a copy gets the source's retention and cleanup policy if the target's defaults keep less."},
+      {.name = "migration.enabled",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether copies get the effective settings, replicas, ACLs and quotas, as with `dohle mirror`."},
       {.name = "log.active.topics.enabled",
        .type = kBoolean,
        .otherwise = "false",
@@ -212,11 +216,11 @@ ConfigErrors check_mirror(const Config& config) {
   for (const std::string key : {"batch.forwarding.enabled", "offsets.preserved"}) {
     if (config.flag(key) && !config.list("transforms").empty()) errors.push_back({key, key + " excludes transforms"});
   }
-  if (config.flag("offsets.preserved") &&
-      (!config.text("replication.policy.class").ends_with("IdentityReplicationPolicy") ||
-       config.flag("heartbeats.rename.enabled"))) {
-    errors.push_back(
-        {"offsets.preserved", "offsets.preserved needs IdentityReplicationPolicy and heartbeats.rename.enabled=false"});
+  const bool keeps_names = config.text("replication.policy.class").ends_with("IdentityReplicationPolicy") &&
+                           !config.flag("heartbeats.rename.enabled");
+  for (const std::string key : {"offsets.preserved", "migration.enabled"}) {
+    if (config.flag(key) && !keeps_names)
+      errors.push_back({key, key + " needs IdentityReplicationPolicy and heartbeats.rename.enabled=false"});
   }
   // Heartbeats do not involve the source.
   for (const std::string_view side : {"source", "target"}) {

@@ -11,10 +11,11 @@ namespace dohle::connect::mm2 {
 
 void MirrorSourceTask::record_metric(Sensor sensor, CopiedPartition& partition, std::int64_t value) {
   if (partition.metric_labels.empty()) {
-    partition.metric_labels = prometheus::label_text({{"source", policy_.source()},
-                                                      {"target", policy_.target()},
-                                                      {"topic", partition.remote_topic},
-                                                      {"partition", std::to_string(partition.source.partition)}});
+    partition.metric_labels =
+        prometheus::label_text({{"source", policy_.source()},
+                                {"target", policy_.target()},
+                                {"topic", partition.copy->target().topic},
+                                {"partition", std::to_string(partition.copy->source().partition)}});
   }
   context_.sensors->record(sensor, value, partition.metric_labels);
 }
@@ -32,16 +33,15 @@ void MirrorSourceTask::record_backlog() {
   for (const auto& [key, partition] : partitions_) {
     const std::string labels = prometheus::label_text(
         {{"client_id", client_id}, {"topic", key.topic}, {"partition", std::to_string(key.partition)}});
-    if (!partition.is_assigned || partition.measured_offset < 0) {
+    if (!partition.copy->is_assigned() || partition.measured_offset < 0) {
       sensors.remove(Sensor::kConsumerLag, labels);
       continue;
     }
     sensors.record(Sensor::kConsumerLag, std::max<std::int64_t>(partition.measured_end - partition.measured_offset, 0),
                    labels);
-    if (partition.forwarding.next >= 0)
-      unacknowledged += std::max<std::int64_t>(partition.position.next - partition.forwarding.next, 0);
+    unacknowledged += std::max<std::int64_t>(partition.copy->read_end() - partition.copy->position().next, 0);
   }
-  if (!forwarder_) return;
+  if (forwarder_ == nullptr) return;
   sensors.record(Sensor::kSourceActive, unacknowledged);
   const std::size_t buffer_bytes = 2 * max_forwarded_bytes_;
   sensors.record(Sensor::kProducerBuffer, buffer_bytes - std::min(forwarder_->bytes(), buffer_bytes),

@@ -31,7 +31,7 @@ void MirrorSourceTask::fill(SourceRecord& out, const client::ConsumerRecord& rec
     field.schema = bytes_;
     if (bytes) field.value = Value::Octets{std::string(as_text(*bytes))};
   };
-  out.topic = partition.remote_topic;
+  out.topic = partition.copy->target().topic;
   out.topic_partition = record.partition;
   if (record.timestamp_ms >= 0) out.timestamp_ms = record.timestamp_ms;
   set(out.key, record.key);
@@ -50,17 +50,10 @@ bool MirrorSourceTask::may_poll() const {
 
 runtime::Task<Result<>> MirrorSourceTask::fetch(std::int64_t wait_ms) {
   if (taken_ < fetched_.size()) co_return Result<>{};
-  auto polled = co_await consumer_->poll(wait_ms);
-  if (!polled) {
-    const auto failure = failed_to("read from " + policy_.source(), polled.error());
-    // A topic that may not be read must not hold up the others.
-    if (polled.error().code != protocol::ErrorCode::kTopicAuthorizationFailed) co_return failure;
-    read_error_ = failure.error().message;
-    co_return Result<>{};
-  }
+  auto polled = co_await copier_->fetch_records(wait_ms);
+  if (!polled) co_return check_read(polled.error());
   fetched_ = std::move(*polled);
   taken_ = 0;
-  ++fetches_;
   co_return Result<>{};
 }
 
@@ -76,8 +69,8 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
   if (has_unstored_marks()) co_return co_await store_marks();
   PollInFlight poll{.records = {}, .sent_ms = now_ms()};
   // Before the records, whose offsets are later.
-  for (const TopicPartition& key : std::exchange(unstored_, {})) {
-    records.push_back({source_partition(key), encode(partitions_.at(key).position), {}});
+  for (const TopicPartition& key : std::exchange(copier_->changed(), {})) {
+    records.push_back({source_partition(key), encode(partitions_.at(key).copy->position()), {}});
     poll.records.push_back({nullptr});
   }
   const std::size_t max_bytes = is_pipelined_ ? kPipelinedPollBytes : kAwaitedPollBytes;
@@ -94,19 +87,12 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
 // Takes the next fetched record. False if a warning has to be stored before it.
 bool MirrorSourceTask::take_record(CopiedPartition& partition, std::vector<SourceRecord>& records, PollInFlight& poll) {
   const client::ConsumerRecord& record = fetched_[taken_];
-  SourcePosition& position = partition.position;
-  if (std::exchange(partition.rereads_last, false) && record.offset == position.next - 1 &&
-      record.leader_epoch <= position.leader_epoch) {
-    return true;
-  }
-  advance(partition, record.offset);
+  partition.copy->move_to(record.offset, record.leader_epoch);
   if (!unstored_warnings_.empty()) return false;
-  ++position.next;
-  position.leader_epoch = record.leader_epoch;
   partition.last_timestamp_ms = record.timestamp_ms;
   fill(records.emplace_back(), record, partition);
   poll.records.push_back(
-      {&partition, record.offset, std::exchange(position.replaces, false), record.leader_epoch, record.timestamp_ms});
+      {&partition, record.offset, partition.copy->take_record(), record.leader_epoch, record.timestamp_ms});
   poll.bytes +=
       kRecordOverheadBytes + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
   for (const records::Header& header : record.headers)
@@ -125,7 +111,8 @@ bool MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFl
   bool has_room = records.size() < kMaxPollRecords && poll.bytes < max_bytes;
   while (has_room && taken_ < fetched_.size()) {
     const client::ConsumerRecord& first = fetched_[taken_];
-    CopiedPartition* const partition = current_partition({std::string(first.topic), first.partition});
+    const TopicPartition key{std::string(first.topic), first.partition};
+    CopiedPartition* const partition = copier_->fetched_partition(key) == nullptr ? nullptr : &partitions_.at(key);
     const std::size_t probe = partition == nullptr ? 0 : partition->probe_records;
     if (probe > 0 && (poll.bytes > 0 || !in_flight_.empty())) return false;
     const std::size_t before = records.size();
@@ -144,8 +131,8 @@ bool MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFl
     record_metric(Sensor::kMirroredBytes, *partition, static_cast<std::int64_t>(bytes));
     record_age(Sensor::kRecordAge, *partition, partition->last_timestamp_ms);
     // Only the last offset of a partition is stored.
-    records.back().partition = source_partition(partition->source);
-    records.back().offset = encode(partition->position);
+    records.back().partition = source_partition(key);
+    records.back().offset = encode(partition->copy->position());
     if (probe > 0) return false;
   }
   return has_room;
@@ -155,27 +142,19 @@ bool MirrorSourceTask::take_fetched(std::vector<SourceRecord>& records, PollInFl
 void MirrorSourceTask::rewind_to(std::size_t index, const std::string& cause) {
   const PolledRecord first = in_flight_.front().records[index];
   CopiedPartition& partition = *first.partition;
-  SourcePosition& position = partition.position;
-  position.next = first.offset;
-  // The epoch of the record before may end below this offset, which would look like a truncation.
-  position.leader_epoch = first.leader_epoch;
+  bool replaces = false;
   for (PollInFlight& poll : in_flight_) {
     for (PolledRecord& record : std::span(poll.records).subspan(std::exchange(index, 0))) {
       if (record.partition != &partition) continue;
-      position.replaces |= record.replaces;
+      replaces |= record.replaces;
       record.partition = nullptr;
     }
   }
-  partition.fetches_before = fetches_;
-  partition.awaits_inspection = partition.has_history = true;
-  partition.is_paused = position.next > 0 && position.leader_epoch >= 0;
-  partition.forwarding.retry_ms = now_ms() + (cause.empty() ? kMarkerWaitMs : kHaltMs);
-  unstored_.insert(partition.source);
-  consumer_->seek(partition.source, position.next);
-  consumer_->pause({partition.source});
-  if (cause.empty()) return;
-  partition.probe_records = 1;
-  note_rejection(partition, cause);
+  // The epoch of the record before may end below this offset, which would look like a truncation.
+  partition.copy->rewind(first.offset, first.leader_epoch, replaces);
+  copier_->halt(*partition.copy, now_ms() + (cause.empty() ? kMarkerWaitMs : mirror::PartitionCopy::kRetryMs), cause);
+  copier_->changed().insert(partition.copy->source());
+  if (!cause.empty()) partition.probe_records = 1;
 }
 
 std::vector<Value> MirrorSourceTask::rewind(std::span<const Rejection> rejections) {
@@ -184,12 +163,12 @@ std::vector<Value> MirrorSourceTask::rewind(std::span<const Rejection> rejection
   std::map<TopicPartition, const Rejection*> firsts;
   for (const Rejection& rejection : rejections) {
     if (const CopiedPartition* partition = records[rejection.record].partition)
-      firsts.emplace(partition->source, &rejection);
+      firsts.emplace(partition->copy->source(), &rejection);
   }
   clients_.on_shard([&] {
     for (std::size_t at = 0; at < records.size(); ++at) {
       if (records[at].partition == nullptr) continue;
-      const TopicPartition& key = records[at].partition->source;
+      const TopicPartition& key = records[at].partition->copy->source();
       const auto first = firsts.find(key);
       if (!is_transactional_ && (first == firsts.end() || first->second->record != at)) continue;
       rewound.push_back(source_partition(key));
@@ -197,28 +176,17 @@ std::vector<Value> MirrorSourceTask::rewind(std::span<const Rejection> rejection
     }
   });
   // The aborted transaction may also have had positions without records.
-  for (const auto& [key, partition] : partitions_) {
-    if (is_transactional_ && partition.is_assigned && partition.position.next >= 0) unstored_.insert(key);
+  for (const auto& [key, partition] : copier_->partitions()) {
+    if (is_transactional_ && partition.is_assigned() && partition.position().next >= 0) copier_->changed().insert(key);
   }
   return rewound;
-}
-
-void MirrorSourceTask::note_stored(CopiedPartition& partition, const PolledRecord& record, std::int64_t target_offset) {
-  SourcePosition& position = partition.position;
-  if (position.target_end >= 0) {
-    const std::int64_t expected = position.target_end + (std::exchange(partition.awaits_marker, false) ? 1 : 0);
-    if (target_offset > expected) add_foreign(partition, {position.target_end, target_offset});
-    position.target_end = target_offset + 1;
-    position.acknowledged = record.offset + 1;
-  }
-  syncs_->write(partition.source, partition.tracker->add(record.offset, target_offset, record.replaces));
 }
 
 void MirrorSourceTask::stored(std::span<const std::int64_t> offsets) {
   const PollInFlight poll = std::move(in_flight_.front());
   in_flight_.pop_front();
   bytes_in_flight_ -= poll.bytes;
-  if (forwarder_) return;
+  if (forwarder_ != nullptr) return;
   std::int64_t acknowledged = 0;
   for (std::size_t at = 0; at < poll.records.size(); ++at) {
     CopiedPartition* const partition = poll.records[at].partition;
@@ -231,21 +199,22 @@ void MirrorSourceTask::stored(std::span<const std::int64_t> offsets) {
   CopiedPartition* const probed = poll.records.empty() ? nullptr : poll.records.back().partition;
   if (probed != nullptr && probed->probe_records > 0) {
     probed->probe_records = probed->probe_records < kMaxPollRecords ? probed->probe_records * 2 : 0;
-    probed->forwarding.rejection.clear();
+    probed->copy->clear_problem();
   }
   if (!syncs_) return;
-  const std::int64_t max_unsynced = context_.config.number("offset.lag.max");
   clients_.on_shard([&] {
     for (std::size_t at = 0; at < poll.records.size(); ++at) {
       CopiedPartition* const partition = poll.records[at].partition;
       if (partition == nullptr) continue;
-      if (offsets[at] >= 0) note_stored(*partition, poll.records[at], offsets[at]);
+      if (offsets[at] >= 0)
+        partition->copy->on_record_stored(poll.records[at].offset, offsets[at], poll.records[at].replaces);
       if (at + 1 == poll.records.size() || poll.records[at + 1].partition != partition)
-        syncs_->write(partition->source, partition->tracker->take_sync(max_unsynced));
+        partition->copy->sync(max_unsynced_records_);
     }
   });
   for (std::size_t at = 0; is_transactional_ && at < poll.records.size(); ++at) {
-    if (poll.records[at].partition != nullptr && offsets[at] >= 0) poll.records[at].partition->awaits_marker = true;
+    if (poll.records[at].partition != nullptr && offsets[at] >= 0)
+      poll.records[at].partition->copy->on_transaction_committed();
   }
 }
 

@@ -27,7 +27,12 @@ Result<bool> passes_filters(const std::vector<JavaRegex>& included, const std::v
                                             name, (is_included ? is_excluded : is_included).error().message));
 }
 
-bool has_internal_prefix(std::string_view topic) { return topic.starts_with("__") || topic.starts_with('.'); }
+bool is_kafka_topic(std::string_view topic) {
+  constexpr std::array<std::string_view, 5> kKafkaTopics{"__consumer_offsets", "__transaction_state",
+                                                         "__share_group_state", "__remote_log_metadata",
+                                                         "__cluster_metadata"};
+  return std::ranges::count(kKafkaTopics, topic) > 0;
+}
 
 std::optional<std::string> first_unmatched(const std::vector<JavaRegex>& patterns,
                                            const std::vector<std::string>& texts,
@@ -59,6 +64,7 @@ Result<ReplicationPolicy> ReplicationPolicy::from(const Config& config) {
   policy.source_ = config.text("source.cluster.alias");
   policy.target_ = config.text("target.cluster.alias");
   policy.is_identity_ = config.text("replication.policy.class").ends_with("IdentityReplicationPolicy");
+  policy.is_migration_ = config.flag("migration.enabled");
   policy.copies_heartbeats_ = config.flag("heartbeats.replication.enabled");
   policy.renames_heartbeats_ = config.flag("heartbeats.rename.enabled");
   policy.separator_ = config.text("replication.policy.separator");
@@ -90,6 +96,12 @@ bool ReplicationPolicy::is_mirror_maker_topic(std::string_view topic) const {
          topic.ends_with(internal_separator_ + "checkpoints" + suffix);
 }
 
+// Applications keep state in topics such as __debezium_history, which MirrorMaker leaves out.
+bool ReplicationPolicy::is_internal(std::string_view topic) const {
+  return is_mirror_maker_topic(topic) ||
+         (is_migration_ ? is_kafka_topic(topic) : topic.starts_with("__") || topic.starts_with('.'));
+}
+
 std::pair<std::string_view, std::string_view> ReplicationPolicy::find_loop(std::string_view topic) const {
   std::string_view rest = topic;
   while (has_prefix(topic) && !separator_.empty() && rest.contains(separator_)) {
@@ -102,24 +114,22 @@ std::pair<std::string_view, std::string_view> ReplicationPolicy::find_loop(std::
 
 bool ReplicationPolicy::copies_topic(std::string_view topic) const {
   const auto [alias, original] = find_loop(topic);
-  if (!alias.empty() || has_internal_prefix(topic) || is_mirror_maker_topic(topic)) return false;
+  if (!alias.empty() || is_internal(topic)) return false;
   return (copies_heartbeats_ && original == kHeartbeatsTopic) ||
          passes_filters(topics_, excluded_topics_, "topic", topic).value_or(false);
 }
 
 std::optional<ReplicationPolicy::Omission> ReplicationPolicy::omission(
     std::string_view topic, const std::function<bool(std::string_view)>& is_on_target) const {
-  constexpr std::array<std::string_view, 4> kKafkaTopics{"__consumer_offsets", "__transaction_state",
-                                                         "__share_group_state", "__remote_log_metadata"};
   const auto belongs_to = [&](const std::string& alias) {
     return topic.starts_with(alias + internal_separator_) || topic.ends_with(alias + internal_separator_ + "internal");
   };
   const bool is_own = is_mirror_maker_topic(topic) && (belongs_to(source_) || belongs_to(target_));
-  if (is_own || std::ranges::count(kKafkaTopics, topic) > 0) return std::nullopt;
+  if (is_own || is_kafka_topic(topic)) return std::nullopt;
   const Result<bool> is_selected = passes_filters(topics_, excluded_topics_, "topic", topic);
   if (!is_selected) return Omission{is_selected.error().message};
   if (!*is_selected) return std::nullopt;
-  if (has_internal_prefix(topic) || is_mirror_maker_topic(topic)) {
+  if (is_internal(topic)) {
     return Omission{fmt::format("The topic {} is not copied, because it has the name of an internal one", topic), true};
   }
   const auto [alias, original] = find_loop(topic);

@@ -47,10 +47,13 @@ class ReplicationPolicy {
   [[nodiscard]] std::optional<std::string> unmatched_group_pattern(const std::vector<std::string>& names) const;
   [[nodiscard]] std::string offset_syncs_topic(bool is_on_target) const;
   [[nodiscard]] std::string checkpoints_topic() const;
+  [[nodiscard]] std::string offsets_topic() const { return "mm2-offsets." + source_ + ".internal"; }
+  [[nodiscard]] std::string verified_topic() const { return "mm2-verified." + source_ + ".internal"; }
 
  private:
   using Patterns = std::vector<JavaRegex>;
   [[nodiscard]] bool has_prefix(std::string_view topic) const;
+  [[nodiscard]] bool is_internal(std::string_view topic) const;
   [[nodiscard]] bool is_mirror_maker_topic(std::string_view topic) const;
   // The alias of either cluster that the topic's name has as a prefix, and the rest of the name. Without such a prefix,
   // an empty alias and the name without any prefix.
@@ -59,6 +62,7 @@ class ReplicationPolicy {
   std::string source_;
   std::string target_;
   bool is_identity_ = false;
+  bool is_migration_ = false;
   bool copies_heartbeats_ = true;
   bool renames_heartbeats_ = true;
   std::string separator_;

@@ -7,51 +7,43 @@
 
 namespace dohle::connect::mm2 {
 
-mirror::RunTracker& SyncWriter::start(const TopicPartition& partition, const Uuid& target_id) {
-  Partition& state = partitions_[partition];
-  write(partition, state.tracker.take_sync(1));
-  state = {{}, target_id.is_zero() ? "" : target_id.to_string()};
-  return state.tracker;
-}
-
-void SyncWriter::write(const TopicPartition& partition, const std::optional<mirror::OffsetRun>& run) {
-  if (!run) return;
-  Partition& state = partitions_.at(partition);
-  client::Producer::Callback on_done = [this,
-                                        &tracker = state.tracker](const client::Answer<client::RecordMetadata>& sent) {
+void SyncWriter::write(mirror::PartitionCopy& partition, const mirror::OffsetRun& run) {
+  client::Producer::Callback on_done = [this, &partition](const client::Answer<client::RecordMetadata>& sent) {
     error_ = sent ? "" : fmt::format("Failed to write to {}: {}", topic_, sent.error().message);
     unacknowledged_rounds_ = 0;
-    if (!sent) tracker.repeat_sync();
+    if (!sent) partition.on_sync_lost();
   };
-  const KeyAndValue sync = encode(OffsetSync{partition, *run});
-  const std::string length = std::to_string(run->length);
+  const KeyAndValue sync = encode(OffsetSync{partition.source(), run});
+  const std::string length = std::to_string(run.length);
+  const SourcePosition& position = partition.position();
+  const std::string target_id = position.target_id.is_zero() ? "" : position.target_id.to_string();
+  const std::string foreign = encode(position.foreign);
+  const std::string inherited = encode(position.inherited);
   const std::array<records::Header, 5> headers{{{kRunLengthHeader, as_bytes(length)},
-                                                {kTargetIdHeader, as_bytes(state.target_id)},
-                                                {kForeignHeader, as_bytes(state.foreign)},
-                                                {kInheritedHeader, as_bytes(state.inherited)},
+                                                {kTargetIdHeader, as_bytes(target_id)},
+                                                {kForeignHeader, as_bytes(foreign)},
+                                                {kInheritedHeader, as_bytes(inherited)},
                                                 {kReplacesHeader, std::nullopt}}};
   // Copying never waits for a sync.
   const auto taken = producer_.send_now({.topic = topic_,
                                          .partition = 0,
                                          .key = as_bytes(sync.key),
                                          .value = as_bytes(sync.value),
-                                         .headers = std::span(headers).first(run->replaces ? 5 : 4)},
+                                         .headers = std::span(headers).first(run.replaces ? 5 : 4)},
                                         on_done);
   if (taken && *taken) return;
-  state.tracker.repeat_sync();
+  partition.on_sync_lost();
   error_ = fmt::format("Failed to write to {}: {}", topic_,
                        taken ? taken->error().message : "the producer has no metadata or no buffer space");
 }
 
-void SyncWriter::write_pending() {
+void SyncWriter::check_acknowledgements() {
   if (producer_.unsettled() > 0 && ++unacknowledged_rounds_ > 1 && error_.empty())
     error_ = fmt::format("Writes to {} have not been acknowledged", topic_);
-  for (auto& [partition, state] : partitions_) write(partition, state.tracker.take_sync(1));
 }
 
 runtime::Task<void> SyncWriter::close() {
   constexpr std::int64_t kCloseTimeoutMs = 900;
-  write_pending();
   co_await producer_.close(kCloseTimeoutMs);
 }
 

@@ -2,18 +2,14 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <set>
 #include <utility>
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
-#include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
-#include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 
 #include "connectors/mirror/copy_evidence.h"
 #include "connectors/mirror/mirror_clients.h"
@@ -21,71 +17,23 @@
 namespace dohle::connect::mm2 {
 namespace {
 
+using mirror::ConfigResource;
 using protocol::ErrorCode;
 using runtime::Task;
 
-// Numbers of the protocol.
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kSetOnTopic = 1;
-constexpr std::int8_t kSetInBrokerFile = 4;
-constexpr std::int8_t kDefault = 5;
-constexpr std::int8_t kAny = 1;
-constexpr std::int8_t kLiteral = 3;
-constexpr std::int8_t kPrefixed = 4;
-constexpr std::int8_t kAllow = 3;
-constexpr std::int8_t kAllOperations = 2;
-constexpr std::int8_t kRead = 3;
-constexpr std::int8_t kWrite = 4;
-
-// The first error among the items of a response, other than `harmless`.
-Result<> check_items(std::string_view action, const auto& items, ErrorCode harmless = ErrorCode::kNone) {
-  for (const auto& item : items) {
-    if (item.error_code == 0 || item.error_code == protocol::number(harmless)) continue;
-    return failed_to(action,
-                     client::failure(item.error_code, item.error_message ? item.error_message->str() : "").error());
-  }
-  return {};
-}
-
-Task<Result<>> create_topic(client::Admin& admin, const std::string& name, std::int32_t partitions,
-                            std::int64_t replication_factor, const PropertyMap& configs) {
-  protocol::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = partitions;
-  topic.replication_factor = static_cast<std::int16_t>(replication_factor);
-  for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
-  const std::string action = "create the topic " + name;
-  const auto reply = co_await admin.call(std::move(request));
-  if (!reply) co_return failed_to(action, reply.error());
-  co_return check_items(action, reply->body.topics, ErrorCode::kTopicAlreadyExists);
-}
-
-using AclResources = decltype(protocol::DescribeAclsResponse::resources);
-
-// Adds the ACLs of one copy to `request`. `broader` are the prefixed and wildcard resources.
-void add_acls_of_copy(const AclResources::value_type& topic, const AclResources& broader, const std::string& remote,
-                      protocol::CreateAclsRequest& request) {
-  const auto add = [&](const auto& acl, std::int8_t operation) {
-    request.creations.push_back(
-        {kTopicResource, remote, kLiteral, acl.principal, acl.host, operation, acl.permission_type});
-  };
-  for (const auto& resource : broader) {
-    if (resource.pattern_type == kPrefixed && !topic.resource_name.get().starts_with(resource.resource_name.get()))
-      continue;
-    for (const auto& acl : resource.acls) {
-      if (acl.permission_type != kAllow && acl.operation != kWrite) add(acl, acl.operation);
-    }
-  }
-  for (const auto& acl : topic.acls) {
-    const bool allows = acl.permission_type == kAllow;
-    // A topic that is frozen for a migration denies everyone writing, which would include the mirror.
-    if (acl.operation == kWrite && (allows || acl.principal.get() == "User:*")) continue;
-    add(acl, allows && acl.operation == kAllOperations ? kRead : acl.operation);
-  }
+Task<Result<>> create_if_missing(client::Admin& admin, mirror::NewTopic topic) {
+  const auto created = co_await mirror::create_topic(admin, topic);
+  if (created || created.error().code == ErrorCode::kTopicAlreadyExists) co_return Result<>{};
+  co_return failed_to("create the topic " + topic.name, created.error());
 }
 
 }  // namespace
+
+mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics) {
+  return {{std::move(topics), {}, [&policy](std::string_view name) { return policy.copies_topic(name); }},
+          {{}, {}, [&policy](std::string_view name) { return policy.copies_group(name); }},
+          policy.offsets_topic()};
+}
 
 Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std::int64_t replication_factor,
                                      PropertyMap configs) {
@@ -94,7 +42,8 @@ Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std
     co_return failed_to("look up the topic " + name, known.error());
   if (admin.cluster().metadata().partition(name, 0) != nullptr) co_return Result<>{};
   configs["cleanup.policy"] = "compact";
-  co_return co_await create_topic(admin, name, 1, replication_factor, configs);
+  mirror::NewTopic topic{name, 1, static_cast<std::int32_t>(replication_factor), configs};
+  co_return co_await create_if_missing(admin, std::move(topic));
 }
 
 Task<Result<TopicSync::Topics>> TopicSync::list_source_topics() {
@@ -108,55 +57,68 @@ Task<Result<TopicSync::Topics>> TopicSync::list_source_topics() {
   co_return topics;
 }
 
-void TopicSync::log_excluded(std::string_view topic, std::string_view key, std::string_view value) {
-  // Throttles belong to a reassignment on the source.
-  if (key.ends_with(".throttled.replicas") || !logged_exclusions_.emplace(topic, key).second) return;
-  log::warn("mirror", "The setting {}={} of the topic {} is not copied; set it on the copy when clients switch to it",
-            key, value, topic);
+void TopicSync::log_excluded(const std::string& topic, const mirror::EffectiveSettings& source) {
+  for (const auto& [key, value] : source.values) {
+    // Throttles belong to a reassignment on the source.
+    if (policy_.copies_config(key) || !source.is_from(key, mirror::SettingOrigin::kOwn) ||
+        key.ends_with(".throttled.replicas"))
+      continue;
+    if (!logged_exclusions_.emplace(topic, key).second) continue;
+    log::warn("mirror", "The setting {}={} of the topic {} is not copied; set it on the copy when clients switch to it",
+              key, value, topic);
+  }
 }
 
-Task<Result<TopicSync::TopicConfigs>> TopicSync::describe_configs(client::Admin& admin,
-                                                                  std::vector<std::string> names) {
-  protocol::DescribeConfigsRequest request;
-  for (std::string& name : names) request.resources.push_back({kTopicResource, std::move(name), std::nullopt});
-  const bool is_source = &admin == &source_;
-  const bool with_defaults = config_.is("use.defaults.from", "source");
-  const std::string action = "read the settings of topics on " + (is_source ? policy_.source() : policy_.target());
-  const auto replies = co_await admin.describe_configs(std::move(request));
-  if (!replies) co_return failed_to(action, replies.error());
-  TopicConfigs topics;
-  for (const auto& reply : *replies) {
-    DOHLE_CO_TRY(check_items(action, reply->results, ErrorCode::kUnknownTopicOrPartition));
-    for (const auto& result : reply->results) {
-      if (result.error_code != 0) continue;
-      Settings& configs = topics[result.resource_name.str()];
-      for (const auto& config : result.configs) {
-        const bool counts = is_source ? config.config_source != kSetInBrokerFile : config.config_source == kSetOnTopic;
-        if (!counts || !config.value || config.read_only) continue;
-        if (!policy_.copies_config(config.name)) {
-          if (is_source && config.config_source == kSetOnTopic)
-            log_excluded(result.resource_name, config.name, *config.value);
-          continue;
-        }
-        auto& value = configs[config.name.str()];
-        if (config.config_source != kDefault || with_defaults) value = config.value->str();
-      }
-    }
+mirror::SettingRules TopicSync::setting_rules() const {
+  return {is_migration_, config_.flag("offsets.preserved"), config_.is("use.defaults.from", "source"),
+          [this](std::string_view key) { return policy_.copies_config(key); }};
+}
+
+Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, std::int32_t partitions) {
+  PlannedTopic plan{
+      {policy_.remote_topic(name), partitions, static_cast<std::int32_t>(config_.number("replication.factor"))}, {}};
+  if (!config_.flag("sync.topic.configs.enabled")) co_return plan;
+  const std::vector names{name};
+  auto originals = co_await mirror::describe_settings(source_, ConfigResource::kTopic, names);
+  if (!originals) co_return failed_to("read the settings of topics on " + policy_.source(), originals.error());
+  const mirror::EffectiveSettings& original = (*originals)[name];
+  if (is_migration_) {
+    // This returns the target's defaults.
+    const auto defaults = co_await mirror::create_topic(target_, plan.request, true);
+    if (!defaults && defaults.error().code == ErrorCode::kTopicAlreadyExists) co_return plan;
+    if (!defaults) co_return failed_to("create the topic " + name, defaults.error());
+    plan.result = *defaults;
   }
-  co_return topics;
+  if (is_migration_ && plan.request.replicas < 0) {
+    // The verifier reports a factor that cannot be read, or that the target has too few brokers for.
+    const auto factors = co_await mirror::describe_replication_factors(source_, names);
+    const auto brokers = static_cast<std::int32_t>(target_.cluster().metadata().nodes.size());
+    if (factors && factors->contains(name))
+      plan.request.replicas = std::max(plan.result.replicas, std::min(factors->at(name), brokers));
+  }
+  for (const auto& [key, value] : mirror::settings_to_copy(original, plan.result.settings, nullptr, setting_rules()))
+    plan.request.settings[key] = *value;
+  if (!is_migration_) co_return plan;
+  auto validated = co_await mirror::create_topic(target_, plan.request, true);
+  if (!validated &&
+      (validated.error().code == ErrorCode::kInvalidConfig || validated.error().code == ErrorCode::kPolicyViolation)) {
+    // A value from the source's brokers must not keep the records from being copied.
+    std::erase_if(plan.request.settings, [&original](const auto& entry) {
+      return !original.is_from(entry.first, mirror::SettingOrigin::kOwn);
+    });
+    validated = co_await mirror::create_topic(target_, plan.request, true);
+  }
+  if (!validated && validated.error().code != ErrorCode::kTopicAlreadyExists)
+    co_return failed_to("create the topic " + name, validated.error());
+  plan.result = validated.value_or(plan.result);
+  co_return plan;
 }
 
 Task<Result<>> TopicSync::create(const std::string& name, const Topic& topic) {
-  PropertyMap configs;
-  if (config_.flag("sync.topic.configs.enabled")) {
-    DOHLE_CO_ASSIGN(TopicConfigs described, co_await describe_configs(source_, {name}));
-    for (const auto& [key, value] : described[name]) {
-      if (value) configs[key] = *value;
-    }
-  }
-  const std::string remote = policy_.remote_topic(name);
-  DOHLE_CO_TRY(co_await create_topic(target_, remote, topic.partitions, config_.number("replication.factor"), configs));
-  log::info("mirror", "Created the topic {} on {} with {} partitions", remote, policy_.target(), topic.partitions);
+  DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, topic.partitions));
+  DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
+  log::info("mirror", "Created the topic {} on {} with {} partitions", plan.request.name, policy_.target(),
+            topic.partitions);
   co_return Result<>{};
 }
 
@@ -167,8 +129,12 @@ Task<Result<>> TopicSync::add_partitions(const std::string& name, const Topic& t
   const std::string action = "add partitions to " + policy_.remote_topic(name);
   const auto reply = co_await target_.call(std::move(request));
   if (!reply) co_return failed_to(action, reply.error());
-  // Another task may have been faster.
-  co_return check_items(action, reply->body.results, ErrorCode::kInvalidPartitions);
+  for (const auto& result : reply->body.results) {
+    // Another task may have been faster.
+    if (const auto added = mirror::error_in(result); !added && added.error().code != ErrorCode::kInvalidPartitions)
+      co_return failed_to(action, added.error());
+  }
+  co_return Result<>{};
 }
 
 Task<Result<>> TopicSync::create_missing(Topics& topics) {
@@ -216,28 +182,6 @@ Task<Result<>> TopicSync::prepare_copies(Topics& topics) {
   co_return outcome;
 }
 
-Task<Result<std::map<std::string, mirror::EffectiveSettings>>> describe_effective_settings(
-    client::Admin& admin, std::string cluster, std::vector<std::string> names) {
-  protocol::DescribeConfigsRequest request;
-  for (std::string& name : names) request.resources.push_back({kTopicResource, std::move(name), std::nullopt});
-  const std::string action = "read the settings of topics on " + cluster;
-  const auto replies = co_await admin.describe_configs(std::move(request));
-  if (!replies) co_return failed_to(action, replies.error());
-  std::map<std::string, mirror::EffectiveSettings> topics;
-  for (const auto& reply : *replies) {
-    DOHLE_CO_TRY(check_items(action, reply->results, ErrorCode::kUnknownTopicOrPartition));
-    for (const auto& result : reply->results) {
-      if (result.error_code != 0) continue;
-      mirror::EffectiveSettings& settings = topics[result.resource_name.str()];
-      for (const auto& config : result.configs) {
-        if (config.value) settings.values[config.name.str()] = config.value->str();
-        if (config.config_source == kSetOnTopic) settings.own.insert(config.name.str());
-      }
-    }
-  }
-  co_return topics;
-}
-
 Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(const Topics& topics) {
   std::vector<std::string> names;
   std::vector<std::string> remote_names;
@@ -245,18 +189,20 @@ Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(const Topics& t
     names.push_back(name);
     remote_names.push_back(policy_.remote_topic(name));
   }
-  DOHLE_CO_ASSIGN(const auto sources, co_await describe_effective_settings(source_, policy_.source(), names));
-  DOHLE_CO_ASSIGN(const auto copies, co_await describe_effective_settings(target_, policy_.target(), remote_names));
+  const auto sources = co_await mirror::describe_settings(source_, ConfigResource::kTopic, std::move(names));
+  if (!sources) co_return failed_to("read the settings of topics on " + policy_.source(), sources.error());
+  const auto copies = co_await mirror::describe_settings(target_, ConfigResource::kTopic, std::move(remote_names));
+  if (!copies) co_return failed_to("read the settings of topics on " + policy_.target(), copies.error());
   Comparisons comparisons;
-  for (const auto& [name, source] : sources) {
-    const auto copy = copies.find(policy_.remote_topic(name));
-    if (copy == copies.end()) continue;
+  for (const auto& [name, source] : *sources) {
+    const auto copy = copies->find(policy_.remote_topic(name));
+    if (copy == copies->end()) continue;
     std::vector<mirror::Shortfall> shortfalls = mirror::find_shortfalls(copy->second.values, source.values);
     // A mirror topic takes batches as they are.
     if (config_.flag("offsets.preserved"))
       std::erase_if(shortfalls,
                     [](const mirror::Shortfall& one) { return one.effect != mirror::Shortfall::Effect::kDeletes; });
-    comparisons[name] = {copy->second, std::move(shortfalls)};
+    comparisons[name] = {source, copy->second, std::move(shortfalls)};
   }
   co_return comparisons;
 }
@@ -268,28 +214,24 @@ bool TopicSync::may_correct(const mirror::Shortfall& shortfall, const mirror::Ef
       return policy_.copies_config(shortfall.key);
     case mirror::Shortfall::Effect::kDeletes:
       return keeps_all && policy_.copies_config(shortfall.key);
-    // These two are not copied by default, so a value on the copy is an operator's.
+    // These two are not copied while records are, so a value on the copy is an operator's.
     case mirror::Shortfall::Effect::kRejectsOld:
-      return !copy.own.contains(shortfall.key);
+      return !copy.is_from(shortfall.key, mirror::SettingOrigin::kOwn);
     case mirror::Shortfall::Effect::kChangesTimestamps:
-      return keeps_all && !copy.own.contains(shortfall.key);
+      return keeps_all && !copy.is_from(shortfall.key, mirror::SettingOrigin::kOwn);
   }
   return false;
 }
 
 Task<Result<>> TopicSync::widen_copies(const Comparisons& comparisons) {
-  constexpr std::int8_t kSet = 0;
-  protocol::IncrementalAlterConfigsRequest request;
+  std::map<std::string, mirror::SettingChanges> changes;
   std::vector<std::string> remaining;
   for (const auto& [name, comparison] : comparisons) {
     const std::string remote = policy_.remote_topic(name);
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = remote;
     for (const mirror::Shortfall& shortfall : comparison.shortfalls) {
       const std::string text = fmt::format("The copy {} has {}", remote, shortfall.describe());
       if (may_correct(shortfall, comparison.copy)) {
-        resource.configs.push_back({shortfall.key, kSet, shortfall.needed});
+        changes[remote][shortfall.key] = shortfall.needed;
         if (logged_exclusions_.emplace(name, text).second) log::warn("mirror", "{}; changing it", text);
       } else if (shortfall.effect == mirror::Shortfall::Effect::kDeletes) {
         remaining.push_back(text);
@@ -298,83 +240,91 @@ Task<Result<>> TopicSync::widen_copies(const Comparisons& comparisons) {
         log::warn("mirror", "{}", text);
       }
     }
-    if (resource.configs.empty()) request.resources.pop_back();
   }
-  if (!request.resources.empty()) {
-    const std::string action = "raise the retention or the limits of topics on " + policy_.target();
-    const auto replies = co_await target_.incremental_alter_configs(std::move(request));
-    if (!replies) co_return failed_to(action, replies.error());
-    for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
-  }
+  const auto altered = co_await mirror::alter_settings(target_, ConfigResource::kTopic, std::move(changes));
+  if (!altered)
+    co_return failed_to("raise the retention or the limits of topics on " + policy_.target(), altered.error());
   if (remaining.empty()) co_return Result<>{};
   co_return fail(Errc::kWouldBlock, first_of(remaining, "settings"));
 }
 
 Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kDelete = 1;
-  std::vector<std::string> names;
-  std::vector<std::string> remote_names;
-  for (const auto& [name, topic] : topics) {
-    names.push_back(name);
-    remote_names.push_back(policy_.remote_topic(name));
-  }
   DOHLE_CO_ASSIGN(Comparisons comparisons, co_await compare_settings(topics));
-  DOHLE_CO_ASSIGN(TopicConfigs wanted, co_await describe_configs(source_, std::move(names)));
-  DOHLE_CO_ASSIGN(const TopicConfigs present, co_await describe_configs(target_, std::move(remote_names)));
-  protocol::IncrementalAlterConfigsRequest request;
-  for (const auto& [name, configs] : wanted) {
-    const auto remote = present.find(policy_.remote_topic(name));
-    if (remote == present.end()) continue;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = remote->first;
-    // A setting that the source does not have, or takes from its brokers' files, is left alone.
-    for (const auto& [key, value] : configs) {
-      const auto there = remote->second.find(key);
-      // A limit that is wide enough is an operator's or widen_copies()'s, unless the source has just changed its own.
-      if (there != remote->second.end() && mirror::is_topic_limit(key) &&
-          there->second != previous_source_[name][key] &&
-          std::ranges::count(comparisons[name].shortfalls, key, &mirror::Shortfall::key) == 0) {
-        continue;
-      }
-      if (value && (there == remote->second.end() || there->second != value))
-        resource.configs.push_back({key, kSet, *value});
-      if (!value && there != remote->second.end()) resource.configs.push_back({key, kDelete, std::nullopt});
-    }
-    if (resource.configs.empty()) request.resources.pop_back();
+  const mirror::SettingRules rules = setting_rules();
+  std::map<std::string, mirror::SettingChanges> changes;
+  std::map<std::string, PropertyMap> sources;
+  for (const auto& [name, comparison] : comparisons) {
+    log_excluded(name, comparison.source);
+    auto wanted = mirror::settings_to_copy(comparison.source, comparison.copy, &previous_source_[name], rules);
+    if (!wanted.empty()) changes[policy_.remote_topic(name)] = std::move(wanted);
+    sources[name] = comparison.source.values;
   }
-  if (!request.resources.empty()) {
-    const std::string action = "change the settings of topics on " + policy_.target();
-    const auto replies = co_await target_.incremental_alter_configs(std::move(request));
-    if (!replies) co_return failed_to(action, replies.error());
-    for (const auto& reply : *replies) DOHLE_CO_TRY(check_items(action, reply->responses));
+  const auto altered = co_await mirror::alter_settings(target_, ConfigResource::kTopic, changes);
+  if (altered) previous_source_ = std::move(sources);
+  if (!changes.empty()) {
     DOHLE_CO_ASSIGN(comparisons, co_await compare_settings(topics));
   }
-  previous_source_ = std::move(wanted);
-  co_return co_await widen_copies(comparisons);
+  // Also after a failure, so that a setting that the target rejects costs no record.
+  const Result<> widened = co_await widen_copies(comparisons);
+  co_return altered ? widened : failed_to("change the settings of topics on " + policy_.target(), altered.error());
 }
 
-Task<Result<>> TopicSync::copy_acls(const Topics& topics) {
-  const std::string action = "copy ACLs (see sync.topic.acls.enabled)";
-  const auto listed = co_await source_.call(
-      protocol::DescribeAclsRequest{kTopicResource, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny});
-  if (!listed) co_return failed_to(action, listed.error());
-  DOHLE_CO_TRY(check_items(action, std::span(&listed->body, 1), ErrorCode::kSecurityDisabled));
-  const auto is_broad = [](const auto& resource) {
-    return resource.pattern_type == kPrefixed || resource.resource_name.get() == "*";
-  };
-  AclResources broader;
-  std::ranges::copy_if(listed->body.resources, std::back_inserter(broader), is_broad);
-  protocol::CreateAclsRequest request;
-  for (const auto& resource : listed->body.resources) {
-    if (!is_broad(resource) && topics.contains(resource.resource_name.get()))
-      add_acls_of_copy(resource, broader, policy_.remote_topic(resource.resource_name), request);
+mirror::Acls TopicSync::read_only_acls(const mirror::Acls& originals, const Topics& topics) const {
+  using enum security::AclOperation;
+  const auto allows = [](const security::Acl& acl) { return acl.permission == security::AclPermission::kAllow; };
+  std::vector<security::Acl> broad_denials;
+  std::map<std::string, std::vector<security::Acl>> by_topic;
+  for (const security::Acl& acl : originals) {
+    if (acl.resource != security::AclResource::kTopic) continue;
+    const bool is_broad = acl.pattern == security::AclPattern::kPrefixed || acl.name == security::kWildcard;
+    if (is_broad && !allows(acl) && acl.operation != kWrite) broad_denials.push_back(acl);
+    if (!is_broad && topics.contains(acl.name)) by_topic[acl.name].push_back(acl);
   }
-  if (request.creations.empty()) co_return Result<>{};
-  const auto created = co_await target_.call(std::move(request));
-  if (!created) co_return failed_to(action, created.error());
-  co_return check_items(action, created->body.results);
+  mirror::Acls copies;
+  for (auto& [topic, acls] : by_topic) {
+    for (const security::Acl& denial : broad_denials) {
+      if (denial.pattern == security::AclPattern::kLiteral || topic.starts_with(denial.name)) acls.push_back(denial);
+    }
+    for (const security::Acl& acl : acls) {
+      // A topic that is frozen for a migration denies everyone writing, which would include the mirror.
+      if (acl.operation == kWrite && (allows(acl) || acl.principal == security::kWildcardPrincipal)) continue;
+      copies.insert({acl.resource, policy_.remote_topic(topic), security::AclPattern::kLiteral, acl.principal, acl.host,
+                     allows(acl) && acl.operation == kAll ? kRead : acl.operation, acl.permission});
+    }
+  }
+  return copies;
+}
+
+Task<Result<>> TopicSync::copy_access(const Topics& topics) {
+  const std::string action = is_migration_ ? "copy ACLs" : "copy ACLs (see sync.topic.acls.enabled)";
+  std::set<std::string> names;
+  for (const auto& [name, topic] : topics) names.insert(name);
+  mirror::MigrationState state{migration_scope(policy_, std::move(names))};
+  mirror::AccessChanges changes;
+  if (is_migration_ || config_.flag("offsets.preserved")) {
+    if (const auto read = co_await mirror::read_access(source_, target_, state, is_migration_); !read)
+      co_return failed_to(action, read.error());
+    // Creating the ACLs reports why the target does not list its own.
+    if (!is_migration_ && !state.target.acls) state.target.acls = mirror::Acls{};
+    changes = mirror::access_to_copy(state.source, state.target, state.scope);
+  } else if ((state.source.acls = co_await mirror::list_acls(source_))) {
+    changes.acls = read_only_acls(*state.source.acls, topics);
+  }
+  if (!is_migration_ && !state.source.acls && state.source.acls.error().code != ErrorCode::kSecurityDisabled)
+    co_return failed_to(action, state.source.acls.error());
+  std::erase_if(changes.acls, [this](const security::Acl& acl) {
+    const bool is_named =
+        acl.resource == security::AclResource::kTopic || acl.resource == security::AclResource::kGroup;
+    return !config_.flag("sync.topic.acls.enabled") || (!is_migration_ && !is_named);
+  });
+  const auto acls = co_await mirror::create_acls(target_, std::move(changes.acls));
+  const auto quotas = co_await mirror::set_quotas(target_, std::move(changes.quotas));
+  const auto groups = co_await mirror::alter_settings(target_, ConfigResource::kGroup, std::move(changes.groups));
+  if (!acls) co_return failed_to(action, acls.error());
+  if (!quotas || !groups)
+    co_return failed_to(quotas ? "copy the settings of groups" : "copy quotas",
+                        quotas ? groups.error() : quotas.error());
+  co_return Result<>{};
 }
 
 }  // namespace dohle::connect::mm2

@@ -12,6 +12,8 @@
 
 #include <client/admin.h>
 #include <connect/config.h>
+#include <mirror/migrating/dependency_reader.h>
+#include <mirror/migrating/setting_copies.h>
 #include <mirror/topic_limits.h>
 
 #include "connectors/mirror/replication_policy.h"
@@ -22,9 +24,8 @@ namespace dohle::connect::mm2 {
 [[nodiscard]] runtime::Task<Result<>> create_internal_topic(client::Admin& admin, std::string name,
                                                             std::int64_t replication_factor, PropertyMap configs = {});
 
-// All settings of those of the topics that the broker knows. `cluster` is the name for errors.
-[[nodiscard]] runtime::Task<Result<std::map<std::string, mirror::EffectiveSettings>>> describe_effective_settings(
-    client::Admin& admin, std::string cluster, std::vector<std::string> names);
+// The filters, and these topics as the copied ones.
+[[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics);
 
 class TopicSync {
  public:
@@ -45,17 +46,20 @@ class TopicSync {
   // of them is the error.
   [[nodiscard]] runtime::Task<Result<>> create_missing(Topics& topics);
   [[nodiscard]] runtime::Task<Result<>> copy_configs(const Topics& topics);
-  // Literal topic ACLs, without the right to write: only the mirror writes to a copy. Prefixed and wildcard ACLs that
-  // deny are copied with them, so that the copy allows nothing that its origin denies.
-  [[nodiscard]] runtime::Task<Result<>> copy_acls(const Topics& topics);
+  // ACLs, and in a migration also quotas and the settings of groups.
+  [[nodiscard]] runtime::Task<Result<>> copy_access(const Topics& topics);
+
+  // These two write nothing.
+  struct PlannedTopic {
+    mirror::NewTopic request;
+    mirror::CreatedTopic result;  // only in a migration
+  };
+  [[nodiscard]] runtime::Task<Result<PlannedTopic>> plan_topic(std::string name, std::int32_t partitions);
+  [[nodiscard]] mirror::SettingRules setting_rules() const;
 
  private:
-  using Settings = std::map<std::string, std::optional<std::string>, std::less<>>;  // nothing: Kafka's default
-  using TopicConfigs = std::map<std::string, Settings, std::less<>>;
-  // The settings that the policy copies. On the target, only those that a topic sets itself.
-  [[nodiscard]] runtime::Task<Result<TopicConfigs>> describe_configs(client::Admin& admin,
-                                                                     std::vector<std::string> names);
   struct Comparison {
+    mirror::EffectiveSettings source;
     mirror::EffectiveSettings copy;
     std::vector<mirror::Shortfall> shortfalls;
   };
@@ -68,7 +72,10 @@ class TopicSync {
   [[nodiscard]] runtime::Task<Result<>> widen_copies(const Comparisons& comparisons);
   // Before a copy gets its first record. Removes the topics whose settings are not known yet.
   [[nodiscard]] runtime::Task<Result<>> prepare_copies(Topics& topics);
-  void log_excluded(std::string_view topic, std::string_view key, std::string_view value);
+  void log_excluded(const std::string& topic, const mirror::EffectiveSettings& source);
+  // MirrorMaker's: literal topic ACLs, without the right to write. Prefixed and wildcard ACLs that deny are copied with
+  // them, so that the copy allows nothing that its origin denies.
+  [[nodiscard]] mirror::Acls read_only_acls(const mirror::Acls& originals, const Topics& topics) const;
   [[nodiscard]] runtime::Task<Result<>> create(const std::string& name, const Topic& topic);
   [[nodiscard]] runtime::Task<Result<>> add_partitions(const std::string& name, const Topic& topic);
 
@@ -76,8 +83,9 @@ class TopicSync {
   const ReplicationPolicy& policy_;
   client::Admin& source_;
   client::Admin& target_;
-  std::set<Uuid> widened_;        // IDs of the copies that were compared with their sources before copying
-  TopicConfigs previous_source_;  // as of the last copy_configs()
+  std::set<Uuid> widened_;  // IDs of the copies that were compared with their sources before copying
+  const bool is_migration_ = config_.flag("migration.enabled");
+  std::map<std::string, PropertyMap> previous_source_;               // as of the last copy_configs()
   std::set<std::pair<std::string, std::string>> logged_exclusions_;  // topics, with keys or shortfalls
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -34,5 +35,9 @@ struct MirrorTopics {
 [[nodiscard]] runtime::Task<Result<>> promote_mirror_topic(client::Admin& target, std::string topic, std::int64_t gap);
 // Until no broker takes any of them for a mirror topic, for at most default.api.timeout.ms.
 [[nodiscard]] runtime::Task<Result<>> await_promotion(client::Admin& target, std::vector<std::string> topics);
+
+// Sets Verification::deferred_settings on ordinary copies, and waits until every broker has them.
+using DeferredSettings = std::map<std::string, std::map<std::string, std::optional<std::string>>>;
+[[nodiscard]] runtime::Task<Result<>> apply_deferred_settings(client::Admin& target, DeferredSettings settings);
 
 }  // namespace dohle::connect

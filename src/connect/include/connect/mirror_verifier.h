@@ -1,9 +1,11 @@
-// MirrorVerifier: compares two clusters by reading both. What a mirror has stored can add a finding, and never
-// removes one. docs/MIRRORING-REFERENCE.md lists what it checks.
+// MirrorVerifier: compares two clusters by reading both. What the copying tasks have stored can add a finding, and
+// never removes one. docs/MIRRORING-REFERENCE.md lists what it checks.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,21 +27,30 @@ struct VerifierOptions {
   bool requires_equal_offsets = false;
   // With equal offsets: records that only the target has are not a difference.
   bool allows_extra_records = false;
-  // Records at the start of a partition that are older than the source's retention.ms count as deleted there.
+  // Records that have expired on the source are not required even if a group has not read them.
   bool ignores_expired_records = false;
   // The source has to stay unchanged for at least this long, also if the comparison is quicker.
   std::int64_t min_quiet_ms = 0;
+  // kStore writes each partition's progress to the target, and kContinue reads only what is new since then.
+  enum class Checkpoints : std::uint8_t { kNone, kStore, kContinue } checkpoints = Checkpoints::kNone;
+  std::vector<std::string> accepted = {};  // the names of differences, or their first parts
+  std::string tool_options = {};           // with which the commands that fix differences reach the target
 };
 
-// Each entry of the lists is one sentence that names the topic, partition and offsets, or the group.
+// Each entry of the lists is one sentence that names the topic, partition and offsets, or the group. A
+// difference may have a second line, with the command that fixes it.
 struct Verification {
   std::vector<std::string> differences;
   std::vector<std::string> unknowns;  // what could not be checked, and why
   std::vector<std::string> notes;     // harmless findings, such as repeated records
   std::vector<std::string> warnings;  // of the mirror, about losses that have not been acknowledged
   std::set<std::string> topics = {};  // of the source that were selected
+  // The settings that the copies can get only when the last record has been copied: by topic and key, and as sentences.
+  std::map<std::string, std::map<std::string, std::optional<std::string>>> deferred_settings = {};
+  std::vector<std::string> deferred = {};
   std::int64_t partitions = 0;
-  std::int64_t records = 0;  // of the source that were found on the target
+  std::int64_t records = 0;       // of the source that were found on the target
+  std::int64_t read_records = 0;  // of the source, by this verifier
   std::int64_t groups = 0;
   // The source's topics, end offsets and group offsets were the same before and after the comparison.
   bool is_source_unchanged = false;
@@ -49,7 +60,7 @@ struct Verification {
   }
 };
 
-// Lives on one shard, with its own connections. It writes to neither cluster.
+// Lives on one shard, with its own connections. It writes nothing but its checkpoints.
 class MirrorVerifier {
  public:
   // Fails with kInvalidConfig. It connects when it is first used.
@@ -65,8 +76,17 @@ class MirrorVerifier {
   [[nodiscard]] virtual runtime::Task<void> close() = 0;
 };
 
-// One full comparison, on the calling thread, which must not be a shard. Fails with kInvalidConfig.
+// One comparison, on the calling thread, which must not be a shard. Fails with kInvalidConfig.
 [[nodiscard]] Result<Verification> verify_mirror(VerifierOptions options);
+
+// What a migration would do. `remaining` has the differences that it would leave.
+struct MigrationPlan {
+  std::vector<std::string> steps;
+  std::optional<std::int64_t> bytes;  // that the selected topics have on their leaders' disks; nothing if unknown
+  Verification remaining;
+};
+// Writes nothing. On the calling thread, which must not be a shard.
+[[nodiscard]] Result<MigrationPlan> plan_migration(VerifierOptions options);
 
 // Deletes the stored warnings about the topics that `flow` selects, and returns them. `flow` is as in VerifierOptions.
 [[nodiscard]] runtime::Task<Result<std::vector<std::string>>> acknowledge_mirror_warnings(client::Admin& target,

@@ -2,7 +2,10 @@
 //
 // The source's committed records must be a subsequence of the copy's, which may also have repeated records and its own.
 // If the source is compacted, each key must also have the same last value. That alone decides once the copy is
-// compacted too.
+// compacted too. Records that have expired on the source are not required.
+//
+// An earlier comparison stays valid while both topic IDs and the copy's leader epoch are the same, neither log has
+// become shorter, the copy has deleted no required record, and the last record that was read of each log is unchanged.
 #pragma once
 
 #include <cstdint>
@@ -12,18 +15,10 @@
 #include <vector>
 
 #include <base/hash_map.h>
+#include <mirror/comparison_checkpoint.h>
 #include <mirror/record_reader.h>
 
 namespace dohle::mirror {
-
-struct LogState {
-  Uuid topic_id;
-  std::int32_t leader_epoch = -1;
-  std::int64_t start = 0;
-  std::int64_t end = 0;  // the last stable offset
-  bool is_compacted = false;
-  friend bool operator==(const LogState&, const LogState&) = default;
-};
 
 class PartitionComparison {
  public:
@@ -41,19 +36,27 @@ class PartitionComparison {
   explicit PartitionComparison(Options options) : options_(std::move(options)) {}
 
   // Returns the differences. `target` must have been listed before `source`, so that it has no newer record.
-  [[nodiscard]] runtime::Task<client::Answer<std::vector<std::string>>> compare(LogState source, LogState target);
+  // Records from `first_unread` on are required even if they have expired.
+  [[nodiscard]] runtime::Task<client::Answer<std::vector<std::string>>> compare(LogState source, LogState target,
+                                                                                RetentionLimits limits,
+                                                                                std::int64_t first_unread);
+  // Nothing unless the last comparison found no difference.
+  [[nodiscard]] std::optional<ComparisonCheckpoint> checkpoint() const;
+  // Before the first comparison. One that was made with other options is ignored.
+  void restore(const ComparisonCheckpoint& checkpoint);
+  // Of the last comparison: the first offset that it required, and the end of the expired ones.
+  [[nodiscard]] std::int64_t required_start() const { return source_.start; }
+  [[nodiscard]] std::int64_t expired_end() const { return expired_.end; }
   // After a comparison without differences: whether a consumer of the copy that starts at `position` gets every record
   // of the source from `committed` on.
   [[nodiscard]] runtime::Task<client::Answer<bool>> skips_nothing(std::int64_t committed, std::int64_t position);
   [[nodiscard]] std::int64_t matched_records() const { return state_.matched; }
   [[nodiscard]] std::int64_t extra_records() const { return state_.extra; }
+  // The source's records that this object has read and compared.
+  [[nodiscard]] std::int64_t read_records() const { return read_records_; }
 
  private:
-  // Matched records with consecutive offsets on both sides.
-  struct Run {
-    std::int64_t source = 0;
-    std::int64_t target = 0;
-    std::int64_t length = 1;
+  struct Run : MatchedRun {
     bool follows_dropped_run = false;
   };
   struct Key {
@@ -61,22 +64,24 @@ class PartitionComparison {
     Fingerprint target;
   };
   struct State {
-    std::optional<Fingerprint> last_source;  // the last records that were taken
-    std::optional<Fingerprint> last_target;
+    LastRecord last_source;
+    LastRecord last_target;
     std::int64_t after_match = 0;     // on the target
     std::int64_t first_missing = -1;  // on the source
     std::int64_t first_extra = -1;    // on the target, from the source's log start offset on
     std::int64_t matched = 0;
     std::int64_t extra = 0;
     bool is_by_key_only = false;
+    bool is_restored = false;  // `keys` lacks those before the checkpoint
     std::vector<Run> runs;
     HashMap<std::uint64_t, std::size_t> key_index;
     std::vector<Key> keys;
   };
 
   [[nodiscard]] bool can_continue(const LogState& source, const LogState& target) const;
-  // False if what was compared earlier has changed.
-  [[nodiscard]] runtime::Task<client::Answer<bool>> advance();
+  [[nodiscard]] runtime::Task<client::Answer<>> find_expired(LogState source, LogState target, RetentionLimits limits);
+  // False if what was compared earlier has changed. `has_new`: the source may have records that have not been read.
+  [[nodiscard]] runtime::Task<client::Answer<bool>> advance(bool has_new);
   [[nodiscard]] runtime::Task<client::Answer<>> match(RecordReader& source, RecordReader& target);
   void take(RecordReader& reader, bool is_source);
   void add_match(std::int64_t source, std::int64_t target);
@@ -87,7 +92,13 @@ class PartitionComparison {
   // Fails if the first tombstone that a consumer at `committed` has not read is no longer on the target.
   [[nodiscard]] runtime::Task<client::Answer<>> check_first_tombstone(std::int64_t committed);
 
+  [[nodiscard]] runtime::Task<client::Answer<bool>> has_keys_from(std::int64_t committed, std::int64_t position);
+  [[nodiscard]] bool has_read_keys_from(std::int64_t committed, std::int64_t position) const;
+
   Options options_;
+  ExpiredPrefix expired_;
+  std::int64_t cutoff_ms_ = 0;
+  std::int64_t read_records_ = 0;
   LogState source_;
   LogState target_;
   State state_;

@@ -32,6 +32,17 @@ struct Fingerprint {
   friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 };
 
+// What one Fetch request returns for a partition: at least one batch.
+struct FetchedLog {
+  Slice frame;
+  Bytes batches;  // in `frame`; the last may be incomplete
+  std::vector<client::AbortedTransaction> aborted;
+};
+// Asks the leader, and retries for a few seconds.
+[[nodiscard]] runtime::Task<client::Answer<FetchedLog>> fetch_log(client::Cluster& cluster, TopicPartition partition,
+                                                                  std::int64_t offset,
+                                                                  client::IsolationLevel isolation);
+
 class RecordReader {
  public:
   // Reads the offsets [from, end). `cluster` outlives the reader.
@@ -53,7 +64,6 @@ class RecordReader {
   [[nodiscard]] runtime::Task<client::Answer<std::vector<Fingerprint>>> take(std::size_t limit);
 
  private:
-  [[nodiscard]] runtime::Task<client::Answer<>> fetch();
   void read_headers(Bytes batches);
 
   client::Cluster& cluster_;

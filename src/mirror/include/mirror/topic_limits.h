@@ -1,8 +1,6 @@
 // The topic settings that decide which records a topic accepts and keeps. No I/O.
 #pragma once
 
-#include <functional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,11 +8,6 @@
 #include <base/properties.h>
 
 namespace dohle::mirror {
-
-struct EffectiveSettings {
-  PropertyMap values;                      // as the brokers apply them
-  std::set<std::string, std::less<>> own;  // those that the topic sets itself
-};
 
 // A setting with which a copy rejects, changes or deletes records that its source keeps.
 struct Shortfall {

@@ -6,12 +6,12 @@
 #include <client/producer.h>
 #include <connect/json_text.h>
 #include <connect/mirror_verifier.h>
-#include <fmt/format.h>
 #include <mirror/log_bounds.h>
 #include <mirror/record_reader.h>
 
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
+#include "connectors/mirror/topic_sync.h"
 
 namespace dohle::connect::mm2 {
 
@@ -60,7 +60,7 @@ void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
 
 runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
   const auto take_position = [this](const client::ConsumerRecord& record) { take_offset(record); };
-  DOHLE_CO_TRY(co_await read_new(fmt::format("mm2-offsets.{}.internal", policy_.source()), take_position));
+  DOHLE_CO_TRY(co_await read_new(policy_.offsets_topic(), take_position));
   // A MirrorMaker that keeps the names of topics may have any alias.
   std::vector<std::string> topics;
   for (const auto& [name, topic] : target_.cluster().metadata().topics) {
@@ -75,6 +75,50 @@ runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
   };
   for (const std::string& topic : topics) DOHLE_CO_TRY(co_await read_new(topic, take_checkpoint));
   co_return client::Answer<>{};
+}
+
+runtime::Task<client::Answer<std::map<std::string, mirror::ComparisonCheckpoint>>> MirrorHistory::read_verified() {
+  std::map<std::string, mirror::ComparisonCheckpoint> checkpoints;
+  const auto take = [&checkpoints](const client::ConsumerRecord& record) {
+    const std::string key(as_text(record.key.value_or(Bytes{})));
+    checkpoints.erase(key);
+    if (const auto checkpoint = mirror::ComparisonCheckpoint::decode(as_text(record.value.value_or(Bytes{}))))
+      checkpoints[key] = *checkpoint;
+  };
+  DOHLE_CO_TRY(co_await read_new(policy_.verified_topic(), take));
+  co_return checkpoints;
+}
+
+runtime::Task<Result<>> MirrorHistory::store_verified(std::map<std::string, std::string> checkpoints,
+                                                      std::int64_t replication_factor) {
+  std::erase_if(checkpoints, [this](const auto& entry) {
+    const auto stored = stored_verified_.find(entry.first);
+    return stored != stored_verified_.end() && stored->second == entry.second;
+  });
+  if (checkpoints.empty()) co_return Result<>{};
+  const std::string topic = policy_.verified_topic();
+  // --promote reads all that has not been compacted.
+  const PropertyMap configs{{"segment.ms", "600000"}};
+  DOHLE_CO_TRY(co_await create_internal_topic(target_, topic, replication_factor, configs));
+  client::Producer producer(target_.cluster(), client::ProducerConfig{});
+  client::Answer<> outcome;
+  for (const auto& entry : checkpoints) {
+    client::ProducerRecord record;
+    record.topic = topic;
+    record.partition = 0;
+    record.key = as_bytes(entry.first);
+    if (!entry.second.empty()) record.value = as_bytes(entry.second);
+    stored_verified_.erase(entry.first);
+    client::Producer::Callback on_done = [this, &entry, &outcome](const client::Answer<client::RecordMetadata>& sent) {
+      if (sent) stored_verified_.insert(entry);
+      if (!sent) outcome = std::unexpected(sent.error());
+    };
+    if (const auto sent = co_await producer.send(record, std::move(on_done)); !sent) outcome = sent;
+    if (!outcome) break;
+  }
+  co_await producer.close(target_.cluster().config().default_api_timeout_ms);
+  if (!outcome) co_return failed_to("write to " + topic, outcome.error());
+  co_return Result<>{};
 }
 
 }  // namespace dohle::connect::mm2

@@ -10,6 +10,7 @@
 
 #include <client/admin.h>
 #include <client/fetched_records.h>
+#include <mirror/comparison_checkpoint.h>
 
 #include "connectors/mirror/mirror_records.h"
 #include "connectors/mirror/replication_policy.h"
@@ -30,6 +31,12 @@ class MirrorHistory {
   // Reads what is new in the offsets and checkpoints topics. The admin has the metadata of all topics.
   [[nodiscard]] runtime::Task<client::Answer<>> catch_up();
 
+  // The verifier's checkpoints, by the source's partition. The key is "TOPIC-PARTITION".
+  [[nodiscard]] runtime::Task<client::Answer<std::map<std::string, mirror::ComparisonCheckpoint>>> read_verified();
+  // Writes those that have changed since the last call; an empty one is deleted. Creates the topic.
+  [[nodiscard]] runtime::Task<Result<>> store_verified(std::map<std::string, std::string> checkpoints,
+                                                       std::int64_t replication_factor);
+
   // Those of selected topics that have not been acknowledged.
   [[nodiscard]] const std::map<StoredWarning, Location>& warnings() const { return warnings_; }
   // By the partitions of the source.
@@ -45,6 +52,7 @@ class MirrorHistory {
   client::Admin& target_;
   const ReplicationPolicy& policy_;
   std::map<std::pair<Uuid, TopicPartition>, std::int64_t> read_ends_;
+  std::map<std::string, std::string> stored_verified_;
   std::map<StoredWarning, Location> warnings_;
   std::map<TopicPartition, SourcePosition> positions_;
   std::set<std::pair<std::string, TopicPartition>> copied_groups_;

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/log.h>
 #include <fmt/format.h>
 #include <mirror/log_bounds.h>
 #include <mirror/partition_comparison.h>
@@ -20,6 +22,7 @@
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
 #include "connectors/mirror/topic_sync.h"
+#include "connectors/mirror/verifying/migration_report.h"
 #include "connectors/mirror/verifying/mirror_history.h"
 
 namespace dohle::connect::mm2 {
@@ -36,7 +39,8 @@ struct GroupState {
 // The selected topics and groups of one cluster.
 struct ClusterState {
   std::map<std::string, GroupState> groups;
-  std::map<std::string, mirror::EffectiveSettings> settings;
+  GroupOffsets all_offsets;  // also in topics that are not selected
+  mirror::SettingsByName settings;
   std::map<TopicPartition, mirror::LogState> logs;
   std::vector<std::string> unknowns;
 };
@@ -54,6 +58,7 @@ class ClusterVerifier final : public MirrorVerifier {
         clock_(shard.clock()) {}
 
   Task<Verification> verify() override;
+  [[nodiscard]] MigrationReport report() { return {source_admin_, target_admin_, policy_, options_}; }
   void cancel() override {
     source_cluster_.cut();
     target_cluster_.cut();
@@ -68,12 +73,15 @@ class ClusterVerifier final : public MirrorVerifier {
   Task<Result<std::vector<std::string>>> list_topics();
   Task<void> read_groups(client::Admin& admin, ClusterState& state);
   Task<Result<>> read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state);
-  Task<Result<>> skip_expired_records();
-  Task<client::Answer<std::int64_t>> find_undated_record(const TopicPartition& key, std::int64_t end);
   void note_omitted_topics();
   Task<client::Answer<>> look_for_hidden_names();
   void compare_settings();
   void compare_partition_counts();
+  Task<void> prepare_comparisons();
+  Task<client::Answer<>> refresh_log_starts(const TopicPartition& key);
+  Task<client::Answer<std::vector<std::string>>> compare_partition(const TopicPartition& key);
+  Task<void> compare_logs(std::vector<TopicPartition> partitions);
+  Task<void> store_checkpoints();
   Task<runtime::Unit> compare_partitions(std::vector<TopicPartition>& queue);
   Task<client::Answer<>> compare_position(const std::string& group, const TopicPartition& key);
   Task<runtime::Unit> compare_positions(std::vector<std::string>& queue);
@@ -97,11 +105,14 @@ class ClusterVerifier final : public MirrorVerifier {
   client::Admin target_admin_{target_cluster_};
   std::map<TopicPartition, mirror::PartitionComparison> comparisons_;
   MirrorHistory history_{target_admin_, policy_};
-  std::map<std::pair<Uuid, std::int32_t>, std::int64_t> dated_ends_;  // the source's records before have timestamps
+  const Config config_{mirror_keys(), options_.flow};
+  const bool is_migration_ = config_.flag("migration.enabled");
+  std::string checkpoint_error_;
   // Of the running verify().
   ClusterState source_;
   ClusterState target_;
-  std::map<TopicPartition, std::int64_t> unexpired_starts_;
+  std::map<TopicPartition, std::int64_t> sizes_;         // on the source, if retention.bytes matters
+  std::map<TopicPartition, std::int64_t> first_unread_;  // by any group of the source
   std::set<TopicPartition> equal_partitions_;
   Verification result_;
 };
@@ -149,7 +160,7 @@ Task<client::Answer<>> ClusterVerifier::look_for_hidden_names() {
 Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& state) {
   const bool is_source = &admin == &source_admin_;
   const GroupListing listing = co_await list_selected_groups(admin, policy_, side_of(admin));
-  const GroupOffsets read = co_await read_group_offsets(admin, listing.groups, true);
+  const GroupOffsets& read = state.all_offsets = co_await read_group_offsets(admin, listing.groups, true);
   state.unknowns = listing.problems;
   if (!read.errors.empty())
     state.unknowns.push_back(describe_group_errors("read the offsets", side_of(admin), read.errors));
@@ -171,17 +182,25 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
   std::erase_if(topics,
                 [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
   if (topics.empty()) co_return Result<>{};
-  DOHLE_CO_ASSIGN(state.settings, co_await describe_effective_settings(admin, side_of(admin), topics));
+  auto settings = co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics);
+  if (!settings)
+    co_return failed_to(fmt::format("read the settings of topics on {}", side_of(admin)), settings.error());
+  state.settings = std::move(*settings);
   for (const std::string& name : topics) {
     const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
     if (topic == nullptr || topic->partitions.empty() || !state.settings.contains(name))
       co_return fail(Errc::kWouldBlock, fmt::format("Failed to describe the topic {} on {}", name, side_of(admin)));
+    PropertyMap& values = state.settings[name].values;
+    const auto limit = [&values](const char* key) {
+      return values["cleanup.policy"].contains("delete") ? parse_number<std::int64_t>(values[key]).value_or(-1) : -1;
+    };
     for (const client::PartitionInfo& partition : topic->partitions) {
       wanted[{name, partition.index}] = client::kEarliestTimestamp;
-      state.logs[{name, partition.index}] = {
-          .topic_id = topic->id,
-          .leader_epoch = partition.leader_epoch,
-          .is_compacted = state.settings[name].values["cleanup.policy"].contains("compact")};
+      state.logs[{name, partition.index}] = {.topic_id = topic->id,
+                                             .leader_epoch = partition.leader_epoch,
+                                             .is_compacted = values["cleanup.policy"].contains("compact"),
+                                             .retention_ms = limit("retention.ms"),
+                                             .retention_bytes = limit("retention.bytes")};
     }
   }
   const auto starts = co_await admin.list_offsets(wanted);
@@ -203,42 +222,7 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
   co_return Result<>{};
 }
 
-// The offset of the source's first record without a timestamp, or `end`. A lookup by timestamp passes over these.
-Task<client::Answer<std::int64_t>> ClusterVerifier::find_undated_record(const TopicPartition& key, std::int64_t end) {
-  const mirror::LogState& log = source_.logs.at(key);
-  std::int64_t& dated_end = dated_ends_[{log.topic_id, key.partition}];
-  mirror::RecordReader reader(source_cluster_, key, std::max(dated_end, log.start), end);
-  for (;; reader.pop()) {
-    if (reader.needs_fill()) DOHLE_CO_TRY(co_await reader.fill());
-    if (reader.front() == nullptr || reader.front()->timestamp_ms < 0) break;
-  }
-  dated_end = reader.front() == nullptr ? end : reader.front()->offset;
-  co_return dated_end;
-}
-
-// Each cluster deletes whole segments, so the target may delete an expired record some time before the source does.
-Task<Result<>> ClusterVerifier::skip_expired_records() {
-  std::map<TopicPartition, std::int64_t> wanted;
-  for (const auto& [key, log] : source_.logs) {
-    PropertyMap& settings = source_.settings.at(key.topic).values;
-    const std::int64_t retention_ms = parse_number<std::int64_t>(settings["retention.ms"]).value_or(-1);
-    if (settings["cleanup.policy"] == "delete" && retention_ms >= 0 && retention_ms < clock_.wall_ms())
-      wanted[key] = clock_.wall_ms() - retention_ms;
-  }
-  for (const auto& [key, first] : co_await source_admin_.list_offsets(std::move(wanted))) {
-    const std::string action = fmt::format("read {} on the source", partition_name(key));
-    if (!first) co_return failed_to(action, first.error());
-    const mirror::LogState& log = source_.logs.at(key);
-    const auto kept = co_await find_undated_record(key, first->offset < 0 ? log.end : std::min(first->offset, log.end));
-    if (!kept) co_return failed_to(action, kept.error());
-    const std::int64_t start = unexpired_starts_[key] = *kept;
-    if (start <= log.start) continue;
-    result_.notes.push_back(fmt::format("{}: offsets {} to {} have expired, and were not compared", partition_name(key),
-                                        log.start, start - 1));
-  }
-  co_return Result<>{};
-}
-
+// For the copies of a MirrorMaker file, which are not meant to have the same settings.
 void ClusterVerifier::compare_settings() {
   for (const auto& [name, source] : source_.settings) {
     const auto copy = target_.settings.find(policy_.remote_topic(name));
@@ -251,15 +235,75 @@ void ClusterVerifier::compare_settings() {
   }
 }
 
-// With more partitions, producers place each key elsewhere after the switch.
+// With more partitions, producers place each key elsewhere after the switch. Only in some topics can that be accepted.
 void ClusterVerifier::compare_partition_counts() {
   for (const auto& [key, log] : source_.logs) {
     const TopicPartition next{key.topic, key.partition + 1};
     if (source_.logs.contains(next) || !target_.logs.contains(copy_of(next))) continue;
     const auto last = std::prev(target_.logs.upper_bound({policy_.remote_topic(key.topic), INT32_MAX}));
+    if (is_migration_ && !log.is_compacted && !options_.requires_equal_offsets) continue;
     auto& texts = log.is_compacted || options_.requires_equal_offsets ? result_.differences : result_.notes;
     texts.push_back(fmt::format("{}: the target has {} partitions and the source {}, so keys will change partitions",
                                 key.topic, last->first.partition + 1, next.partition));
+  }
+}
+
+Task<void> ClusterVerifier::prepare_comparisons() {
+  std::map<std::string, mirror::ComparisonCheckpoint> checkpoints;
+  if (options_.checkpoints == VerifierOptions::Checkpoints::kContinue) {
+    auto stored = co_await history_.read_verified();
+    if (stored) checkpoints = std::move(*stored);
+    if (!stored) result_.notes.push_back("The earlier verification cannot be read: " + stored.error().message);
+  }
+  std::erase_if(comparisons_, [this](const auto& entry) { return !source_.logs.contains(entry.first); });
+  bool needs_sizes = false;
+  for (const auto& [key, log] : source_.logs) {
+    const mirror::PartitionComparison::Options options{{source_cluster_, key},
+                                                       {target_cluster_, copy_of(key)},
+                                                       options_.requires_equal_offsets,
+                                                       options_.allows_extra_records};
+    const auto [entry, is_new] = comparisons_.try_emplace(key, options);
+    if (is_new && checkpoints.contains(partition_name(key))) entry->second.restore(checkpoints.at(partition_name(key)));
+    needs_sizes |= log.retention_bytes >= 0;
+  }
+  sizes_.clear();
+  if (needs_sizes) sizes_ = co_await mirror::describe_partition_sizes(source_admin_);
+  first_unread_.clear();
+  if (options_.ignores_expired_records) co_return;
+  for (const auto& [name, group] : source_.groups) {
+    for (const auto& [key, commit] : group.offsets) {
+      std::int64_t& first = first_unread_.try_emplace(key, INT64_MAX).first->second;
+      first = std::min(first, commit.first);
+    }
+  }
+}
+
+Task<client::Answer<>> ClusterVerifier::refresh_log_starts(const TopicPartition& key) {
+  for (const auto& [admin, partition] : {std::pair(&target_admin_, copy_of(key)), std::pair(&source_admin_, key)}) {
+    const std::map<TopicPartition, std::int64_t> wanted{{partition, client::kEarliestTimestamp}};
+    const auto starts = co_await admin->list_offsets(wanted);
+    DOHLE_CO_ASSIGN(const client::ListedOffset start, starts.at(partition));
+    mirror::LogState& log = (admin == &source_admin_ ? source_ : target_).logs.at(partition);
+    log.start = std::min(start.offset, log.end);
+  }
+  if (sizes_.contains(key)) sizes_ = co_await mirror::describe_partition_sizes(source_admin_);
+  co_return client::Answer<>{};
+}
+
+// Retention goes on during the comparison, which may take hours.
+Task<client::Answer<std::vector<std::string>>> ClusterVerifier::compare_partition(const TopicPartition& key) {
+  constexpr int kMaxAttempts = 5;
+  const mirror::LogState& log = source_.logs.at(key);
+  for (int attempt = 1;; ++attempt) {
+    mirror::RetentionLimits limits;
+    if (log.retention_ms >= 0) limits.cutoff_ms = clock_.wall_ms() - log.retention_ms;
+    if (log.retention_bytes >= 0 && !log.is_compacted && sizes_.contains(key))
+      limits.excess_bytes = sizes_.at(key) - log.retention_bytes;
+    const std::int64_t first_unread = first_unread_.contains(key) ? first_unread_.at(key) : INT64_MAX;
+    auto differences = co_await comparisons_.at(key).compare(log, target_.logs.at(copy_of(key)), limits, first_unread);
+    if (differences || differences.error().code != protocol::ErrorCode::kOffsetOutOfRange || attempt == kMaxAttempts)
+      co_return differences;
+    DOHLE_CO_TRY(co_await refresh_log_starts(key));
   }
 }
 
@@ -268,35 +312,62 @@ Task<runtime::Unit> ClusterVerifier::compare_partitions(std::vector<TopicPartiti
     const TopicPartition key = std::move(queue.back());
     queue.pop_back();
     const std::string name = partition_name(key);
-    const auto copy = target_.logs.find(copy_of(key));
-    if (copy == target_.logs.end()) {
+    if (!target_.logs.contains(copy_of(key))) {
       result_.differences.push_back(fmt::format("{}: the target has no {}", name, partition_name(copy_of(key))));
       continue;
     }
-    const mirror::PartitionComparison::Options options{{source_cluster_, key},
-                                                       {target_cluster_, copy->first},
-                                                       options_.requires_equal_offsets,
-                                                       options_.allows_extra_records};
-    mirror::PartitionComparison& comparison = comparisons_.try_emplace(key, options).first->second;
-    mirror::LogState original = source_.logs.at(key);
-    if (unexpired_starts_.contains(key)) original.start = std::max(original.start, unexpired_starts_.at(key));
-    const auto differences = co_await comparison.compare(original, copy->second);
+    const auto differences = co_await compare_partition(key);
     if (!differences) {
       result_.unknowns.push_back(fmt::format("Failed to compare {}: {}", name, differences.error().message));
       continue;
     }
-    for (const std::string& text : *differences) result_.differences.push_back(fmt::format("{}: {}", name, text));
-    result_.records += comparison.matched_records();
+    const mirror::PartitionComparison& comparison = comparisons_.at(key);
+    const bool has_unread = comparison.required_start() < comparison.expired_end();
+    for (const std::string& text : *differences)
+      result_.differences.push_back(fmt::format(
+          "{}: {}{}", name, text, has_unread ? " (a group has not read expired records; see --ignore-expired)" : ""));
     if (!differences->empty()) continue;
     equal_partitions_.insert(key);
-    if (const std::int64_t start = source_.logs.at(key).start;
-        options_.requires_equal_offsets && copy->second.start < start)
+    const std::int64_t start = source_.logs.at(key).start;
+    if (start < comparison.required_start())
+      result_.notes.push_back(fmt::format("{}: offsets {} to {} have expired, and were not compared", name, start,
+                                          comparison.required_start() - 1));
+    if (options_.requires_equal_offsets && target_.logs.at(copy_of(key)).start < start)
       result_.notes.push_back(fmt::format("{}: only the source has deleted the offsets before {}", name, start));
     if (const std::int64_t extra = comparison.extra_records(); extra > 0)
       result_.notes.push_back(
           fmt::format("{}: {} records on the target are repeated, or not on the source", name, extra));
   }
   co_return runtime::Unit{};
+}
+
+// Their records, and then the positions of the groups in them.
+Task<void> ClusterVerifier::compare_logs(std::vector<TopicPartition> partitions) {
+  constexpr std::size_t kConcurrentComparisons = 8;
+  equal_partitions_.clear();
+  std::vector<Task<runtime::Unit>> workers;
+  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_partitions(partitions));
+  static_cast<void>(co_await runtime::start_all(std::exchange(workers, {})));
+  std::vector<std::string> groups;
+  groups.reserve(source_.groups.size());
+  for (const auto& [name, group] : source_.groups) groups.push_back(name);
+  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_positions(groups));
+  static_cast<void>(co_await runtime::start_all(std::move(workers)));
+}
+
+// A failure only makes --promote slower.
+Task<void> ClusterVerifier::store_checkpoints() {
+  std::map<std::string, std::string> checkpoints;
+  for (const auto& [key, comparison] : comparisons_) {
+    const auto checkpoint = comparison.checkpoint();
+    checkpoints[partition_name(key)] = checkpoint ? checkpoint->encode() : "";
+  }
+  const auto stored =
+      co_await history_.store_verified(std::move(checkpoints), config_.number("checkpoints.topic.replication.factor"));
+  if (stored || target_cluster_.closed() ||
+      std::exchange(checkpoint_error_, stored.error().message) == stored.error().message)
+    co_return;
+  log::warn("mirror", "--promote will read all records again. {}", checkpoint_error_);
 }
 
 Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& group, const TopicPartition& key) {
@@ -391,10 +462,20 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_target(std::vector<std::stri
     co_return failed_to("reach the target", listed.error());
   co_await read_groups(target_admin_, target);
   DOHLE_CO_TRY(co_await read_logs(target_admin_, std::move(copies), target));
-  for (const auto& [key, before] : target_.logs) {
-    mirror::LogState now = target.logs[key];
+  std::vector<TopicPartition> shortened;
+  for (const auto& [key, log] : source_.logs) {
+    if (!target_.logs.contains(copy_of(key))) continue;
+    mirror::LogState& before = target_.logs.at(copy_of(key));
+    mirror::LogState now = target.logs[copy_of(key)];
     now.end = std::min(now.end, before.end);
-    if (now != before) report(partition_name(key));
+    if (now.start > before.start) shortened.push_back(key);
+    before.start = std::max(before.start, std::min(now.start, before.end));
+    if (now != before) report(partition_name(copy_of(key)));
+  }
+  // Usually by retention, which is harmless if the records have expired on the source too.
+  if (result_.differences.empty() && !shortened.empty()) {
+    for (const TopicPartition& key : shortened) static_cast<void>(co_await refresh_log_starts(key));
+    co_await compare_logs(std::move(shortened));
   }
   for (const auto& [name, before] : target_.settings) {
     if (target.settings[name].values != before.values) report("The settings of " + name);
@@ -414,6 +495,10 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_source() {
   DOHLE_CO_ASSIGN(std::vector<std::string> topics, co_await list_topics());
   co_await read_groups(source_admin_, source);
   DOHLE_CO_TRY(co_await read_logs(source_admin_, std::move(topics), source));
+  // Retention takes nothing from the copy.
+  for (auto& [key, log] : source.logs) {
+    if (source_.logs.contains(key)) log.start = std::min(log.start, source_.logs.at(key).start);
+  }
   const auto has_same_settings = [&source](const auto& before) {
     return source.settings[before.first].values == before.second.values;
   };
@@ -424,13 +509,12 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_source() {
 
 // The target is read first, so that it has nothing that is newer than what is read of the source.
 Task<Result<>> ClusterVerifier::compare_clusters() {
-  constexpr std::size_t kConcurrentComparisons = 8;
   DOHLE_CO_ASSIGN(const std::vector<std::string> topics, co_await list_topics());
   if (const auto pattern = policy_.unmatched_topic_pattern(topics); pattern || topics.empty())
     result_.unknowns.push_back(pattern.value_or("The empty filter") + " matches no topic of the source");
   if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
     co_return failed_to("reach the target", listed.error());
-  note_omitted_topics();
+  if (!is_migration_) note_omitted_topics();
   result_.topics.insert(topics.begin(), topics.end());
   std::vector<std::string> copies;
   copies.reserve(topics.size());
@@ -440,22 +524,15 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   DOHLE_CO_TRY(co_await read_logs(target_admin_, copies, target_));
   DOHLE_CO_TRY(co_await read_logs(source_admin_, topics, source_));
   const std::int64_t quiet_until_ms = clock_.now().ms() + options_.min_quiet_ms;
-  if (options_.ignores_expired_records) DOHLE_CO_TRY(co_await skip_expired_records());
-  compare_settings();
+  if (!is_migration_) compare_settings();
   compare_partition_counts();
 
-  std::erase_if(comparisons_, [this](const auto& entry) { return !source_.logs.contains(entry.first); });
+  co_await prepare_comparisons();
   std::vector<TopicPartition> partitions;
   partitions.reserve(source_.logs.size());
   for (const auto& [key, log] : source_.logs) partitions.push_back(key);
-  std::vector<Task<runtime::Unit>> workers;
-  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_partitions(partitions));
-  static_cast<void>(co_await runtime::start_all(std::exchange(workers, {})));
-  std::vector<std::string> groups;
-  groups.reserve(source_.groups.size());
-  for (const auto& [name, group] : source_.groups) groups.push_back(name);
-  while (workers.size() < kConcurrentComparisons) workers.push_back(compare_positions(groups));
-  static_cast<void>(co_await runtime::start_all(std::move(workers)));
+  co_await compare_logs(std::move(partitions));
+  if (options_.checkpoints == VerifierOptions::Checkpoints::kStore) co_await store_checkpoints();
 
   if (const auto read = co_await history_.catch_up(); !read)
     co_return failed_to("read the mirror's topics on the target", read.error());
@@ -466,13 +543,16 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   const std::int64_t wait_ms = quiet_until_ms - clock_.now().ms();
   if (wait_ms > 0 && result_.differences.empty()) co_await runtime::sleep_for(std::chrono::milliseconds(wait_ms));
   DOHLE_CO_TRY(co_await look_for_changes_on_target(std::move(copies)));
-  co_return co_await look_for_changes_on_source();
+  DOHLE_CO_TRY(co_await look_for_changes_on_source());
+  if (!is_migration_) co_return Result<>{};
+  const MigrationReport migration = report();
+  DOHLE_CO_ASSIGN(const mirror::MigrationState state, co_await migration.read(result_.topics));
+  migration.add_differences(state, source_.all_offsets, result_);
+  co_return Result<>{};
 }
 
 Task<Verification> ClusterVerifier::verify() {
   source_ = target_ = {};
-  unexpired_starts_.clear();
-  equal_partitions_.clear();
   result_ = {};
   if (const auto compared = co_await compare_clusters(); !compared)
     result_.unknowns.push_back(compared.error().message);
@@ -480,20 +560,48 @@ Task<Verification> ClusterVerifier::verify() {
     result_.unknowns.insert(result_.unknowns.end(), state->unknowns.begin(), state->unknowns.end());
   result_.partitions = std::ssize(source_.logs);
   result_.groups = std::ssize(source_.groups);
-  for (auto* texts : {&result_.differences, &result_.unknowns, &result_.notes}) std::ranges::sort(*texts);
+  for (const auto& [key, comparison] : comparisons_) {
+    result_.records += comparison.matched_records();
+    result_.read_records += comparison.read_records();
+  }
+  for (auto* texts : {&result_.differences, &result_.unknowns, &result_.notes}) {
+    std::ranges::sort(*texts);
+    texts->erase(std::unique(texts->begin(), texts->end()), texts->end());
+  }
   co_return std::move(result_);
 }
 
-Task<void> verify_once(runtime::Shard& shard, VerifierOptions options, std::optional<Result<Verification>>* result) {
+template <typename Value>
+using VerifierWork = std::function<Task<Result<Value>>(ClusterVerifier&)>;
+
+template <typename Value>
+Task<void> use_verifier(runtime::Shard& shard, VerifierOptions options, VerifierWork<Value> work,
+                        std::optional<Result<Value>>* result) {
   auto verifier = MirrorVerifier::open(shard, std::move(options));
   if (!verifier) {
     result->emplace(fail(verifier.error()));
     co_return;
   }
-  Verification verification = co_await (*verifier)->verify();
+  Result<Value> value = co_await work(static_cast<ClusterVerifier&>(**verifier));
   co_await (*verifier)->close();
   verifier->reset();
-  result->emplace(std::move(verification));
+  result->emplace(std::move(value));
+}
+
+template <typename Value>
+Result<Value> with_verifier(VerifierOptions options, const VerifierWork<Value>& work) {
+  runtime::GuestShard guest(runtime::GuestShard::Drive::kByCaller);
+  std::optional<Result<Value>> result;
+  guest.run([&] { runtime::spawn(use_verifier<Value>(guest.shard(), std::move(options), work, &result)); });
+  guest.work_until([&result] { return result.has_value(); }, std::nullopt);
+  return std::move(*result);
+}
+
+Task<Result<Verification>> verify_once(ClusterVerifier& verifier) { co_return co_await verifier.verify(); }
+
+Task<Result<MigrationPlan>> plan_once(ClusterVerifier& verifier) {
+  const MigrationReport report = verifier.report();
+  co_return co_await report.plan();
 }
 
 }  // namespace
@@ -518,11 +626,11 @@ Result<std::unique_ptr<MirrorVerifier>> MirrorVerifier::open(runtime::Shard& sha
 }
 
 Result<Verification> verify_mirror(VerifierOptions options) {
-  runtime::GuestShard guest(runtime::GuestShard::Drive::kByCaller);
-  std::optional<Result<Verification>> result;
-  guest.run([&] { runtime::spawn(mm2::verify_once(guest.shard(), std::move(options), &result)); });
-  guest.work_until([&result] { return result.has_value(); }, std::nullopt);
-  return std::move(*result);
+  return mm2::with_verifier<Verification>(std::move(options), mm2::verify_once);
+}
+
+Result<MigrationPlan> plan_migration(VerifierOptions options) {
+  return mm2::with_verifier<MigrationPlan>(std::move(options), mm2::plan_once);
 }
 
 }  // namespace dohle::connect

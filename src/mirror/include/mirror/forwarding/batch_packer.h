@@ -61,6 +61,7 @@ class BatchPacker {
     std::int64_t from = 0;  // its records before this offset are not copied
     client::ConsumerPosition end;
     std::size_t bytes = 0;
+    std::int64_t marker_time_ms = -1;  // the latest timestamp of the markers between `from` and the batch or `end`
   };
   [[nodiscard]] Item& front() { return items_.front(); }
   void pop_front();
@@ -72,7 +73,7 @@ class BatchPacker {
 
 // The most offsets that one gap batch stands for.
 inline constexpr std::int64_t kMaxGapBatchOffsets = std::int64_t{1} << 30;
-// A batch without records that takes the offsets [first, end).
-[[nodiscard]] Slice gap_batch(std::int64_t first, std::int64_t end);
+// A batch without records that takes the offsets [first, end). Retention counts its timestamp, like a marker's.
+[[nodiscard]] Slice gap_batch(std::int64_t first, std::int64_t end, std::int64_t timestamp_ms = -1);
 
 }  // namespace dohle::mirror

@@ -1,4 +1,4 @@
-#include <mirror/preserving/acl_copies.h>
+#include <mirror/migrating/acl_copies.h>
 
 #include <string>
 #include <vector>
@@ -28,8 +28,8 @@ bool allows_name(const auto& acls, const std::string& name) {
 // For every pair of ACLs on a small tree of names.
 TEST(AclCopies, KeepAccessToCopiesAndOpenNothingElse) {
   const std::vector<std::string> names{"a", "aa", "ab", "aaa", "aab", "b", "ba", "*"};
-  const AclNames known{.copied = {"aaa", "ba"}, .others = {"ab"}};
-  const AclScope scope{known, known, [](std::string_view name) { return name != "ab"; }};
+  const AclNames known{{"aaa", "ba"}, {"ab"}, [](std::string_view name) { return name != "ab"; }};
+  const AclScope scope{known, known};
   for (const auto resource : {security::AclResource::kTopic, security::AclResource::kGroup}) {
     std::vector<Acl> allows;
     for (const std::string& name : names) {
@@ -40,13 +40,20 @@ TEST(AclCopies, KeepAccessToCopiesAndOpenNothingElse) {
     for (const Acl& allow : allows) {
       for (Acl denial : allows) {
         denial.permission = AclPermission::kDeny;
-        const std::vector originals{allow, denial};
+        const Acls originals{allow, denial};
         const auto copies = acls_to_copy(originals, scope);
         SCOPED_TRACE(allow.name + " without " + denial.name);
         EXPECT_FALSE(allows_name(copies, "ab"));
         for (const std::string& name : known.copied) EXPECT_EQ(allows_name(copies, name), allows_name(originals, name));
         for (const std::string& name : names)
           EXPECT_LE(allows_name(copies, name), allows_name(originals, name)) << name;
+        // The remaining differences are exactly what the selected names lack.
+        Acls fixed = copies;
+        AclDifferences differences = compare_acls(originals, copies, scope);
+        EXPECT_THAT(differences.extra, testing::IsEmpty());
+        fixed.merge(differences.missing);
+        EXPECT_THAT(compare_acls(originals, fixed, scope).missing, testing::IsEmpty());
+        for (const char* name : {"a", "aa", "aaa", "aab", "b", "ba", "new"}) EXPECT_EQ(allows_name(fixed, name), allows_name(originals, name)) << name;
       }
     }
   }

@@ -1,0 +1,231 @@
+#include <mirror/describing/cluster_admin.h>
+
+#include <algorithm>
+
+#include <protocol/messages/alter_client_quotas_request.h>
+#include <protocol/messages/alter_client_quotas_response.h>
+#include <protocol/messages/create_acls_request.h>
+#include <protocol/messages/create_acls_response.h>
+#include <protocol/messages/create_topics_request.h>
+#include <protocol/messages/create_topics_response.h>
+#include <protocol/messages/describe_acls_request.h>
+#include <protocol/messages/describe_acls_response.h>
+#include <protocol/messages/describe_client_quotas_request.h>
+#include <protocol/messages/describe_client_quotas_response.h>
+#include <protocol/messages/describe_user_scram_credentials_request.h>
+#include <protocol/messages/describe_user_scram_credentials_response.h>
+
+namespace dohle::mirror {
+namespace {
+
+using client::Answer;
+using protocol::ErrorCode;
+using runtime::Task;
+
+Answer<> first_error_in(const auto& items) {
+  for (const auto& item : items) DOHLE_TRY(error_in(item));
+  return {};
+}
+
+SettingOrigin origin_of(std::int8_t config_source) {
+  constexpr std::int8_t kTopic = 1;
+  constexpr std::int8_t kFile = 4;
+  constexpr std::int8_t kDefault = 5;
+  constexpr std::int8_t kGroup = 8;
+  if (config_source == kTopic || config_source == kGroup) return SettingOrigin::kOwn;
+  if (config_source == kFile) return SettingOrigin::kFile;
+  return config_source == kDefault ? SettingOrigin::kDefault : SettingOrigin::kCluster;
+}
+
+EffectiveSettings settings_in(const auto& configs) {
+  EffectiveSettings settings;
+  for (const auto& config : configs) {
+    if (!config.value || config.read_only) continue;
+    settings.values[config.name.str()] = config.value->str();
+    settings.origins[config.name.str()] = origin_of(config.config_source);
+  }
+  return settings;
+}
+
+}  // namespace
+
+Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResource resource,
+                                               std::vector<std::string> names, std::optional<std::int32_t> broker) {
+  SettingsByName described;
+  if (names.empty()) co_return described;
+  protocol::DescribeConfigsRequest request;
+  for (std::string& name : names)
+    request.resources.push_back({std::to_underlying(resource), std::move(name), std::nullopt});
+  DOHLE_CO_ASSIGN(const auto reply, co_await (broker ? admin.call_node(*broker, request) : admin.call(request)));
+  const ErrorCode absent =
+      resource == ConfigResource::kTopic ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidRequest;
+  for (const auto& result : reply->results) {
+    if (result.error_code == protocol::number(absent)) continue;
+    DOHLE_CO_TRY(error_in(result));
+    described[result.resource_name.str()] = settings_in(result.configs);
+  }
+  co_return described;
+}
+
+Task<Answer<>> alter_settings(client::Admin& admin, ConfigResource resource,
+                              std::map<std::string, SettingChanges> changes) {
+  constexpr std::int8_t kSet = 0;
+  constexpr std::int8_t kDelete = 1;
+  protocol::IncrementalAlterConfigsRequest request;
+  for (const auto& [name, settings] : changes) {
+    if (settings.empty()) continue;
+    auto& altered = request.resources.emplace_back();
+    altered.resource_type = std::to_underlying(resource);
+    altered.resource_name = name;
+    for (const auto& [key, value] : settings)
+      altered.configs.push_back(
+          {Text(key), value ? kSet : kDelete, value ? std::optional(Text(*value)) : std::nullopt});
+  }
+  if (request.resources.empty()) co_return Answer<>{};
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  co_return first_error_in(reply->responses);
+}
+
+Task<Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic, bool validate_only) {
+  protocol::CreateTopicsRequest request;
+  request.validate_only = validate_only;
+  auto& asked = request.topics.emplace_back();
+  asked.name = topic.name;
+  asked.num_partitions = topic.partitions;
+  asked.replication_factor = static_cast<std::int16_t>(topic.replicas);
+  for (const auto& [key, value] : topic.settings) asked.configs.push_back({key, value});
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  DOHLE_CO_TRY(first_error_in(reply->topics));
+  if (reply->topics.empty() || !reply->topics.front().configs) co_return CreatedTopic{};
+  co_return CreatedTopic{reply->topics.front().replication_factor, settings_in(*reply->topics.front().configs)};
+}
+
+Task<Answer<ReplicationFactors>> describe_replication_factors(client::Admin& admin, std::vector<std::string> topics) {
+  std::map<TopicPartition, std::size_t> counts;
+  const auto count = [&](const TopicPartition& key, std::size_t replicas) {
+    std::size_t& least = counts.try_emplace(key, replicas).first->second;
+    least = std::min(least, replicas);
+  };
+  const auto count_listed = [&] {
+    for (const std::string& name : topics) {
+      const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
+      if (topic == nullptr) continue;
+      for (const client::PartitionInfo& partition : topic->partitions)
+        count({name, partition.index}, partition.replicas.size());
+    }
+  };
+  count_listed();
+  if (std::ranges::any_of(counts, [](const auto& entry) { return entry.second > 1; })) {
+    DOHLE_CO_ASSIGN(const auto moves, co_await admin.list_reassignments());
+    for (const auto& [key, move] : moves) {
+      const std::size_t moving = std::min(std::max(move.adding.size(), move.removing.size()), move.replicas.size());
+      if (counts.contains(key)) count(key, move.replicas.size() - moving);
+    }
+    // A move may have ended after the first metadata.
+    DOHLE_CO_TRY(co_await admin.refresh_metadata(topics));
+    count_listed();
+  }
+  ReplicationFactors factors;
+  for (const auto& [key, replicas] : counts) {
+    std::int32_t& least = factors.try_emplace(key.topic, INT32_MAX).first->second;
+    least = std::min(least, static_cast<std::int32_t>(replicas));
+  }
+  co_return factors;
+}
+
+Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Admin& admin) {
+  protocol::DescribeLogDirsRequest request;
+  request.topics.reset();
+  std::map<TopicPartition, std::int64_t> sizes;
+  auto brokers = (co_await admin.brokers()).value_or(std::vector<std::int32_t>{});
+  for (const auto& [broker, reply] : co_await admin.describe_log_dirs(std::move(brokers), request)) {
+    if (!reply) continue;
+    for (const auto& directory : reply->body.results) {
+      for (const auto& topic : directory.topics) {
+        for (const auto& partition : topic.partitions) {
+          const auto* info = admin.cluster().metadata().partition(topic.name.get(), partition.partition_index);
+          if (info != nullptr && info->leader == broker && !partition.is_future_key)
+            sizes[{topic.name.str(), partition.partition_index}] = partition.partition_size;
+        }
+      }
+    }
+  }
+  co_return sizes;
+}
+
+Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {
+  constexpr std::int8_t kAny = 1;
+  const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(request));
+  DOHLE_CO_TRY(error_in(reply.body));
+  std::set<security::Acl> acls;
+  for (const auto& resource : reply->resources) {
+    for (const auto& acl : resource.acls) {
+      acls.insert({static_cast<security::AclResource>(resource.resource_type), resource.resource_name.str(),
+                   static_cast<security::AclPattern>(resource.pattern_type), acl.principal.str(), acl.host.str(),
+                   static_cast<security::AclOperation>(acl.operation),
+                   static_cast<security::AclPermission>(acl.permission_type)});
+    }
+  }
+  co_return acls;
+}
+
+Task<Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls) {
+  // A controller rejects a request with more than 10,000.
+  constexpr std::size_t kMaxAclsPerRequest = 5'000;
+  protocol::CreateAclsRequest request;
+  for (std::size_t left = acls.size(); const security::Acl& acl : acls) {
+    request.creations.push_back({std::to_underlying(acl.resource), acl.name, std::to_underlying(acl.pattern),
+                                 acl.principal, acl.host, std::to_underlying(acl.operation),
+                                 std::to_underlying(acl.permission)});
+    if (--left % kMaxAclsPerRequest != 0) continue;
+    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::exchange(request, {})));
+    DOHLE_CO_TRY(first_error_in(reply->results));
+  }
+  co_return Answer<>{};
+}
+
+Task<Answer<Quotas>> list_quotas(client::Admin& admin) {
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(protocol::DescribeClientQuotasRequest{}));
+  DOHLE_CO_TRY(error_in(reply.body));
+  Quotas quotas;
+  if (!reply->entries) co_return quotas;
+  for (const auto& entry : *reply->entries) {
+    QuotaEntity entity;
+    for (const auto& part : entry.entity)
+      entity[part.entity_type.str()] = part.entity_name ? std::optional(part.entity_name->str()) : std::nullopt;
+    for (const auto& quota : entry.values) quotas[{entity, quota.key.str()}] = quota.value;
+  }
+  co_return quotas;
+}
+
+Task<Answer<>> set_quotas(client::Admin& admin, Quotas quotas) {
+  if (quotas.empty()) co_return Answer<>{};
+  protocol::AlterClientQuotasRequest request;
+  for (const QuotaEntity* previous = nullptr; const auto& [key, value] : quotas) {
+    if (previous == nullptr || *previous != key.first) {
+      auto& entry = request.entries.emplace_back();
+      for (const auto& [type, name] : key.first)
+        entry.entity.push_back({Text(type), name ? std::optional(Text(*name)) : std::nullopt});
+    }
+    request.entries.back().ops.push_back({Text(key.second), value, false});
+    previous = &key.first;
+  }
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  co_return first_error_in(reply->entries);
+}
+
+Task<Answer<ScramUsers>> list_scram_users(client::Admin& admin) {
+  protocol::DescribeUserScramCredentialsRequest request;
+  request.users.reset();
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  DOHLE_CO_TRY(error_in(reply.body));
+  ScramUsers users;
+  for (const auto& result : reply->results) {
+    for (const auto& info : result.credential_infos)
+      users.emplace(result.user.str(), info.mechanism == 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512");
+  }
+  co_return users;
+}
+
+}  // namespace dohle::mirror

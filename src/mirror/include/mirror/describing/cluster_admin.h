@@ -1,0 +1,85 @@
+// Reads and writes a cluster's topics, settings, ACLs, quotas and SCRAM users through the admin client.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <base/properties.h>
+#include <client/admin.h>
+#include <security/acl.h>
+
+namespace dohle::mirror {
+
+enum class ConfigResource : std::int8_t { kTopic = 2, kGroup = 32 };
+// kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
+enum class SettingOrigin : std::uint8_t { kOwn, kCluster, kFile, kDefault };
+
+// Without read-only settings.
+struct EffectiveSettings {
+  PropertyMap values;  // as the brokers apply them
+  std::map<std::string, SettingOrigin, std::less<>> origins = {};
+
+  [[nodiscard]] bool is_from(std::string_view key, SettingOrigin origin) const {
+    const auto found = origins.find(key);
+    return found != origins.end() && found->second == origin;
+  }
+};
+using SettingsByName = std::map<std::string, EffectiveSettings, std::less<>>;
+using SettingChanges = std::map<std::string, std::optional<std::string>>;  // no value: delete the setting
+
+// Leaves out unknown topics, and all groups before Kafka 4.0. Asks any broker, unless one is given.
+[[nodiscard]] runtime::Task<client::Answer<SettingsByName>> describe_settings(client::Admin& admin,
+                                                                              ConfigResource resource,
+                                                                              std::vector<std::string> names,
+                                                                              std::optional<std::int32_t> broker = {});
+// By the name of the topic or group. One that fails does not stop the others; the first is the error.
+[[nodiscard]] runtime::Task<client::Answer<>> alter_settings(client::Admin& admin, ConfigResource resource,
+                                                             std::map<std::string, SettingChanges> changes);
+
+struct NewTopic {
+  std::string name;
+  std::int32_t partitions = 1;
+  std::int32_t replicas = -1;  // -1: the cluster's default
+  PropertyMap settings = {};
+};
+// What a topic has, or would have. Before Kafka 2.4, or without DescribeConfigs on the topic, it is not known.
+struct CreatedTopic {
+  std::int32_t replicas = -1;
+  EffectiveSettings settings = {};
+};
+[[nodiscard]] runtime::Task<client::Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic,
+                                                                       bool validate_only = false);
+
+// The fewest replicas that a partition of each topic has, without those that a running reassignment adds or removes.
+// `admin` has the metadata of these topics. Needs Describe on the cluster if a partition has several replicas.
+using ReplicationFactors = std::map<std::string, std::int32_t>;
+[[nodiscard]] runtime::Task<client::Answer<ReplicationFactors>> describe_replication_factors(
+    client::Admin& admin, std::vector<std::string> topics);
+// In bytes, on the leaders' disks. Partitions whose leaders do not list them are left out.
+[[nodiscard]] runtime::Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Admin& admin);
+
+// Fails with kSecurityDisabled if the cluster has no authorizer.
+[[nodiscard]] runtime::Task<client::Answer<std::set<security::Acl>>> list_acls(client::Admin& admin);
+[[nodiscard]] runtime::Task<client::Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls);
+
+using QuotaEntity = std::map<std::string, std::optional<std::string>>;  // names by entity type; no name: the default
+using Quotas = std::map<std::pair<QuotaEntity, std::string>, double>;   // by entity and key
+[[nodiscard]] runtime::Task<client::Answer<Quotas>> list_quotas(client::Admin& admin);
+[[nodiscard]] runtime::Task<client::Answer<>> set_quotas(client::Admin& admin, Quotas quotas);
+
+using ScramUsers = std::set<std::pair<std::string, std::string>>;  // each name with a mechanism, such as SCRAM-SHA-256
+[[nodiscard]] runtime::Task<client::Answer<ScramUsers>> list_scram_users(client::Admin& admin);
+
+// The error of a response, or of one of its items.
+[[nodiscard]] client::Answer<> error_in(const auto& item) {
+  if (item.error_code == 0) return {};
+  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
+}
+
+}  // namespace dohle::mirror

@@ -1,0 +1,51 @@
+// The ACLs that a mirror copies when it keeps the names of topics, and those in which two clusters differ. No I/O.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <security/acl.h>
+
+namespace dohle::mirror {
+
+using Acls = std::set<security::Acl>;
+
+struct AclNames {
+  std::set<std::string> copied;
+  std::set<std::string> others;                   // of the target
+  std::function<bool(std::string_view)> selects;  // the filter, also for names that do not exist yet
+};
+struct AclScope {
+  AclNames topics;
+  AclNames groups;
+  std::string state_topic = {};  // of the mirror on the target; a principal that may write to it is no application
+};
+
+// The principals whose applications are migrated: all, unless the filter selects only some topics and ACLs show who
+// uses them.
+class MigratedPrincipals {
+ public:
+  MigratedPrincipals(const Acls& originals, const AclScope& scope);
+  [[nodiscard]] bool contains(const std::string& principal) const;
+
+ private:
+  std::set<std::string> principals_;
+};
+
+// Those of topics, groups and transactional IDs, and IdempotentWrite. A pattern that also matches another name of the
+// target becomes a literal ACL on each copy, so that access to the target's own topics and groups does not change. A
+// prefix that allows gets every denial that overlaps it.
+[[nodiscard]] Acls acls_to_copy(const Acls& originals, const AclScope& scope);
+
+struct AclDifferences {
+  Acls missing;  // the target has to add these
+  Acls extra;    // and to remove these
+};
+// Empty if the migrated principals have the same access on both clusters, to the copies and to selected names that are
+// created later.
+[[nodiscard]] AclDifferences compare_acls(const Acls& source, const Acls& target, const AclScope& scope);
+
+}  // namespace dohle::mirror

@@ -1,0 +1,81 @@
+#include <mirror/migrating/dependency_reader.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <mirror/preserving/acl_probes.h>
+
+namespace dohle::mirror {
+namespace {
+
+using client::Answer;
+using runtime::Task;
+
+Task<Answer<std::set<std::string>>> list_group_names(client::Admin& admin) {
+  std::set<std::string> names;
+  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
+    if (!reply) co_return std::unexpected(reply.error());
+    if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
+    for (const auto& group : reply->body.groups) names.insert(group.group_id.str());
+  }
+  co_return names;
+}
+
+// Adds the groups and the target's other topics, with a name for each prefix under which the target may have topics
+// that the mirror cannot see. A client that may create ACLs sees all groups.
+Task<Answer<>> complete_scope(client::Admin& source, client::Admin& target, const Acls& originals, AclScope& scope) {
+  std::set<std::string> probes;
+  for (const security::Acl& acl : originals) {
+    if (acl.resource != security::AclResource::kTopic || acl.name == security::kWildcard) continue;
+    probes.insert(acl.pattern == security::AclPattern::kPrefixed ? probe_name(acl.name) : acl.name);
+  }
+  std::erase_if(probes, [&scope](const std::string& name) { return scope.topics.copied.contains(name); });
+  DOHLE_CO_ASSIGN(scope.topics.others, co_await find_hidden_topics(target, std::vector(probes.begin(), probes.end())));
+  for (const auto& [name, topic] : target.cluster().metadata().topics) {
+    if (!scope.topics.copied.contains(name) && !topic.partitions.empty()) scope.topics.others.insert(name);
+  }
+  // The target first, so that a group that is copied meanwhile is not taken for its own.
+  DOHLE_CO_ASSIGN(scope.groups.others, co_await list_group_names(target));
+  DOHLE_CO_ASSIGN(scope.groups.copied, co_await list_group_names(source));
+  std::erase_if(scope.groups.copied, [&scope](const std::string& name) { return !scope.groups.selects(name); });
+  for (const std::string& name : scope.groups.copied) scope.groups.others.erase(name);
+  co_return Answer<>{};
+}
+
+}  // namespace
+
+Task<Answer<>> read_topics(client::Admin& admin, std::vector<std::string> names, Dependencies& out) {
+  for (const std::string& name : names) {
+    const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
+    if (topic != nullptr && !topic->partitions.empty())
+      out.partitions[name] = static_cast<std::int32_t>(topic->partitions.size());
+  }
+  std::erase_if(names, [&out](const std::string& name) { return !out.partitions.contains(name); });
+  out.replicas = co_await describe_replication_factors(admin, names);
+  DOHLE_CO_ASSIGN(out.topics, co_await describe_settings(admin, ConfigResource::kTopic, std::move(names)));
+  co_return Answer<>{};
+}
+
+Task<Answer<>> read_access(client::Admin& source, client::Admin& target, MigrationState& state, bool reads_all) {
+  state.target.acls = co_await list_acls(target);
+  state.source.acls = co_await list_acls(source);
+  const Acls originals = state.source.acls.value_or(Acls{});
+  DOHLE_CO_TRY(co_await complete_scope(source, target, originals, state.scope));
+  if (!reads_all) co_return Answer<>{};
+  std::vector groups(state.scope.groups.copied.begin(), state.scope.groups.copied.end());
+  for (const auto& [admin, out] : {std::pair(&source, &state.source), std::pair(&target, &state.target)}) {
+    out->quotas = co_await list_quotas(*admin);
+    out->users = co_await list_scram_users(*admin);
+    out->groups = co_await describe_settings(*admin, ConfigResource::kGroup, groups);
+    // The target is asked only about the groups that have settings.
+    const SettingsByName described = out->groups.value_or(SettingsByName{});
+    const auto is_own = [](const auto& entry) { return entry.second == SettingOrigin::kOwn; };
+    std::erase_if(groups, [&](const std::string& name) {
+      return !described.contains(name) || std::ranges::none_of(described.at(name).origins, is_own);
+    });
+  }
+  co_return Answer<>{};
+}
+
+}  // namespace dohle::mirror

@@ -1,0 +1,51 @@
+#include <mirror/migrating/setting_copies.h>
+
+#include <algorithm>
+#include <array>
+
+#include <base/property_lists.h>
+#include <mirror/topic_limits.h>
+
+namespace dohle::mirror {
+
+bool is_required_setting(std::string_view key, const EffectiveSettings& source, const EffectiveSettings& copy) {
+  constexpr std::array<std::string_view, 8> kStoragePrefixes{"flush.", "preallocate", "index.",  "segment.index.",
+                                                             "file.",  "internal.",   "remote.", "local."};
+  if (key.ends_with(".throttled.replicas")) return false;
+  if (!source.is_from(key, SettingOrigin::kDefault)) return true;
+  return copy.values.contains(key) &&
+         std::ranges::none_of(kStoragePrefixes, [key](std::string_view prefix) { return key.starts_with(prefix); });
+}
+
+bool is_deferred_setting(const std::string& key, const std::string& value) {
+  const PropertyMap only{{key, value}};
+  return !find_shortfalls(only, only).empty();
+}
+
+SettingChanges settings_to_copy(const EffectiveSettings& source, const EffectiveSettings& copy,
+                                const PropertyMap* previous, const SettingRules& rules) {
+  const std::vector<Shortfall> shortfalls = find_shortfalls(copy.values, source.values);
+  SettingChanges changes;
+  for (const auto& [key, value] : source.values) {
+    const bool is_own = source.is_from(key, SettingOrigin::kOwn);
+    const bool has_own = copy.is_from(key, SettingOrigin::kOwn);
+    const bool is_equal = copy.values.contains(key) && copy.values.at(key) == value;
+    const bool is_wider = previous != nullptr && is_topic_limit(key) && (has_own || (rules.is_migration && !is_own)) &&
+                          setting_text(copy.values, key) != setting_text(*previous, key) &&
+                          std::ranges::count(shortfalls, key, &Shortfall::key) == 0;
+    if (!rules.copies(key) || is_wider || (is_equal && has_own && (rules.is_migration || is_own))) continue;
+    if (rules.is_migration) {
+      const bool is_deferred = !rules.keeps_offsets && is_deferred_setting(key, value);
+      // The target rejects a topic with a setting that it does not know; the operator has to exclude it.
+      const bool may_set = is_own || (!is_equal && copy.values.contains(key));
+      if (may_set && !is_deferred && is_required_setting(key, source, copy)) changes[key] = value;
+    } else if (source.is_from(key, SettingOrigin::kDefault) && !rules.copies_defaults) {
+      if (has_own) changes[key] = std::nullopt;
+    } else if (!source.is_from(key, SettingOrigin::kFile) && !(is_equal && has_own)) {
+      changes[key] = value;
+    }
+  }
+  return changes;
+}
+
+}  // namespace dohle::mirror

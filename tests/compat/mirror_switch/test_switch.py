@@ -1,0 +1,200 @@
+"""Generated migrations: the same applications run before and after the switch. DOHLE_SEED is the first seed.
+
+A seed draws the defaults of both clusters, the ACLs and the quotas. Odd seeds keep their offsets. The test fixes only what the mirror reports.
+"""
+import collections
+import contextlib
+import itertools
+import os
+import random
+import re
+import socket
+import subprocess
+import time
+
+import dohle
+import pytest
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition, admin
+from fixtures import JAVA, ROOT, WAIT_S, eventually, jars
+from fixtures.kafka import ONE_REPLICA, QUICK_GROUPS
+from fixtures.migration import fix_differences
+
+SEED = int(os.environ.get('DOHLE_SEED', '1'))
+PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+ORDERS, CLICKS, STOCK, STATE, INPUT, OUTPUT = 'shop.orders', 'shop.clicks', 'shop.stock', '__shop_state', 'streams-plaintext-input', 'streams-wordcount-output'
+# For each broker setting: the topic's name for it, and the values to draw from.
+DEFAULTS = {
+    'message.max.bytes': ('max.message.bytes', [500_000, 3_000_000]),
+    'log.retention.ms': ('retention.ms', [-1, 3_600_000]),
+    'log.cleanup.policy': ('cleanup.policy', ['delete', 'compact']),
+    'log.message.timestamp.type': ('message.timestamp.type', ['CreateTime', 'LogAppendTime']),
+    'log.message.timestamp.before.max.ms': ('message.timestamp.before.max.ms', [86_400_000, 2**63 - 1]),
+    'log.cleaner.delete.retention.ms': ('delete.retention.ms', [600_000, 86_400_000]),
+    'compression.type': ('compression.type', ['producer', 'gzip']),
+}
+
+
+class Node:
+    """Dohle, or a release of Kafka. The test is a super user on one listener, and the applications log in on another."""
+
+    def __init__(self, sandbox, name, choices, release=None):
+        self.address, self.secure, controller = (f'127.0.0.1:{sandbox.reserve_port()}' for _ in range(3))
+        self.defaults = {key: choices.choice(values) for key, (_, values) in DEFAULTS.items()}
+        self.sandbox, self.name = sandbox, name
+        file = sandbox.directory / f'{name}.properties'
+        file.write_text(''.join(f'{key}={value}\n' for key, value in {
+            'process.roles': 'broker,controller', 'node.id': 1, 'controller.listener.names': 'CONTROLLER', 'controller.quorum.voters': f'1@{controller}',
+            'listeners': f'PLAINTEXT://{self.address},SECURE://{self.secure},CONTROLLER://{controller}', 'log.dirs': sandbox.directory / name, 'shards': 1,
+            'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT', 'sasl.enabled.mechanisms': 'PLAIN',
+            'listener.name.secure.plain.sasl.jaas.config': f'{PLAIN} user_app="pw" user_former="pw";', 'super.users': 'User:ANONYMOUS',
+            'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'auto.create.topics.enable': 'false',
+            'log.retention.check.interval.ms': 500, 'log.initial.task.delay.ms': 0, 'log.cleaner.backoff.ms': 500, 'group.initial.rebalance.delay.ms': 0,
+            **ONE_REPLICA, **({} if release else QUICK_GROUPS), **self.defaults}.items()))
+        java = [*JAVA, '-Xmx400m', '-cp', jars(release) / '*'] if release else None
+        storage, server = ([*java, 'kafka.tools.StorageTool'], [*java, 'kafka.Kafka']) if java else ([dohle.binary(), 'storage'], [dohle.binary(), 'server'])
+        sandbox.run([*storage, 'format', '-t', f'{name:A<21}A', '-c', file], cwd=sandbox.directory)
+        sandbox.spawn(name, [*server, file], cwd=sandbox.directory).wait_until(lambda: socket.create_connection(self.address.split(':')))
+        self.run('topics', '--list')
+        self.admin = admin.AdminClient({'bootstrap.servers': self.address, 'log_level': 0})
+
+    def run(self, tool, *arguments):
+        return self.sandbox.run([dohle.binary(), tool, '--bootstrap-server', self.address, *arguments])
+
+    def login(self, user='app'):
+        return {'bootstrap.servers': self.secure, 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN', 'sasl.username': user, 'sasl.password': 'pw'}
+
+    def settings(self, topic):
+        [described] = self.admin.describe_configs([admin.ConfigResource('topic', topic)]).values()
+        return {key: described.result(WAIT_S)[key].value for key, _ in DEFAULTS.values()}
+
+    def read(self, topic):
+        with contextlib.closing(Consumer({'bootstrap.servers': self.address, 'group.id': 'unused', 'enable.auto.commit': False, 'enable.partition.eof': True,
+                                          'auto.offset.reset': 'earliest', 'fetch.wait.max.ms': 20})) as consumer:
+            consumer.assign([TopicPartition(topic, 0, -2)])
+            return list(itertools.takewhile(lambda record: not record.error(), iter(lambda: consumer.poll(WAIT_S), None)))
+
+
+class Applications:
+    """They remember what they have written and read, and expect to continue from there on any cluster."""
+
+    def __init__(self, choices, word_count, largest):
+        self.choices, self.word_count, self.largest = choices, word_count, largest
+        self.numbers, self.unread, self.stock, self.words = itertools.count(), collections.deque(), {}, collections.Counter()
+
+    def produce(self, node):
+        producer = Producer({**node.login(), 'transactional.id': 'shop-writer', 'message.max.bytes': 4_000_000, 'compression.type': 'zstd'})
+        producer.init_transactions(WAIT_S)
+        for is_committed in (True, False, True):
+            producer.begin_transaction()
+            orders = [str(next(self.numbers)).encode() for _ in range(self.choices.randint(20, 60))] + [self.choices.randbytes(self.largest)]
+            stock = {str(self.choices.randrange(9)).encode(): self.choices.choice([order, None]) for order in orders[:20]}
+            words = self.choices.choices(['apple', 'pear', 'plum'], k=30)
+            for topic, key, value in [*((ORDERS, b'k', order) for order in orders), *((STOCK, *entry) for entry in stock.items()), *((INPUT, b'k', word) for word in words)]:
+                producer.produce(topic, value, key)
+            producer.flush(WAIT_S)
+            if not is_committed:
+                producer.abort_transaction(WAIT_S)
+                continue
+            producer.commit_transaction(WAIT_S)
+            self.unread += orders
+            self.stock |= stock
+            self.words.update(words)
+
+    def consume(self, node, count):
+        with contextlib.closing(Consumer({**node.login(), 'group.id': 'shop.billing', 'auto.offset.reset': 'earliest', 'enable.auto.commit': False})) as consumer:
+            consumer.subscribe([ORDERS])
+            for _ in range(count):
+                record = consumer.poll(WAIT_S)
+                assert not record.error() and record.value() == self.unread.popleft()
+            consumer.commit(record, asynchronous=False)
+
+    def count_words(self, node):
+        """Without local state, so it restores its counts from the changelog."""
+        settings = {**node.login(), 'application.id': 'shop.words', 'processing.guarantee': 'exactly_once_v2', 'state.dir': node.sandbox.directory / f'state-{node.name}'}
+        process = node.sandbox.spawn(f'streams-{node.name}', [self.word_count, node.secure, *(f'{key}={value}' for key, value in settings.items())])
+        eventually(lambda: {record.key().decode(): int.from_bytes(record.value()) for record in node.read(OUTPUT)}, lambda counts: counts == self.words)
+        assert process.stop() == 0
+
+
+def prepare(source, target, choices):
+    """Returns the names of the differences that no mirror can fix on its own."""
+    topics = {ORDERS: ['cleanup.policy=delete'], INPUT: ['cleanup.policy=delete'], OUTPUT: [], STATE: [],
+              CLICKS: ['cleanup.policy=delete', 'retention.ms=600000', 'segment.ms=900', 'message.timestamp.type=CreateTime'],
+              STOCK: [f'cleanup.policy={choices.choice(["compact", "compact,delete"])}', 'segment.ms=100', 'min.cleanable.dirty.ratio=0']}
+    for topic, configs in topics.items():
+        source.run('topics', '--create', '--topic', topic, '--partitions', '1', *(f'--config={config}' for config in configs))
+    grant = ('acls', '--add', '--allow-principal', 'User:app', '--operation', 'All')
+    source.run(*grant, '--resource-pattern-type=prefixed', '--topic=shop.', '--transactional-id=shop')
+    source.run(*grant, *choices.choice([(f'--topic={INPUT}', f'--topic={OUTPUT}'), ('--topic=streams-', '--resource-pattern-type=prefixed')]))
+    groups = choices.choice([('--group=shop.billing', '--group=shop.words'), ('--group=shop.', '--resource-pattern-type=prefixed'), ('--group=*',)])
+    source.run(*grant, *groups)
+    source.run('configs', '--alter', '--user', 'app', '--add-config', 'producer_byte_rate=90000000')
+    expected = {'acl:User:app:GROUP:*'} if '--group=*' in groups else set()
+    others = [(source, 'user:batch', ('configs', '--alter', '--user', 'batch', '--add-config', 'SCRAM-SHA-256=[password=secret]')),
+              (source, 'quota:user=default:request_percentage', ('configs', '--alter', '--user-defaults', '--add-config', 'request_percentage=900')),
+              (target, 'acl:User:app:TOPIC:shop.o', ('acls', '--add', '--deny-principal', 'User:app', '--topic=shop.o', '--resource-pattern-type=prefixed', '--operation=Read')),
+              (target, f'acl:User:former:TOPIC:{ORDERS}', ('acls', '--add', '--allow-principal', 'User:former', f'--topic={ORDERS}', '--operation=Write'))]
+    for node, name, command in choices.sample(others, choices.randint(1, len(others))):
+        node.run(*command)
+        expected.add(name)
+    # From now on, a segment expires on the source every second, for ten minutes.
+    producer = Producer({'bootstrap.servers': source.address, 'batch.num.messages': 1})
+    for second in range(600):
+        producer.produce(CLICKS, str(second), timestamp=int(time.time() + 30 + second - 600) * 1000)
+    producer.produce(STATE, 'state', 'key')
+    assert not producer.flush(WAIT_S)
+    return expected
+
+
+@pytest.fixture(scope='module')
+def word_count(tmp_path_factory):
+    program = tmp_path_factory.mktemp('streams') / 'word_count'
+    subprocess.run(['g++', '-std=c++20', '-I', ROOT / 'include', ROOT / 'examples/streams/word_count.cc', '-o', program,
+                    '-L', dohle.binary().parent, '-ldohle_streams', '-ldohle', '-lrocksdb', '-lssl', '-lcrypto', '-lisal', '-pthread'], check=True)
+    return program
+
+
+@pytest.mark.parametrize(('release', 'seed'), [(None, SEED), (None, SEED + 1), *(pytest.param(release, SEED + 2 + more, marks=pytest.mark.long)
+                                                                                 for release in (None, '3.9.1', 'libs') for more in range(4))])
+def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_count, release, seed):
+    choices = random.Random(seed)
+    source, target = Node(sandbox, 'source', choices, release), Node(sandbox, 'target', choices)
+    expected = prepare(source, target, choices)
+    applications = Applications(choices, word_count, source.defaults['message.max.bytes'] * 2 // 5)
+    applications.produce(source)
+    command = [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address, *['--keep-offsets'] * (seed % 2)]
+
+    plan = subprocess.run([*command, '--plan'], capture_output=True, text=True, check=False)
+    assert set(re.findall(r'^DIFFERENT: (\S+): ', plan.stdout, re.MULTILINE)) == expected and re.search(r'To copy: \d{6,} bytes', plan.stdout), plan
+    assert not target.run('topics', '--list').strip()
+
+    mirror = sandbox.spawn('mirror', command)
+    mirror.wait_until(lambda: 'caught up' in mirror.log)
+    applications.produce(source)
+    applications.consume(source, choices.randrange(1, len(applications.unread)))
+    applications.count_words(source)
+    earlier = len(mirror.log)
+    mirror.wait_until(lambda: re.search('check this before you switch clients: (acl|user|quota):', mirror.log[earlier:]))
+    assert 'it is safe' not in mirror.log
+    assert fix_differences(command) == expected
+    mirror.wait_until(lambda: re.search('it is safe to switch|run --promote', mirror.log[earlier:]))
+    assert mirror.stop() == 0
+    eventually(lambda: source.read(CLICKS)[0].value() != b'0')
+    sandbox.run([*command, '--promote'])
+
+    for topic in source.admin.list_topics(timeout=WAIT_S).topics.keys() - {'__consumer_offsets', '__transaction_state'}:
+        assert target.settings(topic) == source.settings(topic)
+    assert [record.value() for record in target.read(STATE)] == [b'state']
+    clicks = {record.value() for record in target.read(CLICKS)}
+    assert {record.value() for record in source.read(CLICKS) if record.timestamp()[1] > (time.time() - 600) * 1000} <= clicks
+    assert 'producer_byte_rate=9' in target.run('configs', '--describe', '--user', 'app')
+    applications.produce(target)
+    applications.consume(target, len(applications.unread))
+    applications.count_words(target)
+    stock = {record.key(): record.value() for record in target.read(STOCK)}
+    assert {key: stock.get(key) for key in applications.stock} == applications.stock
+    errors = []
+    former = Producer({**target.login('former'), 'log_level': 0})
+    former.produce(ORDERS, 'x', on_delivery=lambda error, _: errors.append(error and error.code()))
+    former.flush(WAIT_S)
+    assert errors == [KafkaError.TOPIC_AUTHORIZATION_FAILED]
