@@ -60,8 +60,8 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
   EXPECT_TRUE(is_safe_with(complete));
   EXPECT_FALSE(is_safe_after(20)) << "it is too old";
   EXPECT_FALSE(is_safe_with({}));
-  for (auto findings :
-       {&connect::Verification::differences, &connect::Verification::unknowns, &connect::Verification::warnings, &connect::Verification::deferred}) {
+  for (auto findings : {&connect::Verification::differences, &connect::Verification::unknowns,
+                        &connect::Verification::warnings, &connect::Verification::deferred}) {
     connect::Verification result = complete;
     (result.*findings).emplace_back("orders-0");
     EXPECT_FALSE(is_safe_with(result));

@@ -99,7 +99,8 @@ TEST(BatchPacker, KeepsTheCodecOfSmallBatchesAndTheTimeOfMarkers) {
     return last;
   };
   EXPECT_TRUE(records::BatchView::parse(last_batch(*BatchPacker::appending()).bytes())->is_compressed());
-  EXPECT_EQ(records::BatchView::parse(last_batch(*BatchPacker::keeping_offsets(0, true)).bytes())->max_timestamp(), 900);
+  EXPECT_EQ(records::BatchView::parse(last_batch(*BatchPacker::keeping_offsets(0, true)).bytes())->max_timestamp(),
+            900);
 }
 
 TEST(BatchPacker, CoversEveryOffsetWhenItKeepsThem) {

@@ -53,7 +53,8 @@ TEST(AclCopies, KeepAccessToCopiesAndOpenNothingElse) {
         EXPECT_THAT(differences.extra, testing::IsEmpty());
         fixed.merge(differences.missing);
         EXPECT_THAT(compare_acls(originals, fixed, scope).missing, testing::IsEmpty());
-        for (const char* name : {"a", "aa", "aaa", "aab", "b", "ba", "new"}) EXPECT_EQ(allows_name(fixed, name), allows_name(originals, name)) << name;
+        for (const char* name : {"a", "aa", "aaa", "aab", "b", "ba", "new"})
+          EXPECT_EQ(allows_name(fixed, name), allows_name(originals, name)) << name;
       }
     }
   }

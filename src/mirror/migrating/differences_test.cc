@@ -29,12 +29,14 @@ class DifferencesTest : public testing::Test {
   }
   std::vector<std::string> names() {
     std::vector<std::string> found;
-    for (const Difference& difference : find_differences(source_, target_, scope_)) found.push_back(difference.name + (difference.deferred ? " later" : ""));
+    for (const Difference& difference : find_differences(source_, target_, scope_))
+      found.push_back(difference.name + (difference.deferred ? " later" : ""));
     return found;
   }
   static security::Acl acl(security::AclResource resource, const std::string& name, const std::string& user,
                            security::AclPermission permission = security::AclPermission::kAllow) {
-    return {resource, name, security::AclPattern::kLiteral, "User:" + user, "*", security::AclOperation::kWrite, permission};
+    return {resource,  name, security::AclPattern::kLiteral, "User:" + user, "*", security::AclOperation::kWrite,
+            permission};
   }
 
   Dependencies source_;
@@ -44,11 +46,18 @@ class DifferencesTest : public testing::Test {
 };
 
 TEST_F(DifferencesTest, ComparesEffectiveSettingsExceptDefaultsForStorage) {
-  source_.topics["orders"] = settings_from(SettingOrigin::kDefault, {{"flush.messages", "9"}, {"gone", "1"}, {"message.timestamp.type", "LogAppendTime"}, {"min.insync.replicas", "2"}});
-  target_.topics["orders"] = settings_from(SettingOrigin::kFile, {{"flush.messages", "1"}, {"message.timestamp.type", "CreateTime"}, {"min.insync.replicas", "1"}});
-  EXPECT_THAT(names(), ElementsAre("setting:message.timestamp.type:orders later", "setting:min.insync.replicas:orders"));
+  source_.topics["orders"] = settings_from(SettingOrigin::kDefault, {{"flush.messages", "9"},
+                                                                     {"gone", "1"},
+                                                                     {"message.timestamp.type", "LogAppendTime"},
+                                                                     {"min.insync.replicas", "2"}});
+  target_.topics["orders"] =
+      settings_from(SettingOrigin::kFile,
+                    {{"flush.messages", "1"}, {"message.timestamp.type", "CreateTime"}, {"min.insync.replicas", "1"}});
+  EXPECT_THAT(names(),
+              ElementsAre("setting:message.timestamp.type:orders later", "setting:min.insync.replicas:orders"));
   SettingRules rules{.is_migration = true, .copies = [](std::string_view /*key*/) { return true; }};
-  EXPECT_EQ(settings_to_copy(source_.topics["orders"], target_.topics["orders"], nullptr, rules), (SettingChanges{{"min.insync.replicas", "2"}}));
+  EXPECT_EQ(settings_to_copy(source_.topics["orders"], target_.topics["orders"], nullptr, rules),
+            (SettingChanges{{"min.insync.replicas", "2"}}));
   rules.is_migration = false;
   EXPECT_THAT(settings_to_copy(source_.topics["orders"], target_.topics["orders"], nullptr, rules), IsEmpty());
 }
@@ -73,18 +82,23 @@ TEST_F(DifferencesTest, ReportsFewerReplicasAndPartsThatCannotBeRead) {
 
 TEST_F(DifferencesTest, ComparesTheAccessOfMigratedPrincipalsInBothDirections) {
   using enum security::AclResource;
-  source_.acls = Acls{acl(kTopic, "orders", "app"), acl(kTransactionalId, "t", "app"), acl(kTransactionalId, "t", "other")};
-  target_.acls = Acls{acl(kTopic, "orders", "revoked"), acl(kTopic, "*", "mirror"), acl(kTransactionalId, "*", "app", security::AclPermission::kDeny)};
+  source_.acls =
+      Acls{acl(kTopic, "orders", "app"), acl(kTransactionalId, "t", "app"), acl(kTransactionalId, "t", "other")};
+  target_.acls = Acls{acl(kTopic, "orders", "revoked"), acl(kTopic, "*", "mirror"),
+                      acl(kTransactionalId, "*", "app", security::AclPermission::kDeny)};
   source_.users = ScramUsers{{"app", "SCRAM-SHA-256"}, {"other", "SCRAM-SHA-256"}};
-  source_.quotas = Quotas{{{{{"user", "app"}}, "rate"}, 1}, {{{{"user", "other"}}, "rate"}, 1}, {{{{"user", std::nullopt}}, "rate"}, 2}};
+  source_.quotas = Quotas{
+      {{{{"user", "app"}}, "rate"}, 1}, {{{{"user", "other"}}, "rate"}, 1}, {{{{"user", std::nullopt}}, "rate"}, 2}};
   access_to_copy(source_, target_, scope_.names).apply_to(target_);
   EXPECT_EQ(target_.quotas->size(), 1U);
-  EXPECT_THAT(names(), ElementsAre("acl:User:revoked:TOPIC:orders", "acl:User:app:TRANSACTIONAL_ID:*", "quota:user=default:rate", "user:app"));
+  EXPECT_THAT(names(), ElementsAre("acl:User:revoked:TOPIC:orders", "acl:User:app:TRANSACTIONAL_ID:*",
+                                   "quota:user=default:rate", "user:app"));
 }
 
 TEST(DifferenceTest, IsAcceptedByWholePartsOfItsName) {
   const Difference difference{"acl:User:bob:TOPIC:orders", ""};
-  for (const char* name : {"acl", "acl:User:bob", "acl:User:bob:TOPIC:orders"}) EXPECT_TRUE(difference.is_among({name}));
+  for (const char* name : {"acl", "acl:User:bob", "acl:User:bob:TOPIC:orders"})
+    EXPECT_TRUE(difference.is_among({name}));
   for (const char* name : {"", "ac", "acl:User:bo", "orders"}) EXPECT_FALSE(difference.is_among({name}));
   EXPECT_EQ(shell_word("a'b $(c)"), R"('a'\''b $(c)')");
 }

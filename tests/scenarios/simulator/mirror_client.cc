@@ -35,11 +35,20 @@ class MirrorClient final : public ClientProgram {
   }
 
   mirror::CopyRules rules() {
-    const auto on_loss = [this](const std::string& /*topic*/, const std::string& text) { note("mirror_loss", sim::Json().field("why", text)); };
-    const auto on_sync = [this](mirror::PartitionCopy& copy, const mirror::OffsetRun& run) {
-      note("mirror_sync", sim::Json().raw("tp", partition_json(copy.source())).field("up", run.upstream).field("down", run.downstream).field("length", run.length));
+    const auto on_loss = [this](const std::string& /*topic*/, const std::string& text) {
+      note("mirror_loss", sim::Json().field("why", text));
     };
-    return {.mode = keeps_offsets_ ? mirror::CopyMode::kSameOffsets : mirror::CopyMode::kBatches, .tracks_foreign_records = !keeps_offsets_, .on_loss = on_loss, .on_sync = on_sync};
+    const auto on_sync = [this](mirror::PartitionCopy& copy, const mirror::OffsetRun& run) {
+      note("mirror_sync", sim::Json()
+                              .raw("tp", partition_json(copy.source()))
+                              .field("up", run.upstream)
+                              .field("down", run.downstream)
+                              .field("length", run.length));
+    };
+    return {.mode = keeps_offsets_ ? mirror::CopyMode::kSameOffsets : mirror::CopyMode::kBatches,
+            .tracks_foreign_records = !keeps_offsets_,
+            .on_loss = on_loss,
+            .on_sync = on_sync};
   }
 
   Task<void> live(client::Cluster& cluster) {
@@ -50,9 +59,11 @@ class MirrorClient final : public ClientProgram {
     if (!listed || source == nullptr || target == nullptr) co_return;
     std::vector<mirror::CopyAssignment> assignments;
     for (const TopicPartition& key : partitions()) {
-      if (key.topic == from_) assignments.push_back({key, source->id, {{to_, key.partition}, target->id, keeps_offsets_ ? kLink : ""}});
+      if (key.topic == from_)
+        assignments.push_back({key, source->id, {{to_, key.partition}, target->id, keeps_offsets_ ? kLink : ""}});
     }
-    mirror::Copier::Options options{.rules = rules(), .source = admin, .target = admin, .reading = cluster, .consumer = {}, .writing = &cluster};
+    mirror::Copier::Options options{
+        .rules = rules(), .source = admin, .target = admin, .reading = cluster, .consumer = {}, .writing = &cluster};
     options.consumer.auto_offset_reset = client::OffsetReset::kEarliest;
     options.consumer.isolation_level = client::IsolationLevel::kReadCommitted;
     options.stored_position = [this](const TopicPartition& key) { return stored_[key]; };
@@ -69,7 +80,8 @@ class MirrorClient final : public ClientProgram {
       if (!co_await copier.fetch_batches(100)) co_await runtime::sleep_for(kStep);
       copier.forward();
       if (random().below(20) != 0) continue;
-      for (const TopicPartition& key : std::exchange(copier.changed(), {})) stored_[key] = copier.partitions().at(key).position();
+      for (const TopicPartition& key : std::exchange(copier.changed(), {}))
+        stored_[key] = copier.partitions().at(key).position();
     }
     stop.stop();
     cluster.cut();
@@ -78,7 +90,8 @@ class MirrorClient final : public ClientProgram {
   }
 
   // Beside the copying, as in MirrorSourceTask.
-  Task<void> maintain(mirror::Copier& copier, client::Admin& admin, runtime::StopSource& stop, runtime::Gate::Pass pass) {
+  Task<void> maintain(mirror::Copier& copier, client::Admin& admin, runtime::StopSource& stop,
+                      runtime::Gate::Pass pass) {
     const auto inside = std::move(pass);
     do {
       if (!co_await copier.prepare(admin.cluster().now().ms())) static_cast<void>(co_await admin.refresh_metadata());

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/base64.h>
+#include <base/bytes.h>
 #include <base/log.h>
 #include <base/prometheus.h>
 #include <client/consumer.h>
@@ -36,6 +38,24 @@ using Checkpoints = std::map<TopicPartition, Checkpoint>;  // of one group, by t
 
 std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
   return bytes ? as_text(*bytes) : std::string_view();
+}
+
+std::string bytes_of_id(const Uuid& id) {
+  std::vector<std::uint8_t> bytes;
+  append_be(bytes, static_cast<std::int64_t>(id.high));
+  append_be(bytes, static_cast<std::int64_t>(id.low));
+  return std::string(as_text(bytes));
+}
+
+// Dohle's Streams commits its input's topic ID in Base64, and reads a topic with another ID from its beginning.
+std::string translate_metadata(const std::string& metadata, const client::TopicInfo* original, const Uuid& copy_id) {
+  const auto decoded = base64_decode(metadata);
+  if (!decoded || original == nullptr || original->id.is_zero()) return metadata;
+  std::string bytes(as_text(*decoded));
+  const std::string id = bytes_of_id(original->id);
+  const std::size_t at = bytes.find(id);
+  if (at == std::string::npos) return metadata;
+  return base64_encode(as_bytes(bytes.replace(at, id.size(), bytes_of_id(copy_id))));
 }
 
 // The state of one partition according to its offset syncs.
@@ -368,7 +388,9 @@ Checkpoints MirrorCheckpointTask::translate_group(const std::string& group, cons
       }
     }
     origins_[remote] = partition;
-    checkpoints[remote] = {group, remote, commit.offset, translate(group, partition, *copy, position), commit.metadata};
+    const client::TopicInfo* original = source_->cluster().metadata().topic(partition.topic);
+    checkpoints[remote] = {group, remote, commit.offset, translate(group, partition, *copy, position),
+                           translate_metadata(commit.metadata, original, copy->id)};
   }
   return checkpoints;
 }
