@@ -9,7 +9,7 @@ if(DOHLE_TESTS)
   # The programs of the runner's tier `unit`: unit tests, link tests and fuzz replays.
   add_custom_target(unit_tests)
   add_custom_target(microbenchmarks)
-  file(STRINGS ${PROJECT_SOURCE_DIR}/tools/dev/no-aws.env DOHLE_NO_AWS REGEX "^AWS_")
+  file(STRINGS ${PROJECT_SOURCE_DIR}/tools/dev/no-aws.env DOHLE_NO_AWS REGEX "^[A-Z]")
 endif()
 
 # dohle_module(NAME <name> [NO_EXCEPTIONS] [DEPS <module>...] [LIBS <cmake target>...] [SOURCES <generated>...])

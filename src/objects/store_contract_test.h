@@ -65,37 +65,46 @@ inline runtime::Task<void> check_listing(ObjectStore& store) {
   EXPECT_EQ((co_await store.list(partial)).value().objects.size(), 1U);
 }
 
-inline runtime::Task<void> check_uploads(ObjectStore& store) {
-  const std::string part(kMinPartBytes, 'p');
+inline runtime::Task<void> check_conditional_uploads(ObjectStore& store, std::string etag) {
+  auto upload = (co_await store.begin_upload("u/large")).value();
+  EXPECT_TRUE(co_await upload->append("other"));
+  EXPECT_EQ(code_of(co_await upload->complete(WriteCondition::if_absent())), Errc::kAlreadyExists);
+  co_await upload->abort();
+  EXPECT_EQ((co_await store.get("u/large", {kMinPartBytes - 1, 9})).value(), "ppend");
+  for (const bool is_current : {true, false}) {
+    upload = (co_await store.begin_upload("u/large")).value();
+    EXPECT_TRUE(co_await upload->append(is_current ? "second" : "third"));
+    EXPECT_EQ((co_await upload->complete(WriteCondition::if_match(etag))).has_value(), is_current);
+    co_await upload->abort();
+  }
+}
+
+inline runtime::Task<void> check_uploads(ObjectStore& store, bool has_conditions) {
+  const std::string part(kMinPartBytes + 1, 'p');
   auto upload = (co_await store.begin_upload("u/large")).value();
   EXPECT_TRUE(co_await upload->append(part));
   EXPECT_TRUE(co_await upload->append("end"));
   EXPECT_EQ(code_of(co_await upload->append("more")), Errc::kInvalidRequest);
   EXPECT_EQ(code_of(co_await store.head("u/large")), Errc::kNotFound);
-  const WriteReceipt receipt = (co_await upload->complete(WriteCondition::if_absent())).value();
-  EXPECT_EQ(receipt.size, kMinPartBytes + 3);
-  EXPECT_EQ(receipt.crc32c, crc32c(as_bytes(part + "end")));
-  upload = (co_await store.begin_upload("u/large")).value();
-  EXPECT_TRUE(co_await upload->append("other"));
-  EXPECT_EQ(code_of(co_await upload->complete(WriteCondition::if_absent())), Errc::kAlreadyExists);
-  co_await upload->abort();
-  EXPECT_EQ((co_await store.get("u/large", {kMinPartBytes - 1, 9})).value(), "pend");
-  for (const bool is_current : {true, false}) {
-    upload = (co_await store.begin_upload("u/large")).value();
-    EXPECT_TRUE(co_await upload->append(is_current ? "second" : "third"));
-    EXPECT_EQ((co_await upload->complete(WriteCondition::if_match(receipt.etag))).has_value(), is_current);
-    co_await upload->abort();
+  auto receipt = co_await upload->complete(WriteCondition::if_absent());
+  if (!has_conditions) {
+    EXPECT_EQ(code_of(receipt), Errc::kUnsupported);
+    receipt = co_await upload->complete({});
   }
+  EXPECT_EQ(receipt.value().size, kMinPartBytes + 4);
+  EXPECT_EQ(receipt.value().crc32c, crc32c(as_bytes(part + "end")));
+  EXPECT_EQ((co_await store.get("u/large", {kMinPartBytes - 1, 9})).value(), "ppend");
+  if (has_conditions) co_await check_conditional_uploads(store, receipt.value().etag);
   upload = (co_await store.begin_upload("u/empty")).value();
   EXPECT_TRUE(co_await upload->complete({}));
   EXPECT_EQ((co_await store.head("u/empty")).value().size, 0U);
 }
 
 // The store is empty at first, and cancelled afterwards.
-inline runtime::Task<void> check_contract(ObjectStore& store) {
+inline runtime::Task<void> check_contract(ObjectStore& store, bool has_conditional_uploads = true) {
   co_await check_reads_and_writes(store);
   co_await check_listing(store);
-  co_await check_uploads(store);
+  co_await check_uploads(store, has_conditional_uploads);
   store.cancel();
   EXPECT_EQ(code_of(co_await store.head("l0")), Errc::kCancelled);
 }

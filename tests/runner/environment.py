@@ -46,7 +46,7 @@ def pytest_configure_node(node):
 def isolate_from_aws():
     for name in [name for name in os.environ if name.startswith('AWS_')]:
         del os.environ[name]
-    os.environ.update(line.split('=', 1) for line in (ROOT / 'tools/dev/no-aws.env').read_text().splitlines() if line.startswith('AWS_'))
+    os.environ.update(line.split('=', 1) for line in (ROOT / 'tools/dev/no-aws.env').read_text().splitlines() if not line.startswith('#'))
 
 
 def reserve_port_range(config):

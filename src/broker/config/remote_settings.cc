@@ -15,6 +15,8 @@ namespace {
 constexpr std::string_view kAivenPlugin = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
 constexpr std::string_view kFileBackend = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
 constexpr std::string_view kS3Backend = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
+constexpr std::string_view kGcsBackend = "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage";
+constexpr std::string_view kAzureBackend = "io.aiven.kafka.tieredstorage.storage.azure.AzureBlobStorage";
 constexpr std::string_view kTopicMetadataManager =
     "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
 
@@ -90,7 +92,9 @@ Result<> read_credentials(PrefixedSettings& settings, objects::CredentialsOption
                   provider, settings.prefix()));
 }
 
-Result<> read_s3(PrefixedSettings& settings, objects::S3Options& out) {
+Result<> read_store(PrefixedSettings& /*settings*/, objects::DirectoryOptions& /*out*/) { return {}; }
+
+Result<> read_store(PrefixedSettings& settings, objects::S3Options& out) {
   DOHLE_TRY(
       settings.read({config_key("storage.s3.region", out.region), config_key("storage.s3.endpoint.url", out.endpoint),
                      config_key("storage.s3.path.style.access.enabled", out.is_path_style),
@@ -107,19 +111,73 @@ Result<> read_s3(PrefixedSettings& settings, objects::S3Options& out) {
   return read_credentials(settings, out.credentials);
 }
 
+// Ignoring it would send the records past a proxy that the operator requires.
+Result<> reject_socks_proxy(PrefixedSettings& settings) {
+  std::string host;
+  DOHLE_TRY(settings.read({config_key("storage.proxy.host", host)}));
+  if (host.empty()) return {};
+  return bad_remote_setting(fmt::format(
+      "'{}' for configuration {}storage.proxy.host is not supported; use an HTTP proxy, with -Dhttps.proxyHost", host,
+      settings.prefix()));
+}
+
+Result<> read_store(PrefixedSettings& settings, objects::GcsOptions& out) {
+  DOHLE_TRY(settings.read({config_key("storage.gcs.endpoint.url", out.endpoint),
+                           password_key("storage.gcs.credentials.json", out.credentials_json, {}),
+                           config_key("storage.gcs.credentials.path", out.credentials_path),
+                           config_key("storage.gcs.credentials.default", out.uses_default_credentials)}));
+  if (out.credentials_json.empty() || out.credentials_path.empty()) return reject_socks_proxy(settings);
+  return bad_remote_setting(
+      fmt::format("configuration {}storage.gcs.credentials.json cannot be combined with storage.gcs.credentials.path",
+                  settings.prefix()));
+}
+
+Result<> read_store(PrefixedSettings& settings, objects::AzureOptions& out) {
+  DOHLE_TRY(settings.read({config_key("storage.azure.account.name", out.account),
+                           config_key("storage.azure.endpoint.url", out.endpoint),
+                           password_key("storage.azure.account.key", out.account_key, {}),
+                           password_key("storage.azure.sas.token", out.sas_token, {}),
+                           password_key("storage.azure.connection.string", out.connection_string, {})}));
+  if (out.connection_string.empty() || (out.account + out.endpoint + out.account_key + out.sas_token).empty()) {
+    return reject_socks_proxy(settings);
+  }
+  return bad_remote_setting(fmt::format(
+      "configuration {}storage.azure.connection.string cannot be combined with an account, key, SAS token or endpoint",
+      settings.prefix()));
+}
+
+struct StoreKind {
+  std::string_view scheme;
+  std::string_view backend_class;
+  std::string_view place_key;
+  std::string& (*select)(RemoteStorageConfig&);  // returns the bucket, container or directory
+};
+constexpr std::array<StoreKind, 4> kStoreKinds{{
+    {"s3://", kS3Backend, "storage.s3.bucket.name",
+     [](RemoteStorageConfig& out) -> std::string& { return out.store.emplace<objects::S3Options>().bucket; }},
+    {"gs://", kGcsBackend, "storage.gcs.bucket.name",
+     [](RemoteStorageConfig& out) -> std::string& { return out.store.emplace<objects::GcsOptions>().bucket; }},
+    {"azure://", kAzureBackend, "storage.azure.container.name",
+     [](RemoteStorageConfig& out) -> std::string& { return out.store.emplace<objects::AzureOptions>().container; }},
+    {"file://", kFileBackend, "storage.root",
+     [](RemoteStorageConfig& out) -> std::string& { return out.store.emplace<objects::DirectoryOptions>().root; }},
+}};
+
 Result<> read_url(std::string_view url, RemoteStorageConfig& out) {
-  constexpr std::string_view kFile = "file://";
-  constexpr std::string_view kS3 = "s3://";
+  const auto* const kind =
+      std::ranges::find_if(kStoreKinds, [&](const auto& each) { return url.starts_with(each.scheme); });
+  const std::string_view path = kind == kStoreKinds.end() ? "" : url.substr(kind->scheme.size());
   if (url.starts_with("file:///")) {
-    out.store = objects::DirectoryOptions{.root = std::string(url.substr(kFile.size()))};
+    kind->select(out) = path;
     return {};
   }
-  const std::string_view path = url.starts_with(kS3) ? url.substr(kS3.size()) : "";
   const std::string_view bucket = path.substr(0, path.find('/'));
-  if (bucket.empty() || bucket.find_first_of("@:?") != std::string_view::npos) {
-    return bad_remote_setting("configuration remote.log.storage.url must be s3://bucket/prefix or file:///path");
+  if (bucket.empty() || bucket.find_first_of("@:?") != std::string_view::npos || kind->backend_class == kFileBackend) {
+    return bad_remote_setting(
+        "configuration remote.log.storage.url must be s3://bucket/prefix, gs://bucket/prefix, azure://container/prefix "
+        "or file:///path");
   }
-  out.store = objects::S3Options{.bucket = std::string(bucket)};
+  kind->select(out) = bucket;
   out.prefix = path.substr(std::min(bucket.size() + 1, path.size()));
   if (!out.prefix.empty() && !out.prefix.ends_with('/')) out.prefix += '/';
   return {};
@@ -127,15 +185,14 @@ Result<> read_url(std::string_view url, RemoteStorageConfig& out) {
 
 Result<> read_backend(PrefixedSettings& settings, RemoteStorageConfig& out) {
   std::string backend;
-  DOHLE_TRY(settings.read({choice_key("storage.backend.class", backend, {kS3Backend, kFileBackend}, {}, kExactCase),
+  DOHLE_TRY(settings.read({choice_key("storage.backend.class", backend,
+                                      {kS3Backend, kGcsBackend, kAzureBackend, kFileBackend}, {}, kExactCase),
                            config_key("key.prefix", out.prefix)}));
   DOHLE_TRY(settings.require("storage.backend.class", backend));
-  const bool is_s3 = backend == kS3Backend;
-  std::string& place =
-      is_s3 ? out.store.emplace<objects::S3Options>().bucket : out.store.emplace<objects::DirectoryOptions>().root;
-  const std::string_view name = is_s3 ? "storage.s3.bucket.name" : "storage.root";
-  DOHLE_TRY(settings.read({config_key(name, place)}));
-  return settings.require(name, place);
+  const StoreKind& kind = *std::ranges::find(kStoreKinds, backend, &StoreKind::backend_class);
+  std::string& place = kind.select(out);
+  DOHLE_TRY(settings.read({config_key(kind.place_key, place)}));
+  return settings.require(kind.place_key, place);
 }
 
 Result<> read_encryption(PrefixedSettings& settings, RemoteStorageConfig& out) {
@@ -229,7 +286,7 @@ Result<std::optional<RemoteStorageConfig>> remote_storage_config(const ServerCon
   RemoteStorageConfig out;
   PrefixedSettings settings(server, "remote.log.storage.manager.impl.prefix");
   DOHLE_TRY(plugin ? read_backend(settings, out) : read_url(url, out));
-  if (auto* const s3 = std::get_if<objects::S3Options>(&out.store)) DOHLE_TRY(read_s3(settings, *s3));
+  DOHLE_TRY(std::visit([&settings](auto& options) { return read_store(settings, options); }, out.store));
   const std::chrono::milliseconds timeout(values.get_long("remote.log.storage.request.timeout.ms"));
   std::visit([timeout](auto& options) { options.timeouts.base = timeout; }, out.store);
   DOHLE_TRY(read_encoding(settings, out));

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include <broker/config/server_config.h>
+#include <objects/azure_store.h>
 #include <objects/directory_store.h>
+#include <objects/gcs_store.h>
 #include <objects/s3_store.h>
 #include <tiering/object_names.h>
 #include <tiering/segment_encoder.h>
@@ -29,7 +31,7 @@ struct MetadataTopicConfig {
 };
 
 struct RemoteStorageConfig {
-  std::variant<objects::DirectoryOptions, objects::S3Options> store;
+  std::variant<objects::DirectoryOptions, objects::S3Options, objects::GcsOptions, objects::AzureOptions> store;
   std::string prefix;
   tiering::EncodingConfig encoding;
   tiering::CustomFields custom_fields;

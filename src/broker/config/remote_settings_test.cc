@@ -57,24 +57,41 @@ TEST(RemoteSettingsTest, ReadsTheCredentialsFileAndTheCertificateCheck) {
   EXPECT_FALSE(remote_config_with(settings));
 }
 
+TEST(RemoteSettingsTest, ReadsTheSettingsOfGcsAndAzure) {
+  const auto gcs =
+      remote_config_with(
+          aiven_settings({{"rsm.config.storage.backend.class", "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage"},
+                          {"rsm.config.storage.gcs.bucket.name", "g"},
+                          {"rsm.config.storage.gcs.credentials.default", "false"}}))
+          .value();
+  EXPECT_EQ(std::get<objects::GcsOptions>(gcs->store).bucket, "g");
+  EXPECT_FALSE(std::get<objects::GcsOptions>(gcs->store).uses_default_credentials);
+  TextMap azure{{"remote.log.storage.url", "azure://c/p"}, {"rsm.config.storage.azure.account.name", "a"}};
+  EXPECT_EQ(std::get<objects::AzureOptions>(remote_config_with(azure).value()->store).container, "c");
+  for (const char* key : {"rsm.config.storage.azure.connection.string", "rsm.config.storage.proxy.host"}) {
+    azure[key] = "x";
+    EXPECT_THAT(remote_config_with(azure).error().message, testing::HasSubstr(key));
+    azure.erase(key);
+  }
+}
+
 TEST(RemoteSettingsTest, RejectsWhatIsNotBuiltIn) {
-  for (const auto& [key, value] :
-       TextMap{{"remote.log.storage.manager.class.name", "com.example.Manager"},
-               {"remote.log.metadata.manager.class.name", "com.example.Metadata"},
-               {"remote.log.storage.url", "s3://also"},
-               {"rsm.config.storage.backend.class", "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage"},
-               {"rsm.config.segment.format", "iceberg"},
-               {"rsm.config.storage.s3.bucket.name", ""},
-               {"rsm.config.storage.aws.credentials.provider.class", "com.example.Provider"},
-               {"rsm.config.storage.s3.storage.class", "GLACIER"},
-               {"rsm.config.chunk.size", "0"}}) {
+  for (const auto& [key, value] : TextMap{{"remote.log.storage.manager.class.name", "com.example.Manager"},
+                                          {"remote.log.metadata.manager.class.name", "com.example.Metadata"},
+                                          {"remote.log.storage.url", "s3://also"},
+                                          {"rsm.config.storage.backend.class", "com.example.Storage"},
+                                          {"rsm.config.segment.format", "iceberg"},
+                                          {"rsm.config.storage.s3.bucket.name", ""},
+                                          {"rsm.config.storage.aws.credentials.provider.class", "com.example.Provider"},
+                                          {"rsm.config.storage.s3.storage.class", "GLACIER"},
+                                          {"rsm.config.chunk.size", "0"}}) {
     const auto config = remote_config_with(aiven_settings({{key, value}}));
     ASSERT_FALSE(config) << key;
     EXPECT_THAT(config.error().message, testing::HasSubstr(key));
   }
   EXPECT_FALSE(remote_config_with(aiven_settings({{"rsm.config.encryption.enabled", "true"}})));
   EXPECT_FALSE(remote_config_with({{"remote.log.storage.system.enable", "true"}}));
-  EXPECT_FALSE(remote_config_with({{"remote.log.storage.url", "gs://bucket"}}));
+  EXPECT_FALSE(remote_config_with({{"remote.log.storage.url", "hdfs://bucket"}}));
 }
 
 }  // namespace

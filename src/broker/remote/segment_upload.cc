@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +9,7 @@
 #include <base/crc32c.h>
 #include <base/mark.h>
 #include <fmt/format.h>
+#include <objects/part_cutter.h>
 #include <storage/batch_scan.h>
 #include <storage/tiered_log.h>
 #include <tiering/segment_encoder.h>
@@ -88,7 +88,6 @@ class SegmentUpload {
 
   // Off the shard. True after the last batch.
   Result<bool> encode_part(storage::BatchFileReader& reader) {
-    encoder_->clear_output();
     while (encoder_->output().size() < kPartBytes) {
       DOHLE_ASSIGN(const auto batch, reader.next());
       if (!batch) {
@@ -114,39 +113,39 @@ class SegmentUpload {
     co_return check_wanted();
   }
 
-  // A segment of one part takes one request.
   Task<Result<>> write_parts(const runtime::FileRange& file, const std::string& key, Digest& digest,
-                             std::unique_ptr<objects::Upload>& upload) {
+                             objects::PartCutter& cutter) {
     storage::BatchFileReader reader(file.file, 0, file.length);
     for (bool is_last = false; !is_last;) {
+      const std::uint64_t encoded_before = digest.size;
       const auto encoded = co_await off_shard([&] {
+        const std::size_t unsent = encoder_->output().size();
         auto done = encode_part(reader);
-        digest.add(encoder_->output());
+        digest.add(encoder_->output().substr(unsent));
         return done;
       });
-      const std::string_view part = encoder_->output();
-      DOHLE_CO_TRY(co_await wait_for_quota(part.size()));
+      DOHLE_CO_TRY(co_await wait_for_quota(digest.size - encoded_before));
       if (!encoded) log_->suspect_damage({ref_.segment.start, ref_.segment.start.next()});
       DOHLE_CO_ASSIGN(is_last, encoded);
-      if (is_last && upload == nullptr) {
-        DOHLE_CO_TRY(co_await store_.put(key, part, {}));
+      if (is_last && cutter.fits_one_request(encoder_->output())) {
+        DOHLE_CO_TRY(co_await store_.put(key, encoder_->output(), {}));
         co_return Result<>{};
       }
-      if (upload == nullptr) {
-        DOHLE_CO_ASSIGN(upload, co_await store_.begin_upload(key));
+      while (cutter.has_part(encoder_->output(), is_last)) {
+        DOHLE_CO_ASSIGN(const std::size_t sent, co_await cutter.send_part(encoder_->output()));
+        encoder_->discard_output(sent);
       }
-      if (!part.empty()) DOHLE_CO_TRY(co_await upload->append(part));
     }
-    DOHLE_CO_TRY(co_await upload->complete({}));
+    DOHLE_CO_TRY(co_await cutter.complete({}));
     co_return Result<>{};
   }
 
   Task<Result<>> write_log(const runtime::FileRange& file) {
     const std::string key = stem_ + std::string(tiering::kLogObject);
     Digest digest;
-    std::unique_ptr<objects::Upload> upload;
-    const auto written = co_await write_parts(file, key, digest, upload);
-    if (!written && upload != nullptr) co_await upload->abort();
+    objects::PartCutter cutter(store_, key, kPartBytes);
+    const auto written = co_await write_parts(file, key, digest, cutter);
+    if (!written) co_await cutter.abort();
     DOHLE_CO_TRY(written);
     co_return co_await verify(key, digest);
   }

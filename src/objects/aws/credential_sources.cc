@@ -236,9 +236,16 @@ class CredentialSources {
                                 .body = form,
                                 .max_response_bytes = kMaxCredentialsBytes};
     DOHLE_ASSIGN(request.server, settings_.endpoint("sts", "", region));
-    if (caller != nullptr) sign_request(request, *caller, {"sts", region, now_ms});
+    const auto send_at = [&](std::int64_t time_ms) {
+      http::ClientRequest attempt = request;
+      if (caller != nullptr) sign_request(attempt, *caller, {"sts", region, time_ms});
+      return context_.send_to_sts(attempt);
+    };
+    auto response = send_at(now_ms);
+    if (const auto skew_ms = response ? clock_skew_in(*response, now_ms) : std::nullopt)
+      response = send_at(now_ms + *skew_ms);
     DOHLE_ASSIGN(const std::string body,
-                 body_from(fmt::format("STS, asked for the role {},", role.arn), context_.send_to_sts(request)));
+                 body_from(fmt::format("STS, asked for the role {},", role.arn), std::move(response)));
     return parse_sts_credentials(body);
   }
 

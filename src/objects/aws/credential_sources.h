@@ -20,8 +20,8 @@ struct CredentialsContext {
   runtime::FileSystem& files;
   const runtime::Clock& clock;
   std::string default_region;  // for STS, if the options and the environment name none
-  HttpSend send_to_sts;
-  HttpSend send_locally;                                                            // never through a proxy
+  HttpSend send_to_sts;        // and to other token services
+  HttpSend send_locally;       // never through a proxy
   std::function<Result<std::string>(const std::string& command)> run_command = {};  // returns its standard output
 };
 

@@ -36,7 +36,7 @@ void CredentialsCache::store(Result<AwsCredentials> fetched) {
   refresh_at_ms_ = now_ms + kMinRefreshIntervalMs;
   if (!credentials_ || error_->code == Errc::kCancelled) return;
   // The source has worked before, so callers should wait for it.
-  error_ = {Errc::kClosed, "the AWS credentials cannot be refreshed: " + error_->message};
+  error_ = {Errc::kClosed, "the credentials cannot be refreshed: " + error_->message};
   if (!has_usable_credentials()) return;
   log::warn("objects", "Using the previous credentials; {}", error_->message);
   refresh_at_ms_ = std::min(now_ms + kMaxRetryIntervalMs, credentials_->expires_ms.value_or(INT64_MAX));

@@ -4,11 +4,14 @@
 #include <cstdlib>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
 namespace dohle::objects {
 namespace {
+
+constexpr std::string_view kServicesPrefix = "services ";
 
 // Within a value, a comment must follow white space.
 std::string_view without_comment(std::string_view line) {
@@ -22,11 +25,25 @@ std::string_view without_comment(std::string_view line) {
 // Null for another kind of section.
 Profile* open_section(std::string_view name, bool is_config_file, Profiles& profiles) {
   constexpr std::string_view kPrefix = "profile ";
+  if (is_config_file && name.starts_with(kServicesPrefix)) {
+    return &profiles[fmt::format("{}{}", kServicesPrefix, trimmed(name.substr(kServicesPrefix.size())))];
+  }
   if (is_config_file && name != "default") {
     if (!name.starts_with(kPrefix)) return nullptr;
     name = trimmed(name.substr(kPrefix.size()));
   }
   return &profiles[std::string(name)];
+}
+
+std::string amazon_host(std::string_view service, const std::string& region, bool uses_fips, bool is_dual_stack) {
+  const bool is_china = region.starts_with("cn-");
+  std::string_view domain = is_china ? "amazonaws.com.cn" : "amazonaws.com";
+  if (service == "s3") {
+    return fmt::format("s3{}{}.{}.{}", uses_fips ? "-fips" : "", is_dual_stack ? ".dualstack" : "", region, domain);
+  }
+  if (is_dual_stack) domain = is_china ? "api.amazonwebservices.com.cn" : "api.aws";
+  const bool is_always_fips = region.starts_with("us-gov-") && !is_dual_stack;
+  return fmt::format("{}{}.{}.{}", service, uses_fips && !is_always_fips ? "-fips" : "", region, domain);
 }
 
 }  // namespace
@@ -46,6 +63,7 @@ std::string Profile::get(std::string_view key) const {
 void parse_profiles(std::string_view text, bool is_config_file, Profiles& profiles) {
   Profile* profile = nullptr;
   std::size_t parent_indent = std::string_view::npos;  // of a key without a value, which may have sub-properties
+  std::string_view parent;
   while (!text.empty()) {
     const std::string_view whole_line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(whole_line.size() + 1, text.size()));
@@ -57,10 +75,16 @@ void parse_profiles(std::string_view text, bool is_config_file, Profiles& profil
     }
     const auto equals = line.find('=');
     const std::size_t indent = whole_line.find_first_not_of(" \t");
-    if (profile == nullptr || equals == std::string_view::npos || indent > parent_indent) continue;
+    if (profile == nullptr || equals == std::string_view::npos) continue;
+    const std::string_view key = trimmed(line.substr(0, equals));
     const std::string_view value = trimmed(line.substr(equals + 1));
+    if (indent > parent_indent) {
+      profile->values[fmt::format("{}.{}", parent, key)] = value;
+      continue;
+    }
+    parent = key;
     parent_indent = value.empty() ? indent : std::string_view::npos;
-    profile->values[std::string(trimmed(line.substr(0, equals)))] = value;
+    profile->values[std::string(key)] = value;
   }
 }
 
@@ -99,9 +123,22 @@ Result<http::Url> SharedSettings::endpoint(std::string_view service, std::string
   if (!is_plain_name(region)) return fail(Errc::kInvalidConfig, fmt::format("'{}' is not a valid region", region));
   std::string text = std::move(configured);
   if (text.empty()) text = variable(service == "s3" ? "AWS_ENDPOINT_URL_S3" : "AWS_ENDPOINT_URL_STS");
-  if (text.empty()) text = get("AWS_ENDPOINT_URL", "endpoint_url");
-  if (text.empty())
-    text = fmt::format("{}.{}.amazonaws.com{}", service, region, region.starts_with("cn-") ? ".cn" : "");
+  if (text.empty()) text = variable("AWS_ENDPOINT_URL");
+  const Profile* const profile = find_profile(profile_name_);
+  if (text.empty() && profile != nullptr && !profile->get("services").empty()) {
+    const std::string section = fmt::format("{}{}", kServicesPrefix, profile->get("services"));
+    const Profile* const services = find_profile(section);
+    if (services == nullptr) {
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("the AWS profile '{}' needs the section [{}]", profile_name_, section));
+    }
+    text = services->get(fmt::format("{}.endpoint_url", service));
+  }
+  if (text.empty() && profile != nullptr) text = profile->get("endpoint_url");
+  if (text.empty()) {
+    text = amazon_host(service, region, ascii_lower(get("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint")) == "true",
+                       ascii_lower(get("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint")) == "true");
+  }
   auto url = http::parse_url(text.contains("://") ? text : "https://" + text);
   if (!url) return fail(Errc::kInvalidConfig, fmt::format("the endpoint for {}: {}", service, url.error().message));
   return url;

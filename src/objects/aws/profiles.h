@@ -21,7 +21,8 @@ struct Profile {
 };
 using Profiles = std::map<std::string, Profile, std::less<>>;
 
-// Adds to `profiles`, overriding what they have. In the config file a section's name starts with "profile". No I/O.
+// Adds to `profiles`, overriding what they have. In the config file a section's name starts with "profile". A
+// section of endpoints is added as "services NAME", and a sub-property as "PARENT.KEY". No I/O.
 void parse_profiles(std::string_view text, bool is_config_file, Profiles& profiles);
 
 class SharedSettings {
@@ -38,8 +39,9 @@ class SharedSettings {
   [[nodiscard]] const std::string& file_errors() const { return file_errors_; }
   // Empty if none is set.
   [[nodiscard]] std::string region() const;
-  // `configured`, or else the service's variable, the general one, or Amazon's endpoint in the region. A value that is
-  // not a URL is an error: it never falls back to Amazon.
+  // `configured`, or else the service's variable, the general one, the profile's, or Amazon's endpoint in the region,
+  // with FIPS and dual stack if they are switched on. A value that is not a URL is an error: it never falls back to
+  // Amazon.
   [[nodiscard]] Result<http::Url> endpoint(std::string_view service, std::string configured,
                                            const std::string& region) const;
 

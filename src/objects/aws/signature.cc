@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <map>
 
 #include <absl/time/time.h>
@@ -11,6 +12,8 @@
 #include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+
+#include "aws/xml.h"
 
 namespace dohle::objects {
 namespace {
@@ -25,6 +28,10 @@ std::string digest_with(const EVP_MD* algorithm, std::string_view bytes) {
   return std::string(as_text(Bytes(out).first(size)));
 }
 
+std::string sha256_digest(std::string_view bytes) { return digest_with(EVP_sha256(), bytes); }
+
+}  // namespace
+
 std::string hmac_sha256(std::string_view key, std::string_view text) {
   DigestBuffer out{};
   unsigned int size = 0;
@@ -33,9 +40,14 @@ std::string hmac_sha256(std::string_view key, std::string_view text) {
   return std::string(as_text(Bytes(out).first(size)));
 }
 
-std::string sha256_digest(std::string_view bytes) { return digest_with(EVP_sha256(), bytes); }
-
-}  // namespace
+// Servers allow 15 minutes, and STS 5. AWS's SDKs correct the clock from 4.
+std::optional<std::int64_t> clock_skew_in(const http::ClientResponse& response, std::int64_t now_ms) {
+  constexpr std::int64_t kMaxSkewMs = 240'000;
+  const bool is_rejected = response.status == 400 || response.status == 401 || response.status == 403;
+  const auto server_ms = parse_time_ms(response.header("Date"));
+  if (!is_rejected || !server_ms || std::abs(*server_ms - now_ms) <= kMaxSkewMs) return std::nullopt;
+  return *server_ms - now_ms;
+}
 
 std::string md5_digest(std::string_view bytes) { return digest_with(EVP_md5(), bytes); }
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "aws/xml.h"
-#include "store_rules.h"
+#include "rest/rest_client.h"
 
 namespace dohle::objects {
 namespace {
@@ -19,7 +19,6 @@ struct Cause {
 };
 
 constexpr Cause kThrottled{Errc::kWouldBlock, "the server throttles requests"};
-constexpr Cause kServerFailure{Errc::kClosed, "the server failed"};
 constexpr Cause kDenied{Errc::kPermissionDenied, "access is denied"};
 constexpr Cause kBadCredentials{Errc::kAuthenticationFailed, "the server does not accept the credentials"};
 constexpr Cause kExpired{Errc::kAuthenticationFailed, "the credentials have expired"};
@@ -63,51 +62,26 @@ constexpr auto kCausesByCode = std::to_array<std::pair<std::string_view, Cause>>
     {"NotImplemented", {Errc::kUnsupported, "the server does not implement the request"}},
 });
 
-Cause cause_of(int status, std::string_view code) {
-  if (status == 412) code = "PreconditionFailed";
-  if (status == 501) code = "NotImplemented";
-  for (const auto& [name, cause] : kCausesByCode) {
-    if (name == code) return cause;
-  }
-  if (status == 429) return kThrottled;
-  if (status == 416) return {Errc::kOffsetOutOfRange, "the object ends before the range"};
-  if (status == 200 || status == 408 || status >= 500) return kServerFailure;
-  if (status == 401) return kBadCredentials;
-  if (status == 403) return kDenied;
-  // Without NoSuchKey, status 404 may come from a proxy or another kind of server, and says nothing about the object.
-  if (status < 400 || status == 404) return kWrongRegion;
-  return {Errc::kInvalidRequest, "the server rejects the request"};
-}
-
 }  // namespace
 
 std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body, std::string_view name) {
   const bool is_success = response.status >= 200 && response.status < 300;
   if (is_success && !(has_xml_body && has_xml_element(response.body, "Error"))) return std::nullopt;
   const std::string code = xml_text(response.body, "Code").substr(0, 100);
-  const Cause cause = cause_of(response.status, code);
-  std::string detail = fmt::format("status {}", response.status);
-  if (!code.empty()) detail += fmt::format(", {}: {}", code, xml_text(response.body, "Message").substr(0, 500));
+  const std::string detail =
+      code.empty() ? "" : fmt::format("{}: {}", code, xml_text(response.body, "Message").substr(0, 500));
+  Error error = error_for_status(response.status, name, detail);
+  const auto* const known = std::ranges::find(kCausesByCode, code, &std::pair<std::string_view, Cause>::first);
+  if (known != kCausesByCode.end() && response.status != 412 && response.status != 501) {
+    error = {known->second.code,
+             fmt::format("{}: {} (status {}, {})", name, known->second.sentence, response.status, detail)};
+  }
   std::string region(response.header("x-amz-bucket-region"));
   if (region.empty()) region = xml_text(response.body, "Region");
-  if (!region.empty() && cause.code == Errc::kInvalidConfig) detail += "; the bucket is in " + region.substr(0, 100);
-  return Error{cause.code, fmt::format("{}: {} ({})", name, cause.sentence, detail)};
-}
-
-Result<std::string> parse_range_response(http::ClientResponse response, ByteRange range, std::string_view name) {
-  const std::uint64_t size = response.body.size();
-  if (response.status != 206) {
-    // The whole object.
-    if (range.offset >= size) return range_beyond_end(name, range);
-    return response.body.substr(range.offset, range.length);
+  if (!region.empty() && error.code == Errc::kInvalidConfig) {
+    error.message.insert(error.message.size() - 1, "; the bucket is in " + region.substr(0, 100));
   }
-  const std::string_view header = response.header("Content-Range");
-  const std::string expected = fmt::format("bytes {}-{}/", range.offset, range.offset + size - 1);
-  const bool is_whole =
-      size == range.length || (size < range.length && header == fmt::format("{}{}", expected, range.offset + size));
-  if (size > 0 && header.starts_with(expected) && is_whole) return std::move(response.body);
-  return fail(Errc::kCorrupt, fmt::format("{}: the server sent {} bytes as '{}' instead of {} bytes at {}", name, size,
-                                          header.substr(0, 100), range.length, range.offset));
+  return error;
 }
 
 Result<ListPage> parse_listing(std::string_view xml, std::string_view name) {
@@ -128,7 +102,6 @@ Result<ListPage> parse_listing(std::string_view xml, std::string_view name) {
     if (!key || key->empty() || !size || !modified_ms) return invalid;
     out.objects.push_back({std::move(*key), *size, xml_text(entry.child("ETag")), *modified_ms});
   }
-  std::ranges::sort(out.objects, {}, &ObjectInfo::key);
   return out;
 }
 

@@ -15,9 +15,6 @@ namespace dohle::objects {
 // Nothing for a success. If `has_xml_body`, an error inside a response with status 200 counts.
 [[nodiscard]] std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body,
                                             std::string_view name);
-// Verifies that the response holds exactly the requested bytes.
-[[nodiscard]] Result<std::string> parse_range_response(http::ClientResponse response, ByteRange range,
-                                                       std::string_view name);
 // Of ListObjectsV2.
 [[nodiscard]] Result<ListPage> parse_listing(std::string_view xml, std::string_view name);
 

@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include <base/backoff.h>
 #include <base/base64.h>
 #include <base/hex.h>
 #include <base/trim.h>
 #include <fmt/format.h>
-#include <runtime/memory/seeded_random.h>
 
 #include "aws/profiles.h"
 #include "aws/signature.h"
@@ -30,14 +28,6 @@ bool can_be_subdomain(const std::string& bucket, const http::Url& server) {
   return !is_address && bucket.find_first_not_of(allowed) == std::string::npos;
 }
 
-void add_condition(http::ClientRequest& request, const WriteCondition& condition) {
-  if (condition.kind == WriteCondition::Kind::kIfAbsent) request.headers.push_back({"if-none-match", "*"});
-  // libcurl would drop a header without a value, and with it the condition.
-  if (condition.kind == WriteCondition::Kind::kIfMatch) {
-    request.headers.push_back({"if-match", condition.etag.empty() ? "\"unknown\"" : condition.etag});
-  }
-}
-
 // The MD5 of the parts' MD5s, and their count.
 std::string multipart_etag(const std::vector<std::string>& etags) {
   std::string digests;
@@ -50,11 +40,6 @@ std::string multipart_etag(const std::vector<std::string>& etags) {
   return fmt::format("\"{}-{}\"", hex_encode(md5_digest(digests)), etags.size());
 }
 
-// Some servers leave the quotes out in XML.
-std::string quoted_etag(std::string_view etag) {
-  return etag.empty() ? "" : fmt::format("\"{}\"", trimmed(etag, "\""));
-}
-
 std::string upload_query(const MultipartUpload& upload) { return "uploadId=" + http::encode_percent(upload.id); }
 
 }  // namespace
@@ -64,7 +49,8 @@ Result<BucketAddress> bucket_address(const S3Options& options, runtime::FileSyst
     return fail(Errc::kInvalidConfig, fmt::format("'{}' is not a valid bucket name", options.bucket));
   }
   const SharedSettings settings(options.environment, files, options.credentials.profile);
-  BucketAddress out{.region = options.region.empty() ? settings.region() : options.region};
+  BucketAddress out{.region = options.region.empty() ? settings.region() : options.region,
+                    .ca_bundle = settings.get("AWS_CA_BUNDLE", "ca_bundle")};
   if (out.region.empty()) out.region = "us-east-1";
   DOHLE_ASSIGN(out.server, settings.endpoint("s3", options.endpoint, out.region));
   if (options.is_path_style || !can_be_subdomain(options.bucket, out.server)) {
@@ -75,19 +61,15 @@ Result<BucketAddress> bucket_address(const S3Options& options, runtime::FileSyst
   return out;
 }
 
-std::string S3Client::name_of(std::string_view key) const {
-  return fmt::format("s3://{}/{}", context_.options.bucket, key);
-}
-
 http::ClientRequest S3Client::request_for(std::string method, std::string_view key, const std::string& query,
                                           std::string_view body) const {
-  const S3Options& options = context_.options;
+  const S3Options& options = options_;
   http::ClientRequest out{.method = std::move(method),
-                          .server = context_.address.server,
-                          .target = fmt::format("{}/{}{}{}", context_.address.path, http::encode_percent(key, "/"),
+                          .server = address_.server,
+                          .target = fmt::format("{}/{}{}{}", address_.path, http::encode_percent(key, "/"),
                                                 query.empty() ? "" : "?", query),
                           .body = body,
-                          .timeout = options.timeouts.for_bytes(body.size())};
+                          .timeout = timeout_for(body.size())};
   // S3 requires the digest for tags, and an unsigned request has no other.
   const bool needs_md5 = query == "tagging=" || options.credentials.source == CredentialsSource::kAnonymous;
   if (!body.empty() && (options.sends_md5 || needs_md5)) out.headers.push_back({"content-md5", base64_md5(body)});
@@ -95,7 +77,7 @@ http::ClientRequest S3Client::request_for(std::string method, std::string_view k
 }
 
 void S3Client::add_customer_key(http::ClientRequest& request) const {
-  const std::string& key = context_.options.customer_key;
+  const std::string& key = options_.customer_key;
   if (key.empty()) return;
   request.headers.push_back({"x-amz-server-side-encryption-customer-algorithm", "AES256"});
   request.headers.push_back({"x-amz-server-side-encryption-customer-key", base64_encode(as_bytes(key))});
@@ -103,7 +85,7 @@ void S3Client::add_customer_key(http::ClientRequest& request) const {
 }
 
 void S3Client::add_object_headers(http::ClientRequest& request) const {
-  const S3Options& options = context_.options;
+  const S3Options& options = options_;
   const auto add_if_set = [&](const char* name, const std::string& value) {
     if (!value.empty()) request.headers.push_back({name, value});
   };
@@ -115,56 +97,22 @@ void S3Client::add_object_headers(http::ClientRequest& request) const {
   request.headers.push_back({"content-type", "application/octet-stream"});
 }
 
-Result<http::ClientResponse> S3Client::send_once(http::ClientRequest request, std::string_view key) {
-  if (context_.cancellation.is_cancelled()) return cancelled_call();
-  AwsCredentials credentials;
-  if (context_.options.credentials.source != CredentialsSource::kAnonymous) {
-    DOHLE_ASSIGN(credentials, context_.credentials.get());
-    sign_request(request, credentials, {"s3", context_.address.region, context_.clock.wall_ms()});
-  }
-  request.headers.push_back({"accept-encoding", "identity"});  // not signed, because proxies change it
-  auto response = send_(request);
-  if (!response) {
-    Errc code = response.error().code;
-    if (code == Errc::kMalformed) code = Errc::kClosed;
-    if (code == Errc::kPermissionDenied) code = Errc::kInvalidConfig;  // the server's certificate is not trusted
-    return fail(code, fmt::format("{}: {}", name_of(key), response.error().message));
-  }
-  // The response to a read of an object is the object's own bytes.
-  auto error = error_in(*response, request.method != "GET" || request.target.contains('?'), name_of(key));
-  if (!error) return response;
-  if (error->code == Errc::kAuthenticationFailed) context_.credentials.invalidate(credentials);
-  return fail(std::move(*error));
+void S3Client::authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const {
+  if (options_.credentials.source == CredentialsSource::kAnonymous) return;
+  sign_request(request, credentials, {"s3", address_.region, now_ms});
 }
 
-template <typename F>
-auto S3Client::with_retries(F attempt) {
-  constexpr std::int64_t kMaxBackoffMs = 20'000;
-  const S3Options& options = context_.options;
-  runtime::SeededRandom random(static_cast<std::uint64_t>(context_.clock.now().since_start.count()));
-  JitteredBackoff backoff(std::chrono::duration_cast<std::chrono::milliseconds>(options.retry_backoff).count(),
-                          kMaxBackoffMs, random);
-  bool may_refresh = options.credentials.source != CredentialsSource::kStatic || options.credentials.role;
-  for (std::int64_t retries = 0;;) {
-    auto result = attempt();
-    if (result) return result;
-    // send_once() has invalidated the credentials.
-    if (result.error().code == Errc::kAuthenticationFailed && std::exchange(may_refresh, false)) continue;
-    if (!is_transient(result.error()) || retries++ >= options.max_retries) return result;
-    if (context_.cancellation.wait(std::chrono::milliseconds(backoff.next_ms()))) {
-      return decltype(result)(cancelled_call());
-    }
-  }
-}
-
-Result<http::ClientResponse> S3Client::send(const http::ClientRequest& request, std::string_view key) {
-  return with_retries([&] { return send_once(request, key); });
+// The response to a read of an object is the object's own bytes.
+std::optional<Error> S3Client::error_of(const http::ClientRequest& request, const http::ClientResponse& response,
+                                        std::string_view name) {
+  return error_in(response, request.method != "GET" || request.target.contains('?'), name);
 }
 
 Result<> S3Client::check_bucket() {
   http::ClientRequest request = request_for("GET", "", "max-keys=1");
   request.timeout = std::min<runtime::Duration>(request.timeout, std::chrono::seconds(30));
-  const auto response = send_once(std::move(request), "");
+  auto response = send_once(request, "");
+  if (!response && response.error().message.contains(", RequestTimeTooSkewed: ")) response = send_once(request, "");
   if (response || response.error().message.contains(", AccessDenied: ")) return {};
   return fail(response.error());
 }
@@ -194,7 +142,7 @@ Result<MultipartUpload> S3Client::begin_upload(const std::string& key) {
   return out;
 }
 
-Result<std::string> S3Client::put_part(const MultipartUpload& upload, std::string_view bytes) {
+Result<std::string> S3Client::put_part(MultipartUpload& upload, std::string_view bytes) {
   http::ClientRequest request = request_for(
       "PUT", upload.key, fmt::format("partNumber={}&{}", upload.etags.size() + 1, upload_query(upload)), bytes);
   add_customer_key(request);
@@ -214,7 +162,7 @@ Result<std::string> S3Client::complete(const MultipartUpload& upload, const Writ
   request.headers.push_back({"content-type", "application/xml"});
   request.timeout *= 4;  // the server assembles the parts
   add_condition(request, condition);
-  auto etag = with_retries([&]() -> Result<std::string> {
+  auto etag = with_retries<std::string>([&]() -> Result<std::string> {
     const auto response = send_once(request, upload.key);
     // After this conflict, S3 wants all parts again.
     if (!response && response.error().message.contains(", ConditionalRequestConflict: ")) {
@@ -255,26 +203,15 @@ Result<> S3Client::put_tags(const std::string& key, const std::map<std::string, 
   return {};
 }
 
-Result<std::string> S3Client::get(const std::string& key, ByteRange range) {
-  constexpr std::uint64_t kMaxErrorBytes = std::uint64_t{64} << 10U;
-  DOHLE_TRY(check_key(key));
-  DOHLE_TRY(check_range(range));
-  http::ClientRequest request = request_for("GET", key, "");
-  request.headers.push_back({"range", fmt::format("bytes={}-{}", range.offset, range.offset + range.length - 1)});
-  request.timeout = context_.options.timeouts.for_bytes(std::min(range.length, kMaxTimedBytes));
-  request.max_response_bytes = std::max(range.length, kMaxErrorBytes);
-  add_customer_key(request);
-  return with_retries([&]() -> Result<std::string> {
-    DOHLE_ASSIGN(http::ClientResponse response, send_once(request, key));
-    return parse_range_response(std::move(response), range, name_of(key));
-  });
+http::ClientRequest S3Client::object_request(std::string method, const std::string& key) const {
+  http::ClientRequest request = request_for(std::move(method), key, "");
+  if (request.method != "DELETE") add_customer_key(request);
+  return request;
 }
 
 Result<ObjectInfo> S3Client::head(const std::string& key) {
   DOHLE_TRY(check_key(key));
-  http::ClientRequest request = request_for("HEAD", key, "");
-  add_customer_key(request);
-  const auto response = send(request, key);
+  const auto response = send(object_request("HEAD", key), key);
   if (!response) {
     if (is_transient(response.error())) return fail(response.error());
     // The response has no body, so a read has to tell a missing object from a missing bucket or expired credentials.
@@ -282,38 +219,19 @@ Result<ObjectInfo> S3Client::head(const std::string& key) {
     if (!read && read.error().code != Errc::kOffsetOutOfRange) return fail(read.error());
     return fail(Errc::kClosed, fmt::format("{}: HEAD failed, although the object can be read", name_of(key)));
   }
-  const auto size = parse_unsigned(response->header("Content-Length"));
-  const auto modified_ms = parse_time_ms(response->header("Last-Modified"));
-  if (!size || !modified_ms) {
-    return fail(Errc::kCorrupt, fmt::format("{}: the server sent no size or time", name_of(key)));
-  }
-  return ObjectInfo{key, *size, quoted_etag(response->header("ETag")), *modified_ms};
+  return parse_object_headers(*response, key, name_of(key));
 }
 
-Result<ListPage> S3Client::list(const ListRequest& listing) {
+http::ClientRequest S3Client::list_request(const ListRequest& listing) const {
   std::string query;
   if (!listing.page_token.empty()) query = "continuation-token=" + http::encode_percent(listing.page_token) + "&";
-  query += fmt::format("encoding-type=url&list-type=2&max-keys={}&prefix={}",
-                       std::clamp<std::size_t>(listing.max_keys, 1, 1000), http::encode_percent(listing.prefix));
-  const http::ClientRequest request = request_for("GET", "", query);
-  return with_retries([&]() -> Result<ListPage> {
-    const std::string name = name_of(listing.prefix);
-    DOHLE_ASSIGN(const http::ClientResponse response, send_once(request, listing.prefix));
-    DOHLE_ASSIGN(ListPage page, parse_listing(response.body, name));
-    // Callers delete what they list, and loop until the token is empty.
-    const auto is_foreign = [&](const ObjectInfo& object) { return !object.key.starts_with(listing.prefix); };
-    const bool is_stuck = !listing.page_token.empty() && page.next_page_token == listing.page_token;
-    if (is_stuck || std::ranges::any_of(page.objects, is_foreign)) {
-      return fail(Errc::kCorrupt, fmt::format("{}: the server ignored the listing's prefix or page", name));
-    }
-    return page;
-  });
+  query += fmt::format("encoding-type=url&list-type=2&max-keys={}&prefix={}", listing.max_keys,
+                       http::encode_percent(listing.prefix));
+  return request_for("GET", "", query);
 }
 
-Result<> S3Client::remove(const std::string& key) {
-  DOHLE_TRY(check_key(key));
-  const auto response = send(request_for("DELETE", key, ""), key);
-  return response || response.error().code == Errc::kNotFound ? Result<>() : fail(response.error());
+Result<ListPage> S3Client::parse_page(std::string_view body, std::string_view name) const {
+  return parse_listing(body, name);
 }
 
 }  // namespace dohle::objects

@@ -1,4 +1,4 @@
-// S3Client: the REST API of S3 over one connection, with retries. Every call blocks. Used by one thread at a time.
+// S3Client: the REST API of S3 as a RestClient.
 #pragma once
 
 #include <cstddef>
@@ -9,10 +9,8 @@
 #include <vector>
 
 #include <objects/s3_store.h>
-#include <runtime/live/cancellation.h>
 
-#include "aws/credential_sources.h"
-#include "aws/credentials_cache.h"
+#include "rest/rest_client.h"
 
 namespace dohle::objects {
 
@@ -21,59 +19,41 @@ struct BucketAddress {
   http::Url server;
   std::string path;  // "/BUCKET" with path-style access, otherwise empty
   std::string region;
+  std::string ca_bundle = {};  // a PEM file from the environment or the profile
 };
 // Reads the profile's files.
 [[nodiscard]] Result<BucketAddress> bucket_address(const S3Options& options, runtime::FileSystem& files);
 
-// What the clients of a store share.
-struct S3Context {
-  S3Options options;
-  BucketAddress address;
-  const runtime::Clock& clock;
-  CredentialsCache credentials;
-  runtime::Cancellation cancellation = {};
-};
-
-struct MultipartUpload {
-  std::string key;
-  std::string id;
-  std::vector<std::string> etags = {};
-};
-
-class S3Client {
+class S3Client final : public RestClient {
  public:
-  S3Client(S3Context& context, HttpSend send) : context_(context), send_(std::move(send)) {}
+  S3Client(RestContext& context, HttpSend send, S3Options options, BucketAddress address)
+      : RestClient(context, std::move(send)), options_(std::move(options)), address_(std::move(address)) {}
 
   [[nodiscard]] Result<> check_bucket();
-  // The writes return an ETag.
-  [[nodiscard]] Result<std::string> put(const std::string& key, std::string_view bytes,
-                                        const WriteCondition& condition);
-  [[nodiscard]] Result<MultipartUpload> begin_upload(const std::string& key);
-  // Uploads the part after those in `upload.etags`.
-  [[nodiscard]] Result<std::string> put_part(const MultipartUpload& upload, std::string_view bytes);
-  [[nodiscard]] Result<std::string> complete(const MultipartUpload& upload, const WriteCondition& condition);
-  [[nodiscard]] Result<> abort(const MultipartUpload& upload);
   [[nodiscard]] Result<> put_tags(const std::string& key, const std::map<std::string, std::string>& tags);
-  [[nodiscard]] Result<std::string> get(const std::string& key, ByteRange range);
-  [[nodiscard]] Result<ObjectInfo> head(const std::string& key);
-  [[nodiscard]] Result<ListPage> list(const ListRequest& listing);
-  [[nodiscard]] Result<> remove(const std::string& key);
+
+  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition) override;
+  Result<MultipartUpload> begin_upload(const std::string& key) override;
+  Result<std::string> put_part(MultipartUpload& upload, std::string_view bytes) override;
+  Result<std::string> complete(const MultipartUpload& upload, const WriteCondition& condition) override;
+  Result<> abort(const MultipartUpload& upload) override;
+  Result<ObjectInfo> head(const std::string& key) override;
 
  private:
-  [[nodiscard]] std::string name_of(std::string_view key) const;
+  [[nodiscard]] http::ClientRequest object_request(std::string method, const std::string& key) const override;
+  [[nodiscard]] http::ClientRequest list_request(const ListRequest& listing) const override;
+  [[nodiscard]] Result<ListPage> parse_page(std::string_view body, std::string_view name) const override;
+  void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const override;
+  std::optional<Error> error_of(const http::ClientRequest& request, const http::ClientResponse& response,
+                                std::string_view name) override;
+
   [[nodiscard]] http::ClientRequest request_for(std::string method, std::string_view key, const std::string& query,
                                                 std::string_view body = {}) const;
   void add_customer_key(http::ClientRequest& request) const;
   void add_object_headers(http::ClientRequest& request) const;
-  // An error response is an error.
-  [[nodiscard]] Result<http::ClientResponse> send_once(http::ClientRequest request, std::string_view key);
-  // Repeats `attempt`, which returns a Result, after transient errors.
-  template <typename F>
-  auto with_retries(F attempt);
-  [[nodiscard]] Result<http::ClientResponse> send(const http::ClientRequest& request, std::string_view key);
 
-  S3Context& context_;
-  HttpSend send_;
+  S3Options options_;
+  BucketAddress address_;
 };
 
 }  // namespace dohle::objects

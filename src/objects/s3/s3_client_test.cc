@@ -2,9 +2,7 @@
 
 #include <cstdlib>
 
-#include <runtime/live/guest_shard.h>
 #include <runtime/live/io_threads.h>
-#include <runtime/live/system.h>
 #include <runtime/memory/manual_clock.h>
 #include <runtime/memory/memory_file_system.h>
 
@@ -22,12 +20,12 @@ class S3ClientTest : public testing::Test {
 
   runtime::ManualClock clock_;
   int fetches_ = 0;
-  S3Context context_{{.bucket = "b", .max_retries = 1, .retry_backoff = {}},
-                     {{.host = "127.0.0.1"}, "/b", "r"},
-                     clock_,
-                     CredentialsCache([this] { return next_credentials(); }, clock_)};
+  RestContext context_{"s3://b",
+                       {.max_retries = 1, .backoff = {}},
+                       clock_,
+                       CredentialsCache([this] { return next_credentials(); }, clock_)};
   FakeServer server_;
-  S3Client client_{context_, server_.sender()};
+  S3Client client_{context_, server_.sender(), {.bucket = "b"}, {{.host = "127.0.0.1"}, "/b", "r"}};
 };
 
 TEST_F(S3ClientTest, TellsTheCausesOfErrorsApart) {
@@ -136,6 +134,55 @@ TEST_F(S3ClientTest, ComputesTheBucketsAddress) {
   EXPECT_EQ(address({.bucket = "b"}), "http://127.0.0.1:0/b");
 }
 
+TEST_F(S3ClientTest, FollowsTheSwitchesAndTheProfileOfTheSdks) {
+  runtime::MemoryFileSystem files(clock_);
+  ASSERT_TRUE(runtime::write_file_atomically(
+      files, "/config",
+      "[profile own]\nservices = s\nendpoint_url = http://127.0.0.1:1\nca_bundle = /ca\n"
+      "[profile typo]\nservices = t\n[profile dual]\nuse_dualstack_endpoint = true\n"
+      "[services s]\nsts =\n  endpoint_url = http://127.0.0.1:2\ns3 =\n  endpoint_url = http://127.0.0.1:3\n"));
+  const auto address = [&](std::map<std::string, std::string> environment) {
+    environment["AWS_CONFIG_FILE"] = "/config";
+    const auto found = bucket_address(
+        {.bucket = "b", .region = "r", .environment = [&](const char* name) { return environment[name]; }}, files);
+    return found ? found->server.origin() + found->ca_bundle : "invalid";
+  };
+  EXPECT_EQ(address({{"AWS_USE_FIPS_ENDPOINT", "True"}}), "https://b.s3-fips.r.amazonaws.com");
+  EXPECT_EQ(address({{"AWS_PROFILE", "dual"}, {"AWS_CA_BUNDLE", "/x"}}), "https://b.s3.dualstack.r.amazonaws.com/x");
+  EXPECT_EQ(address({{"AWS_PROFILE", "own"}, {"AWS_USE_FIPS_ENDPOINT", "true"}}), "http://127.0.0.1:3/ca");
+  EXPECT_EQ(address({{"AWS_PROFILE", "typo"}}), "invalid");
+}
+
+TEST_F(S3ClientTest, SignsWithTheServersTimeAfterARejection) {
+  server_.respond(403, "<Error><Code>RequestTimeTooSkewed</Code></Error>", {{"Date", "Wed, 01 Jan 2020 00:00:00 GMT"}});
+  for (int i = 0; i < 2; ++i) {
+    server_.respond(204);
+    EXPECT_TRUE(client_.remove("k"));
+    EXPECT_THAT(server_.requests.back(), HasSubstr("x-amz-date: 20200101T000000Z"));
+  }
+}
+
+TEST_F(S3ClientTest, RepeatsASilentReadSoonUnlessTheConnectionIsSlow) {
+  using std::chrono::seconds;
+  seconds latency(1000);
+  const HttpSend send = [&](const http::ClientRequest& request) -> Result<http::ClientResponse> {
+    clock_.advance(std::min<runtime::Duration>(latency, request.timeout));
+    if (latency <= request.timeout) return http::ClientResponse{.status = 200, .body = "x"};
+    if (latency == seconds(1000)) latency = seconds(0);
+    return fail(Errc::kTimedOut);
+  };
+  S3Client client(context_, send, {.bucket = "b"}, {{.host = "127.0.0.1"}, "/b", "r"});
+  const auto seconds_to_read = [&] {
+    const auto began = clock_.now();
+    EXPECT_TRUE(client.get("k", {0, (8U << 20U) + 1}));
+    return (clock_.now() - began) / seconds(1);
+  };
+  EXPECT_EQ(seconds_to_read(), 4);
+  latency = seconds(10);
+  EXPECT_EQ(seconds_to_read(), 14);
+  EXPECT_EQ(seconds_to_read(), 10);
+}
+
 TEST(S3Store, LoadsTheJvmTrustStore) {
   runtime::ManualClock clock;
   runtime::MemoryFileSystem files(clock);
@@ -147,26 +194,6 @@ TEST(S3Store, LoadsTheJvmTrustStore) {
   unsetenv("KAFKA_OPTS");
   ASSERT_FALSE(store);
   EXPECT_THAT(store.error().message, HasSubstr("/missing"));
-}
-
-runtime::Task<void> check_contract_and_signal(ObjectStore& store, bool& is_done) {
-  co_await check_contract(store);
-  is_done = true;
-}
-
-// tests/compat/connect_s3 runs it, with AWS_ENDPOINT_URL_S3 and the credentials of its server.
-TEST(S3Store, DISABLED_KeepsTheContractOnARealServer) {
-  ASSERT_THAT(process_environment()("AWS_ENDPOINT_URL_S3"), testing::StartsWith("http://127.0.0.1:"));
-  runtime::GuestShard guest(runtime::GuestShard::Drive::kByCaller);
-  const auto clock = runtime::make_system_clock();
-  std::vector<std::unique_ptr<runtime::IoThread>> threads;
-  threads.push_back(runtime::make_live_io_thread("s3"));
-  const auto store = make_s3_store({.bucket = "contract", .credentials = {.source = CredentialsSource::kEnvironment}},
-                                   std::move(threads), guest.shard().files(), *clock)
-                         .value();
-  bool is_done = false;
-  guest.run([&] { runtime::spawn(check_contract_and_signal(*store, is_done)); });
-  guest.work_until([&] { return is_done; }, std::nullopt);
 }
 
 }  // namespace

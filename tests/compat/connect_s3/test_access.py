@@ -27,8 +27,8 @@ def test_rejection_names_the_cause(worker, bucket):
 
 def test_object_store_keeps_its_contract(minio, sandbox):
     minio.create_bucket('contract')
-    env = {name: value for name, value in {**os.environ, **minio.env, 'AWS_ENDPOINT_URL_S3': minio.url}.items() if value is not None}
-    output = sandbox.run([built('src/objects/objects_test'), '--gtest_also_run_disabled_tests', '--gtest_filter=S3Store.DISABLED_*'], env=env)
+    env = {name: value for name, value in {**os.environ, **minio.env, 'STORE_ENDPOINT': minio.url}.items() if value is not None}
+    output = sandbox.run([built('src/objects/objects_test'), '--gtest_also_run_disabled_tests', '--gtest_filter=RealServerTest.DISABLED_S3*'], env=env)
     assert '[  PASSED  ] 1 test' in output
 
 

@@ -11,26 +11,22 @@ using objects::WriteCondition;
 using objects::WriteReceipt;
 
 ObjectUpload::ObjectUpload(UploadContext& context, std::string key)
-    : context_(context), key_(std::move(key)), part_bytes_(context.part_bytes) {
-  if (!context.uses_conditions) return;
-  condition_ = WriteCondition::if_absent();
-  part_bytes_ += context.random.below(part_bytes_ / 100 + 1);
+    : context_(context),
+      key_(std::move(key)),
+      cutter_(
+          context.store.calls(), key_,
+          context.part_bytes + (context.uses_conditions ? context.random.below((context.part_bytes / 100) + 1) : 0)) {
+  if (context.uses_conditions) condition_ = WriteCondition::if_absent();
 }
 
 ObjectUpload::~ObjectUpload() {
-  if (upload_ && !is_stored_) context_.store.run(upload_->abort());
+  if (!is_stored_) context_.store.run(cutter_.abort());
 }
 
-Result<> ObjectUpload::send_parts(ObjectBuilder& builder, std::size_t min_bytes) {
-  BlockingStore& store = context_.store;
-  while (builder.bytes().size() >= min_bytes) {
-    if (!upload_) {
-      DOHLE_ASSIGN(upload_, store.wait(store.calls().begin_upload(key_)));
-    }
-    const std::string_view part = builder.bytes().substr(0, part_bytes_);
-    DOHLE_TRY(store.wait(upload_->append(part)));
-    ++parts_;
-    builder.discard(part.size());
+Result<> ObjectUpload::send_parts(ObjectBuilder& builder, bool is_last) {
+  while (cutter_.has_part(builder.bytes(), is_last)) {
+    DOHLE_ASSIGN(const std::size_t sent, context_.store.wait(cutter_.send_part(builder.bytes())));
+    builder.discard(sent);
   }
   return {};
 }
@@ -55,16 +51,16 @@ Result<WriteReceipt> ObjectUpload::replace_small_object(std::string_view bytes) 
 
 Result<WriteReceipt> ObjectUpload::write(ObjectBuilder& builder) {
   BlockingStore& store = context_.store;
-  if (!upload_ && builder.bytes().size() <= part_bytes_) {
+  if (cutter_.fits_one_request(builder.bytes())) {
     if (condition_.kind == WriteCondition::Kind::kIfMatch) return replace_small_object(builder.bytes());
     return store.wait(store.calls().put(key_, builder.bytes(), condition_));
   }
-  DOHLE_TRY(send_parts(builder, 1));
+  DOHLE_TRY(send_parts(builder, true));
   // A server may end an upload whose condition fails, and a restarted task would meet the same object again.
   if (condition_.kind == WriteCondition::Kind::kIfAbsent && store.wait(store.calls().head(key_))) {
     return fail(Errc::kAlreadyExists);
   }
-  return store.wait(upload_->complete(condition_));
+  return store.wait(cutter_.complete(condition_));
 }
 
 Result<> ObjectUpload::prepare_replacement() {

@@ -9,9 +9,10 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <string>
 #include <string_view>
+
+#include <objects/part_cutter.h>
 
 #include "connectors/s3/blocking_store.h"
 #include "connectors/s3/object_format.h"
@@ -36,14 +37,14 @@ class ObjectUpload {
   ObjectUpload& operator=(const ObjectUpload&) = delete;
 
   [[nodiscard]] const std::string& key() const { return key_; }
-  [[nodiscard]] std::size_t parts() const { return parts_; }
+  [[nodiscard]] std::size_t parts() const { return cutter_.parts(); }
   // Uploads and discards the builder's full parts.
-  [[nodiscard]] Result<> send_full_parts(ObjectBuilder& builder) { return send_parts(builder, part_bytes_); }
+  [[nodiscard]] Result<> send_full_parts(ObjectBuilder& builder) { return send_parts(builder, false); }
   // Uploads the rest. False if the object exists: the next call, which replaces it, must follow an ownership check.
   [[nodiscard]] Result<bool> finish(ObjectBuilder& builder);
 
  private:
-  [[nodiscard]] Result<> send_parts(ObjectBuilder& builder, std::size_t min_bytes);
+  [[nodiscard]] Result<> send_parts(ObjectBuilder& builder, bool is_last);
   [[nodiscard]] Result<objects::WriteReceipt> write(ObjectBuilder& builder);
   [[nodiscard]] Result<objects::WriteReceipt> write_as_one_part(std::string_view bytes);
   [[nodiscard]] Result<objects::WriteReceipt> replace_small_object(std::string_view bytes);
@@ -52,10 +53,8 @@ class ObjectUpload {
 
   UploadContext& context_;
   std::string key_;
-  std::size_t part_bytes_;
+  objects::PartCutter cutter_;
   objects::WriteCondition condition_;
-  std::unique_ptr<objects::Upload> upload_;
-  std::size_t parts_ = 0;
   int conflicts_ = 0;
   bool is_stored_ = false;
 };

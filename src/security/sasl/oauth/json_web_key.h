@@ -11,6 +11,7 @@
 #include <base/json.h>
 #include <base/result.h>
 #include <openssl/types.h>
+#include <security/jwt_signing.h>
 
 #include "sasl/oauth/jwt.h"
 
@@ -35,9 +36,5 @@ enum class KeyUse : std::uint8_t { kSignatureOrUnstated, kSignature, kAny };
 // A token without an id gets the first key that fits; with `needs_same_id`, only a key without an id fits.
 [[nodiscard]] Result<> verify_jwt_signature(const Jwt& jwt, const std::vector<JsonWebKey>& keys,
                                             bool needs_same_id = false);
-
-// Signs with the algorithm that `header` names. Fails with kInvalidConfig.
-[[nodiscard]] Result<std::string> sign_jwt(const Json& header, const Json& claims, std::string_view private_key_pem,
-                                           const std::string& passphrase);
 
 }  // namespace dohle::security

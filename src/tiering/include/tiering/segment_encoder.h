@@ -32,9 +32,9 @@ class SegmentEncoder {
   [[nodiscard]] Result<> add(const records::BatchView& batch);
   // kCorrupt unless the batches have filled the segment.
   [[nodiscard]] Result<> finish_log();
-  // The next bytes of the .log object. Clearing them keeps their memory: new pages cost more than the encoding.
+  // The next bytes of the .log object. Discarding them keeps their memory: new pages cost more than the encoding.
   [[nodiscard]] std::string_view output() const { return output_; }
-  void clear_output() { output_.clear(); }
+  void discard_output(std::size_t bytes) { output_.erase(0, bytes); }
   [[nodiscard]] bool has_transactions() const { return has_transactions_; }
 
   struct Trailer {

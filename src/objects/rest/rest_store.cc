@@ -1,0 +1,119 @@
+#include "rest/rest_store.h"
+
+#include <chrono>
+
+#include <base/check.h>
+#include <runtime/live/program.h>
+#include <security/http_client_factory.h>
+
+#include "store_rules.h"
+
+namespace dohle::objects {
+namespace {
+
+using runtime::Task;
+
+// A Program responds with one line, so the shell joins those of the command.
+Result<std::string> run_credential_process(const std::string& command, RestContext& context) {
+  constexpr const char* kScript =
+      R"(read -r _; out=$(eval "$0" </dev/null) || exit; printf %s "$out" | tr -d '\n'; echo)";
+  DOHLE_ASSIGN(const auto program, runtime::Program::start({.command = {"/bin/sh", "-c", kScript, command},
+                                                            .longest_answer = std::size_t{64} << 10U,
+                                                            .time_to_end = std::chrono::seconds(1)}));
+  const runtime::MonotonicTime deadline = context.clock.now() + std::chrono::minutes(1);
+  return program->ask("", [&] { return !context.cancellation.is_cancelled() && context.clock.now() < deadline; });
+}
+
+class RestUpload final : public Upload {
+ public:
+  RestUpload(ConnectionPool& pool, MultipartUpload upload) : pool_(pool), upload_(std::move(upload)) {}
+
+  Task<Result<>> append(std::string_view part) override {
+    return pool_.call<void>([this, part](RestClient& client) { return add_part(client, part); });
+  }
+
+  Task<Result<WriteReceipt>> complete(WriteCondition condition) override {
+    return pool_.call<WriteReceipt>(
+        [this, condition = std::move(condition)](RestClient& client) -> Result<WriteReceipt> {
+          if (upload_.etags.empty()) DOHLE_TRY(add_part(client, ""));
+          WriteReceipt out = parts_.receipt();
+          DOHLE_ASSIGN(out.etag, client.complete(upload_, condition));
+          return out;
+        });
+  }
+
+  Task<void> abort() override {
+    auto work = [this](RestClient& client) { return client.abort(upload_); };
+    static_cast<void>(co_await pool_.call<void>(work));
+  }
+
+ private:
+  Result<> add_part(RestClient& client, std::string_view part) {
+    DOHLE_TRY(parts_.check_next());
+    DOHLE_ASSIGN(std::string etag, client.put_part(upload_, part));
+    upload_.etags.push_back(std::move(etag));
+    parts_.add(part.size(), crc32c(as_bytes(part), parts_.receipt().crc32c));
+    upload_.appended = parts_.receipt();
+    return {};
+  }
+
+  ConnectionPool& pool_;
+  MultipartUpload upload_;
+  PartLedger parts_;
+};
+
+}  // namespace
+
+ConnectionPool::ConnectionPool(std::string location, RetryPolicy retries, CredentialsContext sources, Fetch fetch)
+    : sources_(std::move(sources)),
+      context_{std::move(location), retries, sources_.clock,
+               CredentialsCache([this, fetch = std::move(fetch)] { return fetch(sources_); }, sources_.clock)} {
+  sources_.run_command = [this](const std::string& command) { return run_credential_process(command, context_); };
+}
+
+Result<> ConnectionPool::open(const http::ClientOptions& options, bool is_https,
+                              std::vector<std::unique_ptr<runtime::IoThread>> threads, const MakeClient& make_client) {
+  DOHLE_CHECK(!threads.empty());
+  const security::HttpClientFactory factory(options, sources_.files);
+  DOHLE_ASSIGN(sources_.send_to_sts, add_connection(factory.make(is_https)));
+  DOHLE_ASSIGN(sources_.send_locally, add_connection(security::HttpClientFactory::make_for_instance_metadata()));
+  for (auto& thread : threads) {
+    DOHLE_ASSIGN(HttpSend send, add_connection(factory.make(is_https)));
+    idle_.push_back(workers_.size());
+    workers_.push_back({make_client(context_, std::move(send)), std::move(thread)});
+  }
+  return {};
+}
+
+Task<Result<std::unique_ptr<Upload>>> ConnectionPool::begin_upload(std::string key) {
+  DOHLE_CO_TRY(check_key(key));
+  auto work = [&key](RestClient& client) { return client.begin_upload(key); };
+  DOHLE_CO_ASSIGN(MultipartUpload upload, co_await call<MultipartUpload>(work));
+  co_return std::make_unique<RestUpload>(*this, std::move(upload));
+}
+
+void ConnectionPool::cancel() {
+  context_.cancellation.cancel();
+  for (const auto& connection : connections_) connection->cancel();
+}
+
+Result<HttpSend> ConnectionPool::add_connection(Result<std::unique_ptr<http::Client>> connection) {
+  if (!connection) return fail(connection.error());
+  http::Client* const client = connections_.emplace_back(std::move(*connection)).get();
+  return HttpSend([client](const http::ClientRequest& request) { return client->send(request); });
+}
+
+runtime::Future<std::size_t> ConnectionPool::take_worker() {
+  auto future = waiting_.emplace_back().future();
+  hand_out_workers();
+  return future;
+}
+
+// The most recently used one first, whose connection is still open.
+void ConnectionPool::hand_out_workers() {
+  for (; !idle_.empty() && !waiting_.empty(); waiting_.pop_front(), idle_.pop_back()) {
+    waiting_.front().set(idle_.back());
+  }
+}
+
+}  // namespace dohle::objects
