@@ -91,7 +91,9 @@ Offset retained_log_start(const RemoteLog& remote, const LocalLog& local, std::i
 
 Offset local_retention_end(const LocalLog& local, std::int64_t now_ms) {
   const storage::TieringConfig& config = local.config.tiering;
-  return expired_end(local.segments, local.local_log_start, local.high_watermark, config.local_retention_bytes,
+  std::vector segments(local.segments.begin(), local.segments.end());
+  for (LocalSegment& each : segments) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
+  return expired_end(segments, local.local_log_start, local.high_watermark, config.local_retention_bytes,
                      config.local_retention_ms, now_ms);
 }
 
@@ -135,6 +137,11 @@ bool is_deletable(const RemoteSegment& segment, const RemoteLog& remote, const L
   if (segment.end <= local.log_start) return true;
   return segment.state == SegmentState::kCopyStarted &&
          remote.covered_end(std::max(segment.start, local.log_start), Match::kWhole) >= segment.end;
+}
+
+bool is_expired(std::int64_t timestamp_ms, const storage::LogConfig& config, std::int64_t now_ms) {
+  return config.cleanup_delete && config.retention_ms >= 0 && timestamp_ms >= 0 &&
+         timestamp_ms < now_ms - config.retention_ms;
 }
 
 Offset sweep_limit(const RemoteLog& remote, const LocalLog& local) {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint16_t kSnapshotVersion = 3;
 constexpr std::uint16_t kSnapshotVersionWithoutUploader = 2;
 constexpr std::size_t kSnapshotHeaderBytes = 8;
-// In place of the time since which a topic is missing.
+// Earlier releases also wrote the time since which a topic was missing, which is ignored.
 constexpr std::int64_t kTopicExists = -1;
 constexpr std::int64_t kTopicDeleted = -2;
 
@@ -140,8 +140,7 @@ std::vector<std::uint8_t> CacheSnapshot::encode(const MetadataCache& cache, std:
     append_be(out, id.partition);
     append_text(out, partition.topic_);
     append_be(out, partition.deleted_end_.value());
-    append_be(out,
-              partition.is_topic_deleted ? kTopicDeleted : partition.topic_missing_since_ms.value_or(kTopicExists));
+    append_be(out, partition.is_topic_deleted ? kTopicDeleted : kTopicExists);
     append_count(out, partition.segments_.size());
     for (const RemoteSegment& segment : partition.segments_) append_segment(out, segment);
   }
@@ -163,9 +162,7 @@ Result<MetadataCache> CacheSnapshot::decode(Bytes body, std::uint32_t scope) {
     RemotePartition& partition = cache.partitions[{TopicId{in.read_uuid()}, in.read<std::int32_t>()}];
     partition.topic_ = read_text(in);
     partition.deleted_end_ = Offset(in.read<std::int64_t>());
-    const auto missing_since_ms = in.read<std::int64_t>();
-    partition.is_topic_deleted = missing_since_ms == kTopicDeleted;
-    if (missing_since_ms >= 0) partition.topic_missing_since_ms = missing_since_ms;
+    partition.is_topic_deleted = in.read<std::int64_t>() == kTopicDeleted;
     for (auto count = in.read<std::uint32_t>(); count > 0; --count) {
       RemoteSegment segment = read_segment(in, version);
       if (!in.ok() || !segment.is_valid()) return corrupt_snapshot();

@@ -93,6 +93,13 @@ BatchWalker::BatchWalker(const RemoteSegment& segment, const SegmentIndexes& ind
   indexed_offset_ = std::prev(reached)->offset;
 }
 
+void BatchWalker::resume_at(std::uint64_t position) {
+  position_ = position;
+  next_offset_ = from_;
+  indexed_offset_.reset();
+  is_done_ = is_done_ || position >= segment_size_;
+}
+
 Extent BatchWalker::wanted(std::uint64_t preferred_bytes) const {
   return {position_, std::min(std::max(preferred_bytes, needed_bytes_), segment_size_ - position_)};
 }

@@ -179,6 +179,8 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
 
 Task<int> diagnose_connection(client::Admin& admin, const Properties& properties, const ParsedOptions& options) {
   Verdict verdict = co_await check_bootstrap(admin.cluster(), properties);
+  if (!verdict && options.has("delete-unknown-segments"))
+    co_return co_await delete_unknown_segments(admin, *options.text("topic"));
   if (!verdict && options.has("tiered-storage"))
     co_return co_await diagnose_tiered_storage(admin, options.text("topic"));
   if (!verdict) verdict = co_await check_advertised(admin, properties);
@@ -203,9 +205,12 @@ int run_connection_doctor(const Arguments& arguments) {
        {"topic", Takes::kText, "topic", "Check the ACLs for producing to it or, with --group, for consuming it."},
        {"group", Takes::kText, "consumer group", "Check the ACLs for joining it."},
        {"tiered-storage", Takes::kNothing, "",
-        "Report the sizes, upload lag and problems of all tiered topics, or of --topic."}}};
+        "Report the sizes, upload lag and problems of all tiered topics, or of --topic."},
+       {"delete-unknown-segments", Takes::kNothing, "",
+        "Delete the remote segments of --topic that are reported as not part of its log."}}};
   return run_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
     DOHLE_TRY(require(options, {"bootstrap-server"}));
+    if (options.has("delete-unknown-segments")) DOHLE_TRY(require(options, {"tiered-storage", "topic"}));
     DOHLE_ASSIGN(Properties properties, admin_properties(options));
     properties.insert({{"request.timeout.ms", "5000"},
                        {"default.api.timeout.ms", "15000"},

@@ -33,7 +33,8 @@ constexpr std::string_view kUsage =
     "work, have no effect or stop the start, and the certificates that OpenSSL rejects. --certificate adds a client's\n"
     "PEM file.\n\n"
     "With --bootstrap-server it reports why a client with those settings cannot connect, or lacks an ACL.\n"
-    "With --tiered-storage it reports the sizes, upload lag and problems of the tiered topics instead.\n\n"
+    "With --tiered-storage it reports the sizes, upload lag and problems of the tiered topics instead.\n"
+    "With --delete-unknown-segments too, it deletes the remote segments of --topic that are not part of its log.\n\n"
     "With --queries it reads Prometheus' rule files and Grafana's dashboards, and names the queries that would find\n"
     "nothing with that metrics.naming; then it exits with 1. A .json, .yaml, .yml or .rules file implies the option.\n";
 

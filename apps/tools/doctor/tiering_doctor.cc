@@ -10,6 +10,8 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 #include <placement/tiering_report.h>
+#include <protocol/messages/alter_replica_log_dirs_request.h>
+#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/describe_configs_request.h>
 #include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
@@ -147,7 +149,7 @@ runtime::Task<int> diagnose_tiered_storage(client::Admin& admin, std::optional<s
   const auto refreshed = co_await admin.refresh_metadata();
   const client::ClusterMetadata metadata = admin.cluster().metadata();
   client::Answer<std::set<std::string>> tiered;
-  if (refreshed) tiered = co_await find_tiered_topics(admin, std::move(topic), findings);
+  if (refreshed) tiered = co_await find_tiered_topics(admin, topic, findings);
   if (!refreshed || !tiered) {
     fmt::print("problems with tiered storage: unknown ({})\n",
                (refreshed ? tiered.error() : refreshed.error()).message);
@@ -162,12 +164,52 @@ runtime::Task<int> diagnose_tiered_storage(client::Admin& admin, std::optional<s
   for (const std::string& name : *tiered) {
     if (metadata.topics.contains(name)) fmt::print("  {}\n", examine_tiered_topic(metadata, name, brokers, findings));
   }
+  std::set<std::string> with_unknown_segments;
+  for (const auto& [broker, reported] : brokers) {
+    for (const auto& [partition, status] : reported.partitions) {
+      if (status.unknown_segments == 0 || partition.topic != topic.value_or(partition.topic)) continue;
+      with_unknown_segments.insert(partition.topic);
+      if (tiered->contains(partition.topic)) continue;
+      findings.problems["not deleted: " + status.delete_problem].push_back(
+          fmt::format("{}-{}", partition.topic, partition.partition));
+    }
+  }
   print_causes("problems", findings.problems);
   print_causes("unknown", findings.unknown);
+  for (const std::string& name : with_unknown_segments) {
+    fmt::print("to delete those segments for good: --tiered-storage --topic {} --delete-unknown-segments\n", name);
+  }
   const bool is_good = findings.problems.empty() && findings.unknown.empty();
   const std::string_view bad = findings.problems.empty() ? "unknown" : "yes";
   if (!is_good || !tiered->empty()) fmt::print("problems with tiered storage: {}\n", is_good ? "none reported" : bad);
   co_return is_good ? 0 : 1;
+}
+
+runtime::Task<int> delete_unknown_segments(client::Admin& admin, std::string topic) {
+  std::vector<std::string> failures;
+  if (const auto refreshed = co_await admin.refresh_metadata(); !refreshed)
+    failures.push_back(refreshed.error().message);
+  const client::ClusterMetadata metadata = admin.cluster().metadata();
+  std::int64_t count = 0;
+  for (const auto& entry : metadata.nodes) {
+    BrokerTiering found = co_await read_broker_tiering(admin.cluster(), entry.first);
+    if (!found.failure.empty()) failures.push_back(found.failure);
+    std::erase_if(found.partitions,
+                  [&](const auto& each) { return each.first.topic != topic || each.second.unknown_segments == 0; });
+    if (found.partitions.empty()) continue;
+    protocol::AlterReplicaLogDirsRequest request;
+    placement::add_tiering_report(request.unknown_tags, found.partitions);
+    const auto reply = co_await admin.cluster().send(entry.first, std::move(request));
+    const auto accepted = reply ? placement::read_tiering_report(reply->body.unknown_tags) : std::nullopt;
+    if (!accepted) {
+      failures.push_back(fmt::format("AlterReplicaLogDirs failed on broker {}: {}", entry.first,
+                                     reply ? "it needs Alter on the cluster" : reply.error().message));
+    }
+    for (const auto& row : accepted.value_or(placement::TieringReport())) count += row.second.unknown_segments;
+  }
+  fmt::print("unknown segments of {} that are being deleted: {}\n", topic, count);
+  for (const std::string& failure : failures) fmt::print("  {}\n", failure);
+  co_return failures.empty() ? 0 : 1;
 }
 
 }  // namespace dohle::app

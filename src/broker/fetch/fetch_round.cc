@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include <replication/remote_tier.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -127,6 +128,21 @@ struct ForeignWatches {
   Watches watches;
 };
 
+// The first pending download of a shard has seen the least progress.
+void watch_downloads(Broker& broker, const std::vector<ReadItem>& items, const FetchRound& seen, const Waiting& waiting) {
+  std::vector<bool> is_watched(broker.shard_count());
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    const std::optional<PendingDownload>& download = seen.outcomes[i].download;
+    const std::size_t shard = broker.shard_of(items[i].id);
+    if (!download || is_watched[shard]) continue;
+    is_watched[shard] = true;
+    BrokerShard& owner = broker.at(shard);
+    owner.shard().executor().post([&owner, progress = download->progress, waiting] {
+      owner.remote_tier()->on_progress(progress, [woken = waiting]() mutable { woken.tell(); });
+    });
+  }
+}
+
 }  // namespace
 
 runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadItem>& items, ReadBudget budget) {
@@ -139,15 +155,18 @@ runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadIt
       outcome.records.clear();
       outcome.bytes = 0;
     } else if (over) {
-      auto again = co_await read_everywhere(here, {items[i]}, {.bytes = budget.bytes, .hard = true});
+      auto again = co_await read_everywhere(here, {items[i]}, {.bytes = budget.bytes, .hard = true, .waits_for_download = false});
       outcome = std::move(again.front());
     }
     round.bytes += outcome.bytes;
     round.available += outcome.available;
     budget.bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(outcome.bytes, budget.bytes));
     const bool is_final = outcome.error != protocol::ErrorCode::kNone || outcome.better_replica != kNoBroker;
-    if (is_final || outcome.diverging) round.answer_now = true;
+    if (is_final || outcome.diverging || outcome.is_replay) round.answer_now = true;
+    if (outcome.download) round.download_wait = outcome.download->max_wait;
   }
+  // Records that are ready never wait for the store.
+  if (round.download_wait && round.bytes > 0) round.answer_now = true;
   co_return round;
 }
 
@@ -163,6 +182,7 @@ runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<Fet
   if (plan.resting > 0 || plan.from_follower) {
     SessionHome(here, sessions, plan.session_id).ring_at_news(plan, [told = waiting]() mutable { told.tell(); });
   }
+  if (seen.download_wait) watch_downloads(here.broker(), items, seen, waiting);
   const auto shards = spread(here, items);
   const std::size_t own = here.shard().id();
   const std::size_t local = shards.empty() ? items.size() : shards[own].size();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include <runtime/clock.h>
@@ -19,6 +20,7 @@ struct FetchRound {
   std::uint64_t bytes = 0;
   std::uint64_t available = 0;  // for fetch.min.bytes
   bool answer_now = false;      // an error, a divergence or a better replica: not worth waiting
+  std::optional<runtime::Duration> download_wait;  // remote.fetch.max.wait.ms, if remote records are on their way
 };
 
 // The shards read at once, each within the whole budget; what is over it in the order of the request is given back.
@@ -26,7 +28,7 @@ struct FetchRound {
 [[nodiscard]] runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadItem>& items,
                                                    ReadBudget budget);
 
-// Completes when one of the partitions has more than the round saw, or its leadership ended, or when one wakes that
+// Completes when one of the partitions has more than the round saw, a download or its leadership ended, or when one wakes that
 // rests in the session of `plan`; or, with false, after `timeout` or once the client has `gone`: then what the round
 // saw still stands.
 [[nodiscard]] runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<FetchSessions>& sessions,

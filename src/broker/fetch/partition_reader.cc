@@ -6,9 +6,10 @@
 
 #include <protocol/error_map.h>
 #include <replication/read_verifier.h>
+#include <replication/remote_tier.h>
+#include <storage/tiered_log.h>
 
 #include "fetch/near_replica.h"
-#include "fetch/remote_reads.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -44,6 +45,8 @@ ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, co
   out.bytes = read->bytes;
   out.available = read->has_more ? std::max(read->bytes, max_bytes) : read->bytes;
   out.at_end = read->at_end;
+  out.is_replay = read->bytes > 0 && read->has_more && !partition.has_failed() &&
+                  item.read.from < storage::TieredLog(partition.log()).active_segment_base();
   out.high_watermark = read->high_watermark;
   out.last_stable_offset = read->last_stable_offset;
   out.log_start = read->log_start;
@@ -103,20 +106,35 @@ Result<replication::PartitionRead> verified(BrokerShard& shard, replication::Par
   return read;
 }
 
-// `read` has `is_remote`. A follower copies only the local log.
+using IfMissing = replication::RemoteTier::IfMissing;
+
+// So that one fetch does not fill the shard's queue of remote reads.
+IfMissing missing_records_policy(const ReadBudget& budget, std::size_t downloads) {
+  constexpr std::size_t kMaxDownloadsPerFetch = 32;
+  if (budget.waits_for_download) return IfMissing::kWait;
+  return downloads < kMaxDownloadsPerFetch ? IfMissing::kDownload : IfMissing::kSkip;
+}
+
+// `described` has `is_remote`. A follower copies only the local log.
 runtime::Task<ReadOutcome> read_remote(BrokerShard& shard, PartitionRef partition, const ReadItem& item,
-                                       std::uint32_t max_bytes,
-                                       runtime::Task<Result<replication::PartitionRead>> read) {
+                                       replication::ReadRequest request, replication::PartitionRead described,
+                                       IfMissing if_missing) {
   if (partition->has_failed()) co_return ReadOutcome{.error = protocol::ErrorCode::kNotLeaderOrFollower};
   if (item.read.follower) {
     co_return ReadOutcome{.error = protocol::ErrorCode::kOffsetMovedToTieredStorage,
                           .log_start = partition->log().log_start()};
   }
-  auto records = co_await std::move(read);
+  replication::RemoteTier* const tier = shard.remote_tier();
+  if (tier == nullptr) co_return outcome_of(shard, *partition, item, 0, fail(Errc::kStorage));
+  const PendingDownload download{tier->progress(), tier->max_wait()};
+  auto records = co_await tier->read(partition, request, std::move(described), if_missing);
   // A repair would take a corrupt object for records that no replica has.
   if (!records && records.error().code == Errc::kCorrupt && item.is_repair) records.error().code = Errc::kStorage;
   if (partition->has_failed()) co_return ReadOutcome{.error = protocol::ErrorCode::kNotLeaderOrFollower};
-  co_return outcome_of(shard, *partition, item, max_bytes, std::move(records));
+  const bool is_pending = records && records->bytes == 0 && records->has_more;
+  ReadOutcome out = outcome_of(shard, *partition, item, request.max_bytes, std::move(records));
+  if (is_pending) out.download = download;
+  co_return out;
 }
 
 // A partition that was read to its high watermark, and the end that its producers were told.
@@ -142,9 +160,9 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
   std::vector<ReadOutcome> outcomes;
   outcomes.reserve(items.size());
   bool first = !budget.hard;
-  const ReadBudget again{.bytes = budget.bytes, .hard = budget.hard};
+  const ReadBudget again{.bytes = budget.bytes, .hard = budget.hard, .waits_for_download = budget.waits_for_download};
   std::vector<PendingFlush> flushes;
-  std::optional<RemoteReads> remote;
+  std::size_t downloads = 0;
   std::uint64_t throttled_bytes = 0;
   for (const auto& item : items) {
     const auto found = item.read.leader_only ? shard.leader_of(item.id) : shard.replica_of(item.id);
@@ -170,9 +188,9 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       read = co_await keep->read(request);
     }
     if (read && read->is_remote) [[unlikely]] {
-      if (!remote) remote.emplace(shard, items);
-      outcomes.push_back(co_await read_remote(shard, (*found)->shared_from_this(), item, request.max_bytes,
-                                              remote->take(outcomes.size(), request, std::move(*read), budget.bytes)));
+      outcomes.push_back(co_await read_remote(shard, (*found)->shared_from_this(), item, request, std::move(*read),
+                                              missing_records_policy(budget, downloads)));
+      if (outcomes.back().download) ++downloads;
     } else {
       const bool is_from_file =
           read ? read->bytes > 0 && read->segment != kNoOffset : read.error().code == Errc::kCorrupt;

@@ -30,6 +30,14 @@ struct ReadBudget {
   bool hard = false;
   // A read that reaches the high watermark waits for records that were acknowledged with acks=1 and are being flushed.
   bool waits_for_flush = false;
+  // For remote records, up to remote.fetch.max.wait.ms for each partition. A Fetch waits in wait_for_news() instead.
+  bool waits_for_download = true;
+};
+
+// Remote records that have not arrived yet.
+struct PendingDownload {
+  std::uint64_t progress = 0;  // RemoteTier::progress() before the read
+  runtime::Duration max_wait{0};
 };
 
 struct ReadOutcome {
@@ -39,6 +47,8 @@ struct ReadOutcome {
   std::uint64_t available = 0;  // as fetch.min.bytes counts: who could read on at once has all he asked for
   bool at_end = false;          // there is nothing yet for who reads there
   bool is_throttled = false;    // the leader's replication quota has limited the read
+  bool is_replay = false;       // it has records of a closed or remote segment, so fetch.min.bytes does not apply
+  std::optional<PendingDownload> download;
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;

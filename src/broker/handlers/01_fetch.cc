@@ -240,12 +240,14 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
   runtime::Clock& clock = ctx.here.shard().clock();
   std::optional<runtime::MonotonicTime> deadline;
   for (;;) {
-    const ReadBudget budget{.bytes = max_bytes, .waits_for_flush = !asker.follower && !deadline};
+    const ReadBudget budget{.bytes = max_bytes, .waits_for_flush = !asker.follower && !deadline, .waits_for_download = false};
     out.round = co_await read_round(ctx.here, out.resolved.items, budget);
-    if (!may_wait || out.round.answer_now || out.round.available >= min_bytes || has_to_tell(ctx, asker, out)) break;
+    const bool has_enough = out.round.available >= min_bytes && !out.round.download_wait;
+    if (!may_wait || out.round.answer_now || has_enough || has_to_tell(ctx, asker, out)) break;
     if (asker.follower) note_heard(out.resolved);
     const auto now = clock.now();
-    if (!deadline) deadline = now + std::chrono::milliseconds(std::max(request.max_wait_ms, 0));
+    // As in Kafka, remote.fetch.max.wait.ms replaces the request's own wait.
+    if (!deadline) deadline = now + out.round.download_wait.value_or(std::chrono::milliseconds(std::max(request.max_wait_ms, 0)));
     if (asker.follower && std::ranges::any_of(out.round.outcomes, &ReadOutcome::is_throttled)) {
       deadline = std::min(*deadline, now + ctx.broker.quotas().leader.pause(now));
     }
@@ -253,7 +255,9 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now,
                                 ctx.request.connection().closed())) {
       // The high watermark may have moved meanwhile, for which a follower is not woken.
-      if (asker.follower) out.round = co_await read_round(ctx.here, out.resolved.items, {.bytes = max_bytes});
+      if (asker.follower || out.round.download_wait) {
+        out.round = co_await read_round(ctx.here, out.resolved.items, {.bytes = max_bytes, .waits_for_download = false});
+      }
       break;
     }
     // With some there already each look costs more than the one before: not one at each append.

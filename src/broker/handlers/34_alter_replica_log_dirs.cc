@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <placement/tiering_report.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
 #include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <replication/directory_mover.h>
@@ -10,6 +11,7 @@
 
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
+#include "remote/shard_tiering.h"
 #include "shard/partition_calls.h"
 
 namespace dohle::broker {
@@ -58,11 +60,23 @@ std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view p
   return std::unexpected(has_failed ? ErrorCode::kKafkaStorageError : ErrorCode::kLogDirNotFound);
 }
 
+runtime::Task<placement::TieringReport> delete_unknown_remote_segments(Broker& broker, AllShards<ShardTiering> tierings,
+                                                                       placement::TieringReport partitions) {
+  placement::TieringReport accepted;
+  for (std::size_t i = 0; i < broker.shard_count(); ++i) {
+    ShardTiering* const part = tierings.instances()[i];
+    const auto start = [part, &partitions] { return part->delete_unknown_segments(partitions); };
+    if (part != nullptr) accepted.merge(co_await runtime::submit_to(broker.at(i).shard(), start));
+  }
+  co_return accepted;
+}
+
 }  // namespace
 
 Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext& ctx,
                                                                   const AlterReplicaLogDirsRequest& request,
-                                                                  AllShards<replication::DirectoryMover> movers) {
+                                                                  AllShards<replication::DirectoryMover> movers,
+                                                                  AllShards<ShardTiering> tierings) {
   const auto image = ctx.here.image();
   AlterReplicaLogDirsResponse out;
   FirstPlaces<std::string_view> topics;
@@ -100,6 +114,10 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
   const auto errors = co_await call_partitions(ctx.here, std::move(items), &move_there, movers);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     out.results[rows[i].first].partitions[rows[i].second].error_code = number(errors[i]);
+  }
+  if (const auto partitions = placement::read_tiering_report(request.unknown_tags)) {
+    const auto accepted = co_await delete_unknown_remote_segments(ctx.broker, tierings, *partitions);
+    placement::add_tiering_report(out.unknown_tags, accepted);
   }
   co_return out;
 }

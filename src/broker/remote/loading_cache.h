@@ -46,20 +46,21 @@ class LoadingCache {
       co_return entry->value;
     }
     const auto entry = entries_[key] = std::make_shared<Entry>();
-    auto value = co_await load();
-    if (value) {
-      entry->bytes = size_of_(*value) + sizeof(Entry);
-      entry->value = std::make_shared<const Value>(std::move(*value));
-      entry->use = by_use_.insert(by_use_.end(), key);
-      bytes_ += entry->bytes;
-    } else {
-      entry->value = fail(std::move(value).error());
-      entries_.erase(key);
-    }
-    entry->done.set();
-    // The newest entry stays although it may exceed the budget; otherwise every read would load it again.
-    while (bytes_ > capacity_bytes_ && by_use_.size() > 1) erase(entries_.find(by_use_.front()));
+    finish(key, *entry, co_await load());
     co_return entry->value;
+  }
+
+  // For values that need no load. An existing one stays.
+  void put(const Key& key, Value value) {
+    if (!touch(key)) finish(key, *(entries_[key] = std::make_shared<Entry>()), std::move(value));
+  }
+  // Removes the value. Null if there is none.
+  [[nodiscard]] std::shared_ptr<const Value> take(const Key& key) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end() || !found->second->done.is_set()) return nullptr;
+    auto value = *found->second->value;
+    erase(found);
+    return value;
   }
 
   // Loads that are in flight continue.
@@ -85,6 +86,21 @@ class LoadingCache {
     std::list<Key>::iterator use;  // once it is done
   };
   using Entries = std::map<Key, std::shared_ptr<Entry>>;
+
+  void finish(const Key& key, Entry& entry, Result<Value> value) {
+    if (value) {
+      entry.bytes = size_of_(*value) + sizeof(Entry);
+      entry.value = std::make_shared<const Value>(std::move(*value));
+      entry.use = by_use_.insert(by_use_.end(), key);
+      bytes_ += entry.bytes;
+    } else {
+      entry.value = fail(std::move(value).error());
+      entries_.erase(key);
+    }
+    entry.done.set();
+    // The newest entry stays although it may exceed the budget; otherwise every read would load it again.
+    while (bytes_ > capacity_bytes_ && by_use_.size() > 1) erase(entries_.find(by_use_.front()));
+  }
 
   typename Entries::iterator erase(typename Entries::iterator at) {
     bytes_ -= at->second->bytes;

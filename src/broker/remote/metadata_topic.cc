@@ -16,7 +16,6 @@
 #include <protocol/messages/produce_response.h>
 #include <records/builder.h>
 #include <records/reader.h>
-#include <runtime/settled_clock.h>
 #include <transport/peer.h>
 
 namespace dohle::broker {
@@ -120,23 +119,14 @@ void MetadataTopic::on_topics_deleted(const std::vector<TopicId>& ids) {
   const runtime::MonotonicTime now = here_.shard().clock().now();
   std::erase_if(deleted_topics_, [&](const auto& each) { return now - each.second > kTimeToSync; });
   for (const TopicId& id : ids) deleted_topics_[id] = now;
-  for (auto& [index, source] : sources_) mark_missing_topics(source.cache);
+  for (auto& [index, source] : sources_) mark_deleted_topics(source.cache);
 }
 
-// A broker that has lost the controller does not know which topics exist.
-void MetadataTopic::mark_missing_topics(tiering::MetadataCache& cache) {
-  const bool is_current = !here_.broker().session().may_be_over(here_.shard().clock().now());
+void MetadataTopic::mark_deleted_topics(tiering::MetadataCache& cache) {
   for (auto& [id, partition] : cache.partitions) {
-    const auto before = std::pair(partition.is_topic_deleted, partition.topic_missing_since_ms);
-    if (deleted_topics_.contains(id.topic)) {
-      partition.is_topic_deleted = true;
-    } else if (here_.image()->topics().find(id.topic) != nullptr) {
-      partition.is_topic_deleted = false;
-      partition.topic_missing_since_ms.reset();
-    } else if (is_current && !partition.is_topic_deleted && !partition.topic_missing_since_ms) {
-      partition.topic_missing_since_ms = here_.settled_clock().wall_ms();
-    }
-    if (before != std::pair(partition.is_topic_deleted, partition.topic_missing_since_ms)) has_unsaved_topics_ = true;
+    const bool is_deleted = deleted_topics_.contains(id.topic) ||
+                            (partition.is_topic_deleted && here_.image()->topics().find(id.topic) == nullptr);
+    if (std::exchange(partition.is_topic_deleted, is_deleted) != is_deleted) has_unsaved_topics_ = true;
   }
 }
 
@@ -183,7 +173,7 @@ Task<Result<>> MetadataTopic::read_to_end(std::int32_t index, Source& source) {
   if (end < source.cache.next_offset) DOHLE_CO_TRY(co_await fetch(leader, source));
   while (source.cache.next_offset < end) DOHLE_CO_TRY(co_await fetch(leader, source));
   source.is_loaded = true;
-  mark_missing_topics(source.cache);
+  mark_deleted_topics(source.cache);
   co_return Result<>{};
 }
 

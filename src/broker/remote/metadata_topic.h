@@ -80,7 +80,7 @@ class MetadataTopic {
   [[nodiscard]] Result<> apply_batches(Bytes batches, tiering::MetadataCache& cache);
   void restart(Source& source, const TopicIdPartition& partition);
   [[nodiscard]] runtime::Task<Result<>> write_snapshot();
-  void mark_missing_topics(tiering::MetadataCache& cache);
+  void mark_deleted_topics(tiering::MetadataCache& cache);
 
   // shared_snapshots.cc
   [[nodiscard]] runtime::Task<void> skip_history(Source& source, Offset end);

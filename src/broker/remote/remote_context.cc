@@ -122,17 +122,28 @@ tiering::SegmentEvent RemoteContext::event(const SegmentRef& ref, tiering::Segme
 }
 
 void RemoteContext::report(std::string_view activity, const TopicPartition& partition, const Error& error,
-                           OperationCounts* counted) {
+                           OperationCounts* counted, Offset offset) {
   if (stop.stopped() || error.code == Errc::kNotLeader || error.code == Errc::kOffsetOutOfRange) return;
   const runtime::MonotonicTime now = here.shard().clock().now();
   if (counted != nullptr) {
     ++counted->errors;
-    counted->last_failures[partition.partition] = {now, error.message};
+    counted->last_failures[partition.partition] = {now, error.message, offset};
   }
   const auto [last, is_first] = reported_at_.try_emplace(std::string(activity), now);
   if (!is_first && now - last->second < std::chrono::minutes(1)) return;
   last->second = now;
   log::warn("tiering", "{}-{}: {} failed: {}", partition.topic, partition.partition, activity, error.message);
+}
+
+void RemoteContext::forget_metadata_failures(const std::set<TopicIdPartition>& partitions) {
+  for (const TopicIdPartition& id : partitions) {
+    const auto* const topic = here.image()->topics().find(id.topic);
+    const auto counted = topic == nullptr ? counts.end() : counts.find(topic->name);
+    if (counted == counts.end()) continue;
+    std::erase_if(counted->second.fetches.last_failures, [&](const auto& each) {
+      return each.first == id.partition && each.second.message.starts_with(tiering::kMetadataTopic);
+    });
+  }
 }
 
 }  // namespace dohle::broker

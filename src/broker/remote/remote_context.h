@@ -22,6 +22,7 @@ namespace dohle::broker {
 struct RemoteFailure {
   runtime::MonotonicTime at;
   std::string message;
+  Offset offset = kNoOffset;  // of a read, whose success ends the failure
 };
 
 struct OperationCounts {
@@ -100,7 +101,10 @@ class RemoteContext {
 
   // Logs a warning at most once a minute for each activity, because an outage makes every partition fail again and
   // again. Failures that come from a shutdown or a change of leader are not counted.
-  void report(std::string_view activity, const TopicPartition& partition, const Error& error, OperationCounts* counted);
+  void report(std::string_view activity, const TopicPartition& partition, const Error& error, OperationCounts* counted,
+              Offset offset = kNoOffset);
+  // After a sync: ends the read failures of these partitions that the metadata topic has caused.
+  void forget_metadata_failures(const std::set<TopicIdPartition>& partitions);
 
  private:
   config::NodeConfig settings_;

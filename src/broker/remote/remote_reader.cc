@@ -16,8 +16,11 @@ namespace {
 
 constexpr std::uint64_t kMaxRemoteReadBytes = 8U << 20U;
 constexpr std::uint64_t kIndexSlackBytes = 64U << 10U;  // between an index entry and the wanted batch
-constexpr std::chrono::seconds kUnclaimedReadLifetime{5};
-constexpr std::chrono::milliseconds kFullQueuePause{50};
+// A queued read loses its place before a result is evicted. Otherwise the reads of a consumer that takes long to
+// process a response would evict each other's results.
+constexpr std::chrono::seconds kQueuedReadLifetime{3};
+constexpr std::chrono::seconds kProtectedResultLifetime{5};
+constexpr std::chrono::seconds kUndeliveredResultLifetime{60};
 
 struct BatchSummary {
   Offset end{0};
@@ -51,18 +54,19 @@ Result<RemoteReader::Located> RemoteReader::locate(Attempt& attempt, Offset offs
 }
 
 // Empty only when the walker is done.
-Task<Result<Slice>> RemoteReader::next_batches(const Located& at, SegmentDownloads::Indexes indexes,
-                                               tiering::BatchWalker& walker, std::uint64_t bytes, bool reads_ahead) {
+Task<Result<SegmentDownloads::Window>> RemoteReader::next_batches(const Located& at, SegmentDownloads::Indexes indexes,
+                                                                  tiering::BatchWalker& walker, std::uint64_t bytes,
+                                                                  const SegmentDownloads::Bookmark* bookmark) {
   while (!walker.is_done()) {
-    DOHLE_CO_ASSIGN(Slice batches, co_await downloads_.read(at.ref, indexes, walker, bytes, reads_ahead));
-    if (!batches.empty()) co_return batches;
+    DOHLE_CO_ASSIGN(auto window, co_await downloads_.read(at.ref, indexes, walker, bytes, bookmark));
+    if (!window.batches.empty()) co_return window;
   }
-  co_return Slice();
+  co_return SegmentDownloads::Window();
 }
 
 Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt, replication::ReadRequest request) {
   replication::Partition& partition = *attempt.partition;
-  const std::uint64_t bytes = std::min<std::uint64_t>(request.max_bytes, kMaxRemoteReadBytes) + kIndexSlackBytes;
+  const std::uint64_t bytes = request.max_bytes + kIndexSlackBytes;
   // A topic that was compacted earlier has gaps, which may be whole segments.
   for (Offset from = request.from;;) {
     DOHLE_CO_TRY(context_.check_open(partition));
@@ -71,22 +75,28 @@ Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt,
     const Offset upper_bound = partition.fetchable_end(request.isolation);
     if (from >= upper_bound) co_return Records{};
     DOHLE_CO_ASSIGN(const Located at, locate(attempt, from));
-    downloads_.add_reader(at.ref.segment.id);
-    DOHLE_CO_ASSIGN(const auto indexes, co_await downloads_.indexes(at.ref));
-    tiering::BatchWalker walker(at.ref.segment, *indexes, from, std::min(at.end, upper_bound));
-    Records records;
-    DOHLE_CO_ASSIGN(records.batches, co_await next_batches(at, indexes, walker, bytes, true));
+    const auto saved = downloads_.take_bookmark(at.ref.segment.id, from);
+    SegmentDownloads::Bookmark fresh;
+    if (!saved) {
+      DOHLE_CO_ASSIGN(fresh.indexes, co_await downloads_.indexes(at.ref));
+    }
+    tiering::BatchWalker walker(at.ref.segment, *(saved ? *saved : fresh).indexes, from, std::min(at.end, upper_bound));
+    if (saved) walker.resume_at(saved->position);
+    if (!saved) fresh.indexes = SegmentDownloads::without_lookup_tables(fresh.indexes);
+    const SegmentDownloads::Bookmark* const bookmark = saved ? saved.get() : &fresh;
+    Records records{.segment = at.ref.segment.id, .indexes = bookmark->indexes};
+    DOHLE_CO_ASSIGN(records.window, co_await next_batches(at, records.indexes, walker, bytes, bookmark));
     if (request.isolation == replication::Isolation::kReadCommitted) {
       DOHLE_CO_TRY(co_await add_aborted(attempt, from, records));
     }
-    if (!records.batches.empty()) co_return records;
+    if (!records.window.batches.empty()) co_return records;
     from = std::min(at.end, upper_bound);
   }
 }
 
 // An aborted transaction is indexed in the segment of its marker, which may be any later one, remote or local.
 Task<Result<>> RemoteReader::add_aborted(Attempt& attempt, Offset from, Records& records) {
-  const BatchSummary batches = summarize_batches(records.batches.bytes());
+  const BatchSummary batches = summarize_batches(records.window.batches.bytes());
   if (!batches.has_transactions) co_return Result<>{};
   replication::Partition& partition = *attempt.partition;
   for (Offset next = from;;) {
@@ -103,7 +113,10 @@ Task<Result<>> RemoteReader::add_aborted(Attempt& attempt, Offset from, Records&
       co_await runtime::yield();
       continue;
     }
-    DOHLE_CO_ASSIGN(const auto indexes, co_await downloads_.indexes(at.ref));
+    SegmentDownloads::Indexes indexes = records.indexes;
+    if (at.ref.segment.id != records.segment) {
+      DOHLE_CO_ASSIGN(indexes, co_await downloads_.indexes(at.ref));
+    }
     for (const storage::TransactionIndexEntry& txn : indexes->aborted) {
       if (txn.last_offset < at.from || txn.last_offset >= at.end) continue;
       if (txn.first_offset < batches.end) records.aborted.push_back({txn.producer_id, txn.first_offset});
@@ -113,105 +126,197 @@ Task<Result<>> RemoteReader::add_aborted(Attempt& attempt, Offset from, Records&
   }
 }
 
-Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending, PartitionRef partition,
-                                  replication::ReadRequest request) {
+Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending) {
   const auto pass = context_.gate.enter();
-  ++context_.counts[partition->topic()].fetches.requests;
-  pending->started_at = context_.here.shard().clock().now();
+  const PartitionRef partition = std::exchange(pending->partition, nullptr);
+  const replication::ReadRequest request = pending->request;
+  const TopicPartition name{partition->topic(), partition->id().partition};
+  ++context_.counts[name.topic].fetches.requests;
   auto result = co_await run_attempts<Records>(partition, [&](Attempt& each) { return read_records(each, request); });
-  if (!result) {
+  RemoteCounts& counts = context_.counts[name.topic];
+  if (result) {
+    std::erase_if(counts.fetches.last_failures,
+                  [&](const auto& each) { return each.first == name.partition && each.second.offset == request.from; });
+  } else {
     DOHLE_MARK("tiering.read_failed");
-    context_.report("a remote read", {partition->topic(), partition->id().partition}, result.error(),
-                    &context_.counts[partition->topic()].fetches);
+    context_.report("a remote read", name, result.error(), &counts.fetches, request.from);
   }
+  pending->reserved_bytes = result ? result->window.batches.pinned_bytes() : 0;
   pending->result = std::move(result);
-  pending->finished_at = context_.here.shard().clock().now();
-  context_.counts[partition->topic()].read_durations.observe(pending->finished_at - pending->started_at);
-  for (auto& waiter : std::exchange(pending->waiters, {})) waiter.try_set();
+  pending->used_at = now();
+  counts.read_durations.observe(now() - pending->created_at);
+  announce_progress();
+  schedule_reads();
 }
 
-void RemoteReader::drop_unclaimed_reads() {
-  const runtime::MonotonicTime now = context_.here.shard().clock().now();
-  std::erase_if(reads_, [now](const auto& each) {
-    return each.second->result && now - each.second->finished_at > kUnclaimedReadLifetime;
+std::uint64_t RemoteReader::pool_bytes() const {
+  return std::max(context_.tiered.cache_bytes / 2, kMaxRemoteReadBytes);
+}
+
+// Evicts results, the delivered ones first. Responses that clients have not read yet count in the node's buffers.
+bool RemoteReader::make_room(std::uint64_t bytes) {
+  const auto rank = [](const auto& each) {
+    return std::tuple(!each.second->result, !each.second->is_delivered, each.second->used_at);
+  };
+  std::uint64_t reserved = 0;
+  for (const auto& [key, pending] : reads_) reserved += pending->reserved_bytes;
+  while (reserved + bytes > pool_bytes() || context_.tiered.buffers->is_nearly_full()) {
+    const auto victim = std::ranges::min_element(reads_, {}, rank);
+    const PendingRead& read = *victim->second;  // there is at least the one that needs room
+    if (!read.result || (!read.is_delivered && now() - read.used_at < kProtectedResultLifetime)) return false;
+    reserved -= read.reserved_bytes;
+    reads_.erase(victim);
+  }
+  return true;
+}
+
+void RemoteReader::schedule_reads() {
+  if (!queue_.empty() && !std::exchange(is_scheduled_, true)) runtime::spawn(start_reads());
+}
+
+Task<void> RemoteReader::start_reads() {
+  const auto pass = context_.gate.enter();
+  co_await runtime::yield();  // until the current fetch has asked for all its partitions
+  is_scheduled_ = false;
+  for (; !queue_.empty() && !context_.stop.stopped(); queue_.pop_front()) {
+    const auto pending = reads_.at(queue_.front());
+    if (now() - pending->used_at > kQueuedReadLifetime) {
+      reads_.erase(queue_.front());
+      continue;
+    }
+    const std::uint64_t bytes = 2 * (pending->request.max_bytes + kIndexSlackBytes);  // the download, and its copy
+    if (!make_room(bytes)) break;
+    pending->reserved_bytes = bytes;
+    runtime::spawn(run_read(pending));
+  }
+}
+
+void RemoteReader::announce_progress() {
+  ++progress_;
+  for (runtime::Work& callback : std::exchange(progress_callbacks_, {})) callback();
+}
+
+void RemoteReader::on_progress(std::uint64_t seen, runtime::Work callback) {
+  if (progress_ > seen) return callback();
+  if (!context_.stop.stopped()) progress_callbacks_.push_back(std::move(callback));
+}
+
+void RemoteReader::tick() {
+  std::erase_if(reads_, [this](const auto& each) {
+    const PendingRead& read = *each.second;
+    if (!read.result) return false;
+    const bool is_awaited = read.result->has_value() && !read.is_delivered;
+    return now() - read.used_at > (is_awaited ? kUndeliveredResultLifetime : kProtectedResultLifetime);
   });
+  announce_progress();
+  schedule_reads();
+}
+
+void RemoteReader::close() {
+  queue_.clear();
+  reads_.clear();
+  announce_progress();
+}
+
+std::size_t RemoteReader::pending_reads() const {
+  return static_cast<std::size_t>(std::ranges::count_if(reads_, [](const auto& each) { return !each.second->result; }));
 }
 
 runtime::Duration RemoteReader::longest_wait(const TopicIdPartition& partition) const {
-  const runtime::MonotonicTime now = context_.here.shard().clock().now();
-  runtime::MonotonicTime oldest = now;
+  runtime::MonotonicTime oldest = now();
   for (const auto& [key, pending] : reads_) {
-    if (std::get<0>(key) == partition && !pending->result) oldest = std::min(oldest, pending->started_at);
+    if (std::get<0>(key) == partition && !pending->result) oldest = std::min(oldest, pending->created_at);
   }
-  return now - oldest;
+  return now() - oldest;
 }
 
-void RemoteReader::evict_idle() {
-  drop_unclaimed_reads();
-  downloads_.evict_idle();
-}
-
-// Null if too many are pending.
-std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_or_start(const ReadKey& key,
+// Null if there is none, and none may start now.
+std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_or_queue(const ReadKey& key,
                                                                        const PartitionRef& partition,
-                                                                       const replication::ReadRequest& request) {
-  drop_unclaimed_reads();
+                                                                       replication::ReadRequest request,
+                                                                       IfMissing if_missing) {
+  constexpr std::uint64_t kMinConcurrentReads = 3;
   if (const auto found = reads_.find(key); found != reads_.end()) return found->second;
-  if (std::cmp_greater_equal(reads_.size(), context_.settings().get_int("remote.log.reader.max.pending.tasks"))) {
+  if (const auto range = context_.remote_log(*partition).find(request.from)) downloads_.add_reader(range->segment->id);
+  if (if_missing == IfMissing::kSkip ||
+      std::cmp_greater_equal(pending_reads(), context_.settings().get_int("remote.log.reader.max.pending.tasks"))) {
     return nullptr;
   }
-  auto pending = reads_[key] = std::make_shared<PendingRead>();
-  runtime::spawn(run_read(pending, partition, request));
+  request.max_bytes = static_cast<std::uint32_t>(
+      std::min({std::uint64_t{request.max_bytes}, kMaxRemoteReadBytes, pool_bytes() / (2 * kMinConcurrentReads)}));
+  auto pending = reads_[key] = std::make_shared<PendingRead>(PendingRead{.partition = partition,
+                                                                         .request = request,
+                                                                         .created_at = now(),
+                                                                         .used_at = now(),
+                                                                         .expires_at = now() + max_wait()});
+  queue_.push_back(key);
+  schedule_reads();
   return pending;
 }
 
-Task<Result<replication::PartitionRead>> RemoteReader::read(PartitionRef partition, replication::ReadRequest request,
-                                                            replication::PartitionRead described) {
-  const auto pass = context_.gate.enter();
-  DOHLE_CO_TRY(context_.check_open(*partition));
-  runtime::Shard& shard = context_.here.shard();
-  const runtime::Duration max_wait = context_.duration_setting("remote.fetch.max.wait.ms");
-  const ReadKey key{partition->id(), partition->leader_epoch(), request.from, request.isolation};
-  const runtime::Duration throttle = context_.tiered.fetch_quota.pause(shard.clock().now());
-  const auto pending = throttle > runtime::Duration(0) ? nullptr : find_or_start(key, partition, request);
-  described.has_more = true;
-  if (pending == nullptr) {
-    context_.counts[partition->topic()].fetches.throttled += std::min(max_wait, throttle);
-    co_await runtime::sleep_for(std::min(max_wait, std::max<runtime::Duration>(throttle, kFullQueuePause)),
-                                &context_.stop);
-    co_return described;
-  }
-  if (!pending->result) {
-    std::erase_if(pending->waiters, [](const auto& waiter) { return waiter.is_set(); });
-    runtime::Promise<> woken = pending->waiters.emplace_back();
-    const auto timer = shard.executor().start_timer(max_wait, [woken]() mutable { woken.try_set(); });
-    co_await woken.future();
-    shard.executor().cancel_timer(timer);
-    if (!pending->result) {
-      ++context_.counts[partition->topic()].expired_fetches;
-      co_return described;
-    }
-  }
-  if (const auto found = reads_.find(key); found != reads_.end() && found->second == pending) reads_.erase(found);
-  DOHLE_CO_ASSIGN(Records records, Result<Records>(*pending->result));
-  if (records.continues_locally_at != kNoOffset) {
-    DOHLE_CO_TRY(context_.check_open(*partition));
-    request.from = records.continues_locally_at;
-    request.last_fetched_epoch = kNoLeaderEpoch;
-    DOHLE_CO_ASSIGN(described, co_await partition->read(request));
-    described.at_end = false;  // the reader's own offset is not the end
-    described.has_more = described.has_more || described.is_remote;
-    co_return described;
-  }
-  const Bytes batches = tiering::leading_batches(records.batches.bytes(), request.max_bytes, request.min_one_batch);
-  described.has_more = !records.batches.empty();
-  if (batches.empty()) co_return described;
+Task<void> RemoteReader::wait_for_progress(runtime::Duration timeout) {
+  runtime::Executor& executor = context_.here.shard().executor();
+  runtime::Promise<> woken;
+  const auto timer = executor.start_timer(timeout, [woken]() mutable { woken.try_set(); });
+  on_progress(progress_, [woken]() mutable { woken.try_set(); });
+  co_await woken.future();
+  executor.cancel_timer(timer);
+}
+
+void RemoteReader::deliver(const std::string& topic, PendingRead& pending, const replication::ReadRequest& request,
+                           replication::PartitionRead& out) {
+  const Records& records = **pending.result;
+  const Slice& all = records.window.batches;
+  const Bytes batches = tiering::leading_batches(all.bytes(), request.max_bytes, request.min_one_batch);
+  if (batches.empty()) return;
   DOHLE_MARK("tiering.records_read");
-  described.records.emplace_back(records.batches.sub(batches));
-  described.bytes = batches.size();
-  described.aborted = std::move(records.aborted);
-  context_.counts[partition->topic()].fetches.bytes += described.bytes;
-  context_.tiered.fetch_quota.record(described.bytes, shard.clock().now());
+  out.records.emplace_back(all.sub(batches));
+  out.bytes = batches.size();
+  out.aborted = records.aborted;
+  downloads_.save_bookmark(records.segment, summarize_batches(batches).end, records.indexes, records.window, out.bytes);
+  context_.counts[topic].fetches.bytes += out.bytes;
+  context_.tiered.fetch_quota.record(out.bytes, now());
+  pending.is_delivered = true;
+  schedule_reads();
+}
+
+Task<Result<replication::PartitionRead>> RemoteReader::read(PartitionRef partition, replication::ReadRequest request,
+                                                            replication::PartitionRead described,
+                                                            IfMissing if_missing) {
+  const auto pass = context_.gate.enter();
+  const ReadKey key{partition->id(), partition->leader_epoch(), request.from, request.isolation};
+  const runtime::MonotonicTime deadline = if_missing == IfMissing::kWait ? now() + max_wait() : now();
+  described.has_more = true;
+  std::shared_ptr<PendingRead> pending;
+  for (;; co_await wait_for_progress(deadline - now())) {
+    DOHLE_CO_TRY(context_.check_open(*partition));
+    const runtime::Duration throttle = context_.tiered.fetch_quota.pause(now());
+    pending = throttle > runtime::Duration(0) ? nullptr : find_or_queue(key, partition, request, if_missing);
+    if (pending) pending->used_at = now();
+    if (pending && pending->result) break;
+    if (pending && now() >= pending->expires_at) {
+      pending->expires_at = now() + max_wait();
+      ++context_.counts[partition->topic()].expired_fetches;
+    }
+    if (throttle > runtime::Duration(0) && now() >= throttled_until_) {
+      throttled_until_ = now() + throttle;
+      context_.counts[partition->topic()].fetches.throttled += throttle;
+    }
+    if (now() >= deadline) co_return described;
+  }
+  if (*pending->result && !(*pending->result)->window.batches.empty()) {
+    deliver(partition->topic(), *pending, request, described);
+    co_return described;
+  }
+  reads_.erase(key);
+  DOHLE_CO_ASSIGN(const Records records, std::move(*pending->result));
+  described.has_more = false;
+  if (records.continues_locally_at == kNoOffset) co_return described;
+  request.from = records.continues_locally_at;
+  request.last_fetched_epoch = kNoLeaderEpoch;
+  DOHLE_CO_ASSIGN(described, co_await partition->read(request));
+  described.at_end = false;  // the reader's own offset is not the end
+  described.has_more = described.has_more || described.is_remote;
   co_return described;
 }
 

@@ -1,7 +1,10 @@
 // RemoteReader: serves a shard's reads, searches and new followers from remote storage.
+//
+// A read waits in a queue until its memory is reserved, downloads, and keeps its result for the fetch that asks next.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -21,12 +24,14 @@ class RemoteReader final : public replication::RemoteTier {
  public:
   explicit RemoteReader(RemoteContext& context) : context_(context), downloads_(context) {}
 
-  // Frees the results and cached bytes that nobody has used since the last call.
-  void evict_idle();
+  // Once a second: drops the reads that nobody wants any more, and retries those that wait for memory or a quota.
+  void tick();
+  // Frees the cached bytes that nobody has used since the last call.
+  void evict_idle() { downloads_.evict_idle(); }
   [[nodiscard]] SegmentDownloads& downloads() { return downloads_; }
   // After the context's gate has emptied.
-  void close() { reads_.clear(); }
-  [[nodiscard]] std::size_t pending_reads() const { return reads_.size(); }
+  void close();
+  [[nodiscard]] std::size_t pending_reads() const;
   // How long the partition's oldest unfinished read has been running.
   [[nodiscard]] runtime::Duration longest_wait(const TopicIdPartition& partition) const;
   [[nodiscard]] std::uint64_t cached_bytes() const { return downloads_.cached_bytes(); }
@@ -35,7 +40,13 @@ class RemoteReader final : public replication::RemoteTier {
   // replication::RemoteTier
   [[nodiscard]] runtime::Task<Result<replication::PartitionRead>> read(PartitionRef partition,
                                                                        replication::ReadRequest request,
-                                                                       replication::PartitionRead described) override;
+                                                                       replication::PartitionRead described,
+                                                                       IfMissing if_missing) override;
+  [[nodiscard]] std::uint64_t progress() const override { return progress_; }
+  void on_progress(std::uint64_t seen, runtime::Work callback) override;
+  [[nodiscard]] runtime::Duration max_wait() const override {
+    return context_.duration_setting("remote.fetch.max.wait.ms");
+  }
   [[nodiscard]] runtime::Task<Result<std::optional<storage::TimestampOffset>>> offset_for_timestamp(
       PartitionRef partition, std::int64_t timestamp) override;
   [[nodiscard]] runtime::Task<Result<replication::TieredStart>> find_start(
@@ -57,16 +68,23 @@ class RemoteReader final : public replication::RemoteTier {
     std::set<Uuid> failed = {};  // of earlier attempts; used only for offsets that no other segment holds
   };
   struct Records {
-    Slice batches = {};
+    SegmentDownloads::Window window = {};
+    Uuid segment = {};
+    SegmentDownloads::Indexes indexes = {};  // for the bookmark
     std::vector<storage::AbortedTransaction> aborted = {};
     Offset continues_locally_at = kNoOffset;  // after a gap that reaches the local log
   };
-  // Outlives a fetch that stops waiting, and is found by the next one at that offset.
+  // Outlives a fetch that stops waiting, and is found by the next one at that offset. A delivered result stays while
+  // there is room, because the fetch discards what exceeds its limit over all shards.
   struct PendingRead {
-    std::optional<Result<Records>> result;
-    std::vector<runtime::Promise<>> waiters;
-    runtime::MonotonicTime started_at;
-    runtime::MonotonicTime finished_at;
+    PartitionRef partition;  // until it starts
+    replication::ReadRequest request;
+    std::uint64_t reserved_bytes = 0;
+    std::optional<Result<Records>> result = {};
+    bool is_delivered = false;
+    runtime::MonotonicTime created_at;
+    runtime::MonotonicTime used_at;     // when it was last asked for, or finished
+    runtime::MonotonicTime expires_at;  // for the metric of expired fetches
   };
   using ReadKey = std::tuple<TopicIdPartition, LeaderEpoch, Offset, replication::Isolation>;
   enum class Goal : std::uint8_t { kFirst, kLargest };
@@ -75,16 +93,23 @@ class RemoteReader final : public replication::RemoteTier {
   template <typename T>
   [[nodiscard]] runtime::Task<Result<T>> run_attempts(PartitionRef partition,
                                                       std::function<runtime::Task<Result<T>>(Attempt&)> run);
-  [[nodiscard]] runtime::Task<Result<Slice>> next_batches(const Located& at, SegmentDownloads::Indexes indexes,
-                                                          tiering::BatchWalker& walker, std::uint64_t bytes,
-                                                          bool reads_ahead);
+  [[nodiscard]] runtime::Task<Result<SegmentDownloads::Window>> next_batches(
+      const Located& at, SegmentDownloads::Indexes indexes, tiering::BatchWalker& walker, std::uint64_t bytes,
+      const SegmentDownloads::Bookmark* bookmark);
 
   // remote_reader.cc
-  void drop_unclaimed_reads();
-  [[nodiscard]] std::shared_ptr<PendingRead> find_or_start(const ReadKey& key, const PartitionRef& partition,
-                                                           const replication::ReadRequest& request);
-  runtime::Task<void> run_read(std::shared_ptr<PendingRead> pending, PartitionRef partition,
-                               replication::ReadRequest request);
+  [[nodiscard]] runtime::MonotonicTime now() const { return context_.here.shard().clock().now(); }
+  [[nodiscard]] std::uint64_t pool_bytes() const;
+  [[nodiscard]] bool make_room(std::uint64_t bytes);
+  void schedule_reads();
+  runtime::Task<void> start_reads();
+  void announce_progress();
+  [[nodiscard]] std::shared_ptr<PendingRead> find_or_queue(const ReadKey& key, const PartitionRef& partition,
+                                                           replication::ReadRequest request, IfMissing if_missing);
+  runtime::Task<void> run_read(std::shared_ptr<PendingRead> pending);
+  [[nodiscard]] runtime::Task<void> wait_for_progress(runtime::Duration timeout);
+  void deliver(const std::string& topic, PendingRead& pending, const replication::ReadRequest& request,
+               replication::PartitionRead& out);
   [[nodiscard]] runtime::Task<Result<Records>> read_records(Attempt& attempt, replication::ReadRequest request);
   [[nodiscard]] runtime::Task<Result<>> add_aborted(Attempt& attempt, Offset from, Records& records);
 
@@ -99,6 +124,11 @@ class RemoteReader final : public replication::RemoteTier {
   RemoteContext& context_;
   SegmentDownloads downloads_;
   std::map<ReadKey, std::shared_ptr<PendingRead>> reads_;
+  std::deque<ReadKey> queue_;  // of reads that wait for memory
+  bool is_scheduled_ = false;
+  runtime::MonotonicTime throttled_until_;  // as far as the metric has counted
+  std::uint64_t progress_ = 0;
+  std::vector<runtime::Work> progress_callbacks_;
 };
 
 // The cache may hold bytes that were damaged in transit, and the segment may be new to this broker, or deleted.

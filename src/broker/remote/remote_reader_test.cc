@@ -255,22 +255,94 @@ TEST_F(RemoteReaderTest, BrokerWithoutASnapshotTakesOneFromTheStore) {
   EXPECT_GT(bytes_replayed(), 0);
 }
 
-TEST_F(RemoteReaderTest, ReadAheadDoesNotEvictTheChunksOfOtherPartitions) {
-  constexpr int kPartitions = 8;
-  world_.set("rsm.config.chunk.size", "200000");
-  world_.set("remote.log.reader.cache.bytes", "8000000");  // 14 chunks for each shard
-  start(kPartitions, {{"internal.segment.bytes", "2000000"}});
-  for (int i = 0; i < 21 * kPartitions; ++i) {
-    ASSERT_EQ(world_.produce("t", i % kPartitions, {.value_bytes = 99'000}).error, ErrorCode::kNone);
+// As many partitions for each chunk of the cache as at 200 partitions with the default sizes, or few enough to read
+// ahead.
+class ReplayTest : public RemoteReaderTest, public testing::WithParamInterface<int> {};
+
+TEST_P(ReplayTest, DownloadsEachByteAboutOnce) {
+  const int partitions = GetParam();
+  constexpr std::int64_t kRecords = 16;
+  world_.set("rsm.config.chunk.size", "400000");
+  world_.set("remote.log.reader.cache.bytes", "12000000");  // 11 chunks for each shard
+  start(partitions, {{"internal.segment.bytes", "1000000"}});
+  for (int i = 0; i < (kRecords + 1) * partitions; ++i) {
+    ASSERT_EQ(world_.produce("t", i % partitions, {.value_bytes = 60'000}).error, ErrorCode::kNone);
   }
   settle();
+  on_gets({.delay = std::chrono::milliseconds(20)});
   const std::uint64_t read_before = world_.bucket.bytes_read;
-  for (int offset = 0; offset < 20; ++offset) {
-    auto request = fetch_request(kPartitions, offset);
-    for (auto& row : request.topics[0].partitions) row.partition_max_bytes = 100'000;
-    static_cast<void>(world_.call(request, 12));
+  std::uint64_t received = 0;
+  auto request = fetch_request(partitions, 0);
+  request.max_bytes = 500'000;  // each shard offers that much, so some records are discarded
+  auto& rows = request.topics[0].partitions;
+  for (auto& row : rows) row.partition_max_bytes = 100'000;
+  for (int fetches = 0; fetches < 5000 && !rows.empty(); ++fetches) {
+    const auto response = world_.call(request, 12);
+    for (const auto& part : response.responses.at(0).partitions) {
+      if (part.records->empty()) continue;
+      const auto row =
+          std::ranges::find_if(rows, [&](const auto& each) { return each.partition == part.partition_index; });
+      records::BatchCursor cursor(part.records->bytes());
+      while (const auto batch = cursor.next().value()) ASSERT_EQ(batch->base_offset().value(), row->fetch_offset++);
+      received += part.records->size();
+      std::rotate(row, row + 1, rows.end());  // as consumers do
+    }
+    std::erase_if(rows, [](const auto& row) { return row.fetch_offset == kRecords; });
   }
-  EXPECT_LT(world_.bucket.bytes_read - read_before, 2'000'000U * kPartitions * 105 / 100);
+  EXPECT_TRUE(rows.empty());
+  EXPECT_GT(world_.bucket.bytes_read - read_before, received * 99 / 100);
+  EXPECT_LT(world_.bucket.bytes_read - read_before, received * 110 / 100);
+}
+INSTANTIATE_TEST_SUITE_P(Partitions, ReplayTest, testing::Values(4, 80));
+
+TEST_F(RemoteReaderTest, ReadyRecordsDoNotWaitForAHungStore) {
+  start(2);
+  write(10, 0);
+  settle();
+  on_gets({.kind = objects::Fault::Kind::kHang});
+  write(1, 1);
+  const auto began = world_.now();
+  const auto response = world_.call(fetch_request(2, 0), 12);
+  EXPECT_FALSE(response.responses.at(0).partitions.at(1).records->empty());
+  EXPECT_LT(world_.now() - began, std::chrono::milliseconds(50));
+}
+
+TEST_F(RemoteReaderTest, MinBytesDelaysOnlyReadsOfTheActiveSegment) {
+  start(1, {{"local.retention.bytes", "1000"}});
+  write(14);
+  settle();
+  ASSERT_EQ(offset_at(storage::kEarliestLocalTimestamp), 8);
+  for (const std::int64_t offset : {0, 8, 12}) {
+    auto request = fetch_request(1, offset);
+    request.min_bytes = 5 << 20;
+    request.max_wait_ms = 3000;
+    const auto began = world_.now();
+    EXPECT_FALSE(world_.call(request, 12).responses.at(0).partitions.at(0).records->empty());
+    EXPECT_EQ(world_.now() - began > std::chrono::seconds(1), offset == 12) << offset;
+  }
+}
+
+TEST_F(RemoteReaderTest, DownloadsWaitForMemory) {
+  world_.set("remote.log.reader.cache.bytes", "0");  // leaves each shard 8 MiB for reads
+  start(40);
+  for (int partition = 0; partition < 40; ++partition) write(5, partition);
+  settle();
+  on_gets({.kind = objects::Fault::Kind::kHang});
+  static_cast<void>(world_.call(fetch_request(40, 0), 12));
+  EXPECT_EQ(world_.scrape()[R"(kafka_server_brokertopicmetrics_remotefetchrequests_total{topic="t"})"], 6);
+}
+
+// 20609
+TEST_F(RemoteReaderTest, FutureTimestampDoesNotKeepSegmentsOnDisk) {
+  start(1, {{"local.retention.bytes", "-2"},
+            {"local.retention.ms", "20000"},
+            {"message.timestamp.after.max.ms", "999999999999"}});
+  write(10, 0, kNowMs + 999'999'999);
+  settle();
+  EXPECT_EQ(offset_at(storage::kEarliestLocalTimestamp), 0);
+  settle(25);
+  EXPECT_EQ(offset_at(storage::kEarliestLocalTimestamp), 10);
+  EXPECT_EQ(read(), offsets_below(10));
 }
 
 TEST_F(RemoteReaderTest, TimeoutOfListOffsetsReplacesTheBrokers) {
@@ -410,9 +482,12 @@ TEST_F(RemoteReaderTest, OneFetchServesSeveralPartitionsWithinItsLimit) {
     for (const auto& row : response.responses.at(0).partitions) batches.push_back(row.records->size() / 230);
     return batches;
   };
+  // The first fetch returns with the first download, and has started all.
   const auto began = world_.now();
+  EXPECT_EQ(std::ranges::max(sizes_with(50 << 20)), 4U);
+  world_.shards.advance(std::chrono::milliseconds(200));
   EXPECT_EQ(sizes_with(50 << 20), std::vector<std::size_t>(6, 4));
-  EXPECT_LT(world_.now() - began, std::chrono::milliseconds(600));
+  EXPECT_LT(world_.now() - began, std::chrono::milliseconds(700));
   EXPECT_EQ(sizes_with(1), (std::vector<std::size_t>{1, 0, 0, 0, 0, 0}));
   auto limited = sizes_with(1400);
   std::ranges::sort(limited);  // shards share the limit in any order

@@ -24,8 +24,8 @@ Task<Result<RemoteReader::Found>> RemoteReader::search_segment(const Located& at
   tiering::BatchWalker walker(at.ref.segment, *indexes, std::max(at.from, indexes->search_start(timestamp)), at.end);
   Found found;
   while (!walker.is_done() && !(found && goal == Goal::kFirst)) {
-    DOHLE_CO_ASSIGN(const Slice batches, co_await next_batches(at, indexes, walker, kStepBytes, false));
-    records::BatchCursor cursor(batches.bytes());
+    DOHLE_CO_ASSIGN(const auto window, co_await next_batches(at, indexes, walker, kStepBytes, nullptr));
+    records::BatchCursor cursor(window.batches.bytes());
     while (const auto batch = cursor.next().value_or(std::nullopt)) {
       const auto is_better = [&](std::int64_t each) {
         return found ? goal == Goal::kLargest && each > found->timestamp : each >= timestamp;

@@ -26,16 +26,20 @@ Result<T> naming_object(Result<T> decoded, const std::string& key) {
 SegmentDownloads::SegmentDownloads(RemoteContext& context)
     : context_(context),
       indexes_(context.tiered.cache_bytes / 4, [](const tiering::SegmentIndexes& each) { return each.memory_bytes(); }),
-      chunks_(context.tiered.cache_bytes / 4 * 3, [](const std::string& each) { return each.capacity(); }) {}
+      chunks_(context.tiered.cache_bytes / 4 * 3, [](const std::string& each) { return each.capacity(); }),
+      bookmarks_(context.tiered.cache_bytes / 2,
+                 [](const Bookmark& each) { return each.indexes->memory_bytes() + each.bytes.capacity(); }) {}
 
 void SegmentDownloads::evict(const Uuid& segment) {
   indexes_.evict(segment);
   chunks_.evict(segment);
+  bookmarks_.evict(segment);
 }
 
 void SegmentDownloads::evict_idle() {
   indexes_.evict_idle();
   chunks_.evict_idle();
+  bookmarks_.evict_idle();
 }
 
 Task<Result<std::string>> SegmentDownloads::download(std::string key, tiering::Extent extent) {
@@ -102,8 +106,10 @@ Task<void> SegmentDownloads::prefetch(Uuid segment, std::string key, Indexes ind
 void SegmentDownloads::add_reader(const Uuid& segment) {
   constexpr std::chrono::seconds kRecent{5};
   const runtime::MonotonicTime now = context_.here.shard().clock().now();
-  std::erase_if(recent_reads_, [&](const auto& each) { return now - each.second > kRecent; });
   recent_reads_[segment] = now;
+  if (now - readers_pruned_at_ < std::chrono::seconds(1)) return;
+  readers_pruned_at_ = now;
+  std::erase_if(recent_reads_, [&](const auto& each) { return now - each.second > kRecent; });
 }
 
 // How many chunks a reader may hold, including those that it is reading. The cache must also have room for the chunk
@@ -114,15 +120,54 @@ std::size_t SegmentDownloads::window_chunks(std::uint32_t chunk_size) const {
   return std::max<std::size_t>((capacity + 1) / std::max<std::size_t>(recent_reads_.size(), 1), 1) - 1;
 }
 
-Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexes, tiering::BatchWalker& walker,
-                                           std::uint64_t bytes, bool reads_ahead) {
-  const tiering::Extent extent = walker.wanted(bytes);
+SegmentDownloads::Indexes SegmentDownloads::without_lookup_tables(const Indexes& indexes) {
+  if (indexes->offsets.empty() && indexes->state.producer_snapshot.empty()) return indexes;
+  auto out = std::make_shared<tiering::SegmentIndexes>();
+  out->chunks = indexes->chunks;
+  out->codec = indexes->codec;
+  out->aborted = indexes->aborted;
+  out->stable_end = indexes->stable_end;
+  return out;
+}
+
+void SegmentDownloads::save_bookmark(const Uuid& segment, Offset next, const Indexes& indexes, const Window& window,
+                                     std::size_t bytes) {
+  if (window.position + bytes >= indexes->chunks.segment_size) return;
+  const Bytes rest = window.uncached.bytes().subspan(std::min(bytes, window.uncached.size()));
+  bookmarks_.put({segment, static_cast<std::size_t>(next.value())},
+                 {indexes, window.position + bytes, std::string(as_text(rest))});
+}
+
+// With more readers than the cache has room for, a chunk would be evicted before its reader returns for the rest. Only
+// a segment that is neither compressed nor encrypted can be read in smaller pieces.
+bool SegmentDownloads::should_skip_cache(const Uuid& segment, const tiering::SegmentIndexes& indexes,
+                                         tiering::Extent extent) {
+  const std::uint32_t chunk_size = indexes.chunks.chunk_size;
+  return indexes.codec.is_identity() && window_chunks(chunk_size) < 2 &&
+         !(chunks_.touch({segment, extent.position / chunk_size}) &&
+           chunks_.touch({segment, (extent.end() - 1) / chunk_size}));
+}
+
+Task<Result<Slice>> SegmentDownloads::read_range(std::string key, tiering::Extent extent, const Bookmark* bookmark) {
+  std::string_view known;
+  if (bookmark->position == extent.position) known = std::string_view(bookmark->bytes).substr(0, extent.size);
+  DOHLE_CO_ASSIGN(const std::string rest,
+                  co_await download(std::move(key), {extent.position + known.size(), extent.size - known.size()}));
+  const std::pair<Slice, MutableBytes> window = Slice::allocate(known.size() + rest.size());
+  co_await runtime::run_on(*context_.resources.decoder, [&] {
+    return std::ranges::copy(as_bytes(rest), std::ranges::copy(as_bytes(known), window.second.data()).out).out;
+  });
+  co_return window.first;
+}
+
+// Fewer bytes if a later chunk cannot be read, so that it hides only its own records.
+Task<Result<Slice>> SegmentDownloads::read_chunks(Uuid segment, std::string key, Indexes indexes,
+                                                  tiering::Extent extent, std::uint64_t min_bytes, bool reads_ahead) {
   const tiering::ChunkIndex& layout = indexes->chunks;
-  const std::string key = context_.stem(ref) + std::string(tiering::kLogObject);
   const std::size_t first = extent.position / layout.chunk_size;
   const std::size_t end = ((extent.end() - 1) / layout.chunk_size) + 1;
   std::vector<Task<Result<Chunk>>> loads;
-  for (std::size_t number = first; number < end; ++number) loads.push_back(chunk(ref.segment.id, key, indexes, number));
+  for (std::size_t number = first; number < end; ++number) loads.push_back(chunk(segment, key, indexes, number));
   auto loading = runtime::start_all(std::move(loads));
 
   if (reads_ahead) {
@@ -131,22 +176,19 @@ Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexe
     // Unread chunks must outlast those that have been read. Read-ahead uses only idle connections, so it never delays
     // a read that somebody waits for.
     for (std::size_t number = end; number < ahead_end; ++number) {
-      if (chunks_.touch({ref.segment.id, number}) || !slots_.has_free()) continue;
-      runtime::spawn(prefetch(ref.segment.id, key, indexes, number));
+      if (chunks_.touch({segment, number}) || !slots_.has_free()) continue;
+      runtime::spawn(prefetch(segment, key, indexes, number));
     }
-    if (end == layout.count()) recent_reads_.erase(ref.segment.id);
   }
 
   const auto chunks = co_await loading;
-  // A chunk that cannot be read hides only its own records.
   const auto failed = std::ranges::find_if(chunks, [](const Result<Chunk>& each) { return !each; });
   if (failed == chunks.begin()) co_return fail(failed->error());
   const std::size_t loaded_end = first + static_cast<std::size_t>(failed - chunks.begin());
   const std::size_t size = std::min(extent.end(), layout.original(loaded_end - 1).end()) - extent.position;
-  if (failed != chunks.end() && size < walker.wanted(0).size) co_return fail(failed->error());
+  if (failed != chunks.end() && size < min_bytes) co_return fail(failed->error());
   const std::pair<Slice, MutableBytes> window = Slice::allocate(size);
-  // Off the shard: for a MiB, the copy and the checksums take longer than several produce requests.
-  const auto copy_and_verify = [&] {
+  co_await runtime::run_on(*context_.resources.decoder, [&] {
     MutableBytes rest = window.second;
     for (std::size_t number = first; number < loaded_end; ++number) {
       const Bytes whole = as_bytes(**chunks[number - first]);
@@ -155,11 +197,30 @@ Task<Result<Slice>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexe
       std::copy_n(piece.begin(), copied, rest.begin());
       rest = rest.subspan(copied);
     }
-    return walker.advance(window.second);
-  };
-  const Result<Bytes> batches = co_await runtime::run_on(*context_.resources.decoder, copy_and_verify);
+    return true;
+  });
+  co_return window.first;
+}
+
+// Copies and checksums run off the shard: for a MiB, they take longer than several produce requests.
+Task<Result<SegmentDownloads::Window>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexes,
+                                                              tiering::BatchWalker& walker, std::uint64_t bytes,
+                                                              const Bookmark* bookmark) {
+  const tiering::Extent extent = walker.wanted(bytes);
+  const std::uint64_t min_bytes = walker.wanted(0).size;
+  const std::string key = context_.stem(ref) + std::string(tiering::kLogObject);
+  const bool skips_cache = bookmark != nullptr && should_skip_cache(ref.segment.id, *indexes, extent);
+  if (extent.end() == ref.segment.size) recent_reads_.erase(ref.segment.id);
+  auto reading = skips_cache ? read_range(key, extent, bookmark)
+                             : read_chunks(ref.segment.id, key, indexes, extent, min_bytes, bookmark != nullptr);
+  DOHLE_CO_ASSIGN(const Slice all, co_await std::move(reading));
+  if (all.size() < min_bytes) co_return fail(Errc::kCorrupt, fmt::format("{} is truncated", key));
+  const Result<Bytes> batches =
+      co_await runtime::run_on(*context_.resources.decoder, [&] { return walker.advance(all.bytes()); });
   if (!batches) co_return fail(Errc::kCorrupt, fmt::format("{}: {}", key, batches.error().message));
-  co_return window.first.sub(*batches);
+  const auto skipped = static_cast<std::size_t>(batches->data() - all.bytes().data());
+  co_return Window{all.sub(*batches), extent.position + skipped,
+                   skips_cache ? all.sub(all.bytes().subspan(skipped)) : Slice()};
 }
 
 }  // namespace dohle::broker

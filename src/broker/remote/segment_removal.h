@@ -1,7 +1,9 @@
-// Removing objects: those of recorded segments, and orphans.
+// Removing objects: those of recorded segments, and those that no metadata describes.
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,18 +13,28 @@
 
 namespace dohle::broker {
 
-// One call deletes at most this many segments.
-inline constexpr std::size_t kDeletionBatch = 100;
+// Takes the next step for a batch of `due`, which are of one partition. "Deletion started" is recorded for all of them
+// before any object is removed, so that the decision outlasts an outage of the store and a change of the settings.
+[[nodiscard]] runtime::Task<Result<>> delete_segments(RemoteContext* context, tiering::RemotePartition::Segments due,
+                                                      TopicIdPartition partition, std::string topic);
 
-// Records "deletion started", removes the objects, and records "deletion finished". All are of one partition.
-[[nodiscard]] runtime::Task<Result<>> delete_segments(RemoteContext* context, std::vector<SegmentRef> segments);
+// Nothing if the manifest is gone, is corrupt, or was copied from elsewhere.
+[[nodiscard]] runtime::Task<Result<std::optional<tiering::RemoteSegment>>> download_description(
+    RemoteContext* context, std::string key, TopicIdPartition partition, tiering::ObjectNames::Parsed name);
 
-// Removes the objects in the partition's folder that are named like a segment's, belong to no segment in the metadata,
-// are older than `min_age`, and start below `limit()`, which is called after a sync. Such objects are left by writes
-// that took effect after they had timed out. The folder's name has the topic id, so it has no objects of another
-// cluster.
-[[nodiscard]] runtime::Task<Result<>> sweep_orphans(RemoteContext* context, TopicIdPartition partition,
-                                                    std::string topic, runtime::Duration min_age,
-                                                    std::function<Offset()> limit);
+// Which segments without metadata may be removed. A complete one may be the only copy of its records.
+struct SweepRules {
+  bool removes_all = false;        // the topic was deleted
+  std::set<Uuid> condemned = {};   // by an operator
+  storage::LogConfig config = {};  // a complete segment expires by retention.ms
+  // An incomplete segment is left by a write that took effect after its timeout.
+  runtime::Duration min_age{0};
+  Offset incomplete_below{0};
+};
+
+// Lists the partition's folder, and returns the complete segments that have no metadata and were kept. `rules` is
+// called after a sync. The folder's name has the topic id, so it has no objects of another cluster.
+[[nodiscard]] runtime::Task<Result<std::set<Uuid>>> sweep(RemoteContext* context, TopicIdPartition partition,
+                                                          std::string topic, std::function<Result<SweepRules>()> rules);
 
 }  // namespace dohle::broker

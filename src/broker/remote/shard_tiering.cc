@@ -60,7 +60,7 @@ void ShardTiering::on_topics_deleted(const std::vector<TopicId>& ids, const std:
 }
 
 ShardTiering::Progress& ShardTiering::progress(const TopicIdPartition& id) {
-  return progress_.try_emplace(id, Progress{.swept_at = now(), .reviewed_at = now()}).first->second;
+  return progress_.try_emplace(id, Progress{.reviewed_at = now()}).first->second;
 }
 
 // A broker that has lost the controller may have been replaced as leader, and may have outdated retention settings.
@@ -76,6 +76,8 @@ Task<void> ShardTiering::run() {
   runtime::MonotonicTime evicted_at = now();
   while (co_await runtime::sleep_for(std::min<runtime::Duration>(interval_, kTieringTick), &context_.stop)) {
     context_.refresh_settings();
+    reader_.tick();
+    watch_for_disabling();
     if (now() - evicted_at >= kIdleCacheLifetime) {
       evicted_at = now();
       reader_.evict_idle();
@@ -87,6 +89,20 @@ Task<void> ShardTiering::run() {
   }
 }
 
+// The operator may remove remote.log.delete.on.disable again before the next review is due.
+void ShardTiering::watch_for_disabling() {
+  for (auto& [id, state] : progress_) {
+    const auto replica = context_.here.replicas().find(id);
+    if (replica == context_.here.replicas().end() || replica->second->has_failed()) continue;
+    const storage::TieringConfig& config = replica->second->log().config().tiering;
+    if (std::exchange(state.is_tiered, config.enabled) != config.enabled) {
+      state.swept_at.reset();
+      next_review_ = now();
+    }
+    state.is_disabled_to_delete = !config.enabled && (state.is_disabled_to_delete || config.delete_on_disable);
+  }
+}
+
 void ShardTiering::start_reviews() {
   BrokerShard& here = context_.here;
   MetadataTopic& metadata = context_.metadata;
@@ -94,7 +110,7 @@ void ShardTiering::start_reviews() {
   for (const auto& [id, partition] : here.replicas()) {
     if (partition->has_failed() || !partition->log().config().tiering.enabled) continue;
     by_source[metadata.source_of(id)].insert(id);
-    static_cast<void>(progress(id));  // so that a first review that never comes is noticed
+    progress(id).is_tiered = true;  // also so that a first review that never comes is noticed
   }
   if (metadata.partition_count() == 0 && !by_source.empty()) {
     topic_creator_.create(std::string(tiering::kMetadataTopic), {.from_this_node = true});
@@ -119,6 +135,7 @@ Task<void> ShardTiering::review_source(std::int32_t source, std::set<TopicIdPart
   BrokerShard& here = context_.here;
   if (const auto synced = co_await context_.metadata.sync(source); synced) {
     unavailable_sources_.erase(source);
+    context_.forget_metadata_failures(partitions);
     for (const auto& entry : context_.metadata.cache(source).partitions) partitions.insert(entry.first);
     if (context_.metadata.should_share_snapshot(source)) runtime::spawn(share_snapshot(source));
   } else {
@@ -161,12 +178,15 @@ Task<Result<>> ShardTiering::review(PartitionRef partition) {
   const std::int64_t now_ms = context_.here.settled_clock().wall_ms();
   const bool is_tiered = log.config().tiering.enabled;
   Progress& state = progress(partition->id());
-  state.topic_missing_since.reset();
+  if (std::exchange(state.topic_missing_since, std::nullopt)) state.unknown.clear();
   state.usage.reset();
   state.reviewed_at = now();
   if (!segments || !partition->is_leader()) {
     state.upload_due_since.reset();
     state.delete_error.clear();
+    state.swept_at.reset();
+    state.unknown.clear();
+    state.condemned.clear();
     state.upload_error = segments ? "" : segments.error().message;
   } else {
     // The log start offset moves before any object is deleted.
@@ -258,38 +278,69 @@ Task<Result<bool>> ShardTiering::upload_next(PartitionRef partition) {
 
 // A segment that this broker cannot find or decode stays until retention, although it has been uploaded again: it is
 // intact if this broker has the wrong store or key.
-std::vector<SegmentRef> ShardTiering::deletable_segments(replication::Partition& partition) {
+tiering::RemotePartition::Segments ShardTiering::deletable_segments(replication::Partition& partition) {
   Progress& state = progress(partition.id());
   state.delete_lag_segments = state.delete_lag_bytes = 0;
   if (!may_delete(partition)) return {};
   const tiering::RemoteLog remote = context_.without_lost_segments(partition);
-  const tiering::LocalLog local = local_log_of(partition.log());
+  tiering::LocalLog local = local_log_of(partition.log());
+  if (state.is_disabled_to_delete) local.config.tiering.delete_on_disable = true;
+  const std::int64_t now_ms = context_.here.settled_clock().wall_ms();
   std::erase_if(state.failed_uploads, [&](const Uuid& id) { return remote.partition().find(id) == nullptr; });
-  std::vector<SegmentRef> due;
+  tiering::RemotePartition::Segments due;
   for (const tiering::RemoteSegment& segment : remote.partition().segments()) {
     if (segment.id == state.uploading) continue;
-    if (!state.failed_uploads.contains(segment.id) &&
+    const bool is_unwanted =
+        !local.config.tiering.enabled &&
+        (state.condemned.contains(segment.id) || tiering::is_expired(segment.max_timestamp, local.config, now_ms));
+    if (!is_unwanted && !state.failed_uploads.contains(segment.id) &&
         !tiering::is_deletable(segment, remote, local, partition.leader_epoch())) {
       continue;
     }
     ++state.delete_lag_segments;
     state.delete_lag_bytes += segment.size;
-    if (due.size() < kDeletionBatch) due.push_back({partition.id(), partition.topic(), segment});
+    due.push_back(segment);
   }
   return due;
+}
+
+Task<Result<>> ShardTiering::sweep_partition(PartitionRef partition) {
+  Progress& state = progress(partition->id());
+  state.swept_at = now();
+  const auto rules = [&]() -> Result<SweepRules> {
+    if (!may_delete(*partition)) return fail(Errc::kNotLeader);
+    return SweepRules{
+        .condemned = std::exchange(state.condemned, {}),
+        .config = partition->log().config(),
+        .min_age = context_.duration_setting("remote.log.orphan.sweep.interval.ms"),
+        .incomplete_below = tiering::sweep_limit(context_.remote_log(*partition), local_log_of(partition->log()))};
+  };
+  DOHLE_CO_ASSIGN(std::set<Uuid> kept, co_await sweep(&context_, partition->id(), partition->topic(), rules));
+  DOHLE_CO_TRY(context_.check_open(*partition));
+  if (!partition->log().config().tiering.enabled) {
+    for (const auto& segment : context_.metadata.find(partition->id()).segments()) kept.insert(segment.id);
+  }
+  if (kept.size() > state.unknown.size()) {
+    log::warn("tiering", "{}-{}: keeping {} remote segments that are not part of the log", partition->topic(),
+              partition->id().partition, kept.size());
+  }
+  state.unknown = std::move(kept);
+  co_return Result<>{};
 }
 
 Task<void> ShardTiering::run_deletions(PartitionRef partition) {
   const auto pass = context_.gate.enter();
   Progress& state = progress(partition->id());
   Result<> done;
-  const runtime::Duration sweep_interval = context_.duration_setting("remote.log.orphan.sweep.interval.ms");
+  const bool is_sweep_due =
+      !state.swept_at || now() - *state.swept_at >= context_.duration_setting("remote.log.orphan.sweep.interval.ms");
   const std::int64_t missing_offsets = state.usage ? state.usage->missing_offsets : 0;
-  if (missing_offsets == 0 || now() - state.swept_at >= sweep_interval) state.searched_missing_offsets = 0;
+  if (missing_offsets == 0 || is_sweep_due) state.searched_missing_offsets = 0;
   if (missing_offsets != state.searched_missing_offsets) {
     const auto slot = co_await deletion_slots_.acquire();
     const auto restored = co_await restore_from_manifests(partition);
     if (restored) state.searched_missing_offsets = missing_offsets;
+    if (restored) state.swept_at.reset();
     if (!restored) context_.report("restoring metadata", topic_partition_of(*partition), restored.error(), nullptr);
   }
   for (bool has_more = true; done && has_more;) {
@@ -297,13 +348,9 @@ Task<void> ShardTiering::run_deletions(PartitionRef partition) {
     auto due = deletable_segments(*partition);
     has_more = !due.empty();
     if (has_more) {
-      done = co_await delete_segments(&context_, std::move(due));
-    } else if (may_delete(*partition) && now() - state.swept_at >= sweep_interval) {
-      state.swept_at = now();
-      done = co_await sweep_orphans(&context_, partition->id(), partition->topic(), sweep_interval, [&] {
-        if (!may_delete(*partition) || !partition->log().config().tiering.enabled) return Offset(0);
-        return tiering::sweep_limit(context_.remote_log(*partition), local_log_of(partition->log()));
-      });
+      done = co_await delete_segments(&context_, std::move(due), partition->id(), partition->topic());
+    } else if (may_delete(*partition) && (is_sweep_due || !state.swept_at || !state.condemned.empty())) {
+      done = co_await sweep_partition(partition);
     }
   }
   if (!done) {
@@ -314,55 +361,72 @@ Task<void> ShardTiering::run_deletions(PartitionRef partition) {
   state.is_deleting = false;
 }
 
+placement::TieringReport ShardTiering::delete_unknown_segments(const placement::TieringReport& partitions) {
+  placement::TieringReport accepted;
+  for (auto& [id, state] : progress_) {
+    const auto name = name_of_unknown(id, state);
+    if (!name || !partitions.contains(*name)) continue;
+    log::warn("tiering", "{}-{}: deleting {} unknown remote segments on request", name->topic, name->partition,
+              state.unknown.size());
+    accepted[*name].unknown_segments = std::ssize(state.unknown);
+    state.condemned = state.unknown;
+    next_review_ = now();
+  }
+  return accepted;
+}
+
 // A topic whose deletion this broker has not seen may be newer than its metadata, or lost by a restore of the
-// controllers. Its objects are kept as long as a stray log directory.
+// controllers. Only deletions that are already recorded are then finished.
 void ShardTiering::review_missing_topic(const TopicIdPartition& id, std::int32_t source) {
-  BrokerShard& here = context_.here;
   const tiering::RemotePartition& remote = context_.metadata.find(id);
   const bool is_deleted = remote.is_topic_deleted;
-  if (!is_deleted && remote.segments().empty()) return context_.metadata.forget(id);
   Progress& state = progress(id);
   state.usage.reset();
-  if (!state.topic_missing_since) state.topic_missing_since = now();
-  const bool is_first = is_deleted && context_.metadata.leads(source);
-  const runtime::Duration delay = is_first ? runtime::Duration(0) : kReviewsBeforeTakeover * interval_;
-  if (!is_deleted) {
-    const std::int64_t retention_ms = context_.settings().get_long("log.stray.retention.ms");
-    const auto since_ms = remote.topic_missing_since_ms;
-    if (retention_ms < 0 || !since_ms || here.settled_clock().wall_ms() - *since_ms < retention_ms ||
-        here.broker().session().may_be_over(now())) {
-      state.topic_missing_since = now();
-      return;
-    }
+  state.unknown.clear();
+  if (!is_deleted && remote.segments().empty()) return context_.metadata.forget(id);
+  // A broker that has lost the controller does not know which topics exist.
+  if (!state.topic_missing_since || (!is_deleted && context_.here.broker().session().may_be_over(now()))) {
+    state.topic_missing_since = now();
   }
+  const bool leads = context_.metadata.leads(source);
+  const runtime::Duration delay = is_deleted && leads ? runtime::Duration(0) : kReviewsBeforeTakeover * interval_;
   const runtime::Duration waited = now() - *state.topic_missing_since;
+  if (waited < delay) return;
+  for (const tiering::RemoteSegment& segment : remote.segments()) {
+    if (leads && !is_deleted && segment.state != tiering::SegmentState::kDeleteStarted)
+      state.unknown.insert(segment.id);
+  }
   // By then every write that was in flight has taken effect.
-  const bool is_final = waited >= delay + (2 * context_.duration_setting("remote.log.storage.request.timeout.ms"));
-  if (waited >= delay && !std::exchange(state.is_deleting, true)) runtime::spawn(run_topic_deletion(id, is_final));
+  const bool is_final =
+      is_deleted && waited >= delay + (2 * context_.duration_setting("remote.log.storage.request.timeout.ms"));
+  if (!std::exchange(state.is_deleting, true)) runtime::spawn(run_topic_deletion(id, is_final));
 }
 
 Task<void> ShardTiering::run_topic_deletion(TopicIdPartition id, bool is_final) {
   const auto pass = context_.gate.enter();
   const std::string topic = context_.metadata.find(id).topic();
+  Progress& state = progress(id);
   Result<> done;
   for (bool has_more = true; done && has_more;) {
     const auto slot = co_await deletion_slots_.acquire();
-    std::vector<SegmentRef> due;
-    for (const tiering::RemoteSegment& segment : context_.metadata.find(id).segments()) {
-      if (due.size() == kDeletionBatch) break;
-      due.push_back({id, topic, segment});
-    }
+    const tiering::RemotePartition& remote = context_.metadata.find(id);
+    tiering::RemotePartition::Segments due = remote.segments();
+    std::erase_if(due, [&](const tiering::RemoteSegment& segment) {
+      return !remote.is_topic_deleted && segment.state != tiering::SegmentState::kDeleteStarted &&
+             !state.condemned.contains(segment.id);
+    });
     has_more = !due.empty();
     if (has_more) {
       DOHLE_MARK("tiering.deleted_topic_removed");
-      done = co_await delete_segments(&context_, std::move(due));
+      done = co_await delete_segments(&context_, std::move(due), id, topic);
     } else if (is_final) {
-      done = co_await sweep_orphans(&context_, id, topic, {}, [] { return Offset(storage::kMaxLong); });
-      if (done && context_.metadata.find(id).segments().empty()) context_.metadata.forget(id);
+      const auto swept = co_await sweep(&context_, id, topic, [] { return SweepRules{.removes_all = true}; });
+      if (!swept) done = fail(swept.error());
+      if (swept && context_.metadata.find(id).segments().empty()) context_.metadata.forget(id);
     }
   }
   if (!done) context_.report("a deletion", {topic, id.partition}, done.error(), &context_.counts[topic].deletions);
-  progress(id).is_deleting = false;
+  state.is_deleting = false;
 }
 
 }  // namespace dohle::broker

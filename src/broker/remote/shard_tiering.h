@@ -34,6 +34,8 @@ class ShardTiering final : public replication::LeadershipListener {
   void add_samples(Samples& out) const;
   // Of this shard's tiered replicas.
   [[nodiscard]] placement::TieringReport status_report() const;
+  // Starts to delete the unknown segments that status_report() has for these partitions, and returns their numbers.
+  [[nodiscard]] placement::TieringReport delete_unknown_segments(const placement::TieringReport& partitions);
 
   // replication::LeadershipListener
   void on_leading(const PartitionRef& partition) override;
@@ -47,7 +49,12 @@ class ShardTiering final : public replication::LeadershipListener {
     bool is_deleting = false;
     Uuid uploading = {};
     std::set<Uuid> failed_uploads = {};  // known never to finish
-    runtime::MonotonicTime swept_at = {};
+    bool is_tiered = false;              // at the last tick
+    bool is_disabled_to_delete = false;  // outlasts remote.log.delete.on.disable
+    std::optional<runtime::MonotonicTime> swept_at = {};
+    // In the store, but not part of the log: without metadata, or of a topic that is missing or no longer tiered.
+    std::set<Uuid> unknown = {};
+    std::set<Uuid> condemned = {};              // those that an operator has asked to delete
     std::int64_t searched_missing_offsets = 0;  // how many were missing when the manifests were last searched
     std::optional<runtime::MonotonicTime> topic_missing_since = {};
     std::optional<tiering::RemoteUsage> usage = {};  // as of the last review, on the leader
@@ -64,6 +71,7 @@ class ShardTiering final : public replication::LeadershipListener {
   };
 
   runtime::Task<void> run();
+  void watch_for_disabling();
   void start_reviews();
   runtime::Task<void> review_source(std::int32_t source, std::set<TopicIdPartition> partitions);
   runtime::Task<Result<>> review(PartitionRef partition);
@@ -81,7 +89,8 @@ class ShardTiering final : public replication::LeadershipListener {
   runtime::Task<void> run_uploads(PartitionRef partition);
   runtime::Task<Result<bool>> upload_next(PartitionRef partition);
   runtime::Task<void> run_deletions(PartitionRef partition);
-  [[nodiscard]] std::vector<SegmentRef> deletable_segments(replication::Partition& partition);
+  [[nodiscard]] tiering::RemotePartition::Segments deletable_segments(replication::Partition& partition);
+  runtime::Task<Result<>> sweep_partition(PartitionRef partition);
   runtime::Task<void> run_topic_deletion(TopicIdPartition id, bool is_final);
 
   // tiering_samples.cc
@@ -91,6 +100,8 @@ class ShardTiering final : public replication::LeadershipListener {
   [[nodiscard]] std::string upload_problem(const Progress& state) const;
   [[nodiscard]] std::string read_problem(const replication::Partition& partition, const Progress& state) const;
   [[nodiscard]] std::string delete_problem(const replication::Partition& partition, const Progress& state) const;
+  // Nothing unless this broker reports unknown segments for it. A missing topic is named with its id, like its folder.
+  [[nodiscard]] std::optional<TopicPartition> name_of_unknown(const TopicIdPartition& id, const Progress& state) const;
   void add_leader_samples(replication::Partition& partition, const Progress& state, Samples& out) const;
 
   [[nodiscard]] Progress& progress(const TopicIdPartition& id);

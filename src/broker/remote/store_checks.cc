@@ -11,9 +11,9 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
-#include <tiering/manifest.h>
 #include <tiering/store_sample.h>
 
+#include "remote/segment_removal.h"
 #include "remote/shard_tiering.h"
 
 namespace dohle::broker {
@@ -21,25 +21,6 @@ namespace dohle::broker {
 using runtime::Task;
 
 namespace {
-
-// Nothing if the manifest is gone, is corrupt, or was copied from elsewhere.
-Task<Result<std::optional<tiering::RemoteSegment>>> download_description(RemoteContext* context, std::string key,
-                                                                         TopicIdPartition partition,
-                                                                         tiering::ObjectNames::Parsed name) {
-  const auto text = co_await context->resources.store->get(key, {0, tiering::kMaxManifestBytes + 1});
-  if (!text && (text.error().code == Errc::kNotFound || text.error().code == Errc::kOffsetOutOfRange)) {
-    co_return std::nullopt;
-  }
-  if (!text) co_return fail(text.error());
-  auto described = co_await runtime::run_on(*context->resources.decoder,
-                                            [&text] { return tiering::parse_described_segment(*text); });
-  if (described && described->partition == partition && described->segment.id == name.segment_id &&
-      described->segment.start == name.start) {
-    co_return std::move(described->segment);
-  }
-  log::warn("tiering", "Ignoring {}: {}", key, described ? "it describes another segment" : described.error().message);
-  co_return std::nullopt;
-}
 
 // "Copy finished" may be the only record that is lost.
 bool lacks_metadata(const tiering::RemotePartition& partition, const tiering::ObjectNames::Parsed& name) {

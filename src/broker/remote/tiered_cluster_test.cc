@@ -7,10 +7,14 @@
 
 #include <gtest/gtest.h>
 #include <placement/tiering_report.h>
+#include <protocol/messages/alter_replica_log_dirs_request.h>
+#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/delete_records_request.h>
 #include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
 #include <protocol/messages/describe_log_dirs_response.h>
+#include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/list_offsets_response.h>
 #include <replication/local_broker.h>
 #include <tiering/remote_segment.h>
 
@@ -81,10 +85,28 @@ class TieredClusterTest : public testing::Test {
     topic.partitions.emplace_back().offset = offset;
     ASSERT_EQ(world_.call(broker, request, 2).topics.at(0).partitions.at(0).error_code, 0);
   }
-  placement::TieringStatus status(std::int32_t broker) {
+  placement::TieringReport report(std::int32_t broker) {
     protocol::DescribeLogDirsRequest request;
     placement::add_tiering_report(request.unknown_tags);
-    return placement::read_tiering_report(world_.call(broker, request, 4).unknown_tags).value()[{"t", 0}];
+    return placement::read_tiering_report(world_.call(broker, request, 4).unknown_tags).value();
+  }
+  placement::TieringStatus status(std::int32_t broker) { return report(broker)[{"t", 0}]; }
+  // Returns how many the broker has accepted.
+  std::int64_t delete_unknown_segments(std::int32_t broker) {
+    protocol::AlterReplicaLogDirsRequest request;
+    placement::add_tiering_report(request.unknown_tags, report(broker));
+    const auto accepted = placement::read_tiering_report(world_.call(broker, request, 2).unknown_tags).value();
+    return accepted.empty() ? 0 : accepted.begin()->second.unknown_segments;
+  }
+  // Leaves the objects of two segments without metadata, while other segments hold the same offsets.
+  void lose_metadata_and_upload_again() {
+    create({1}, {{"local.retention.bytes", "-2"}});
+    write(1, 10);
+    settle();
+    world_.delete_topic(std::string(tiering::kMetadataTopic));
+    world_.create_topic(std::string(tiering::kMetadataTopic), {4});
+    world_.advance(std::chrono::seconds(45));  // two sweeps
+    ASSERT_EQ(objects(), 12U);
   }
   std::size_t objects() { return world_.bucket().objects.size(); }
 
@@ -94,7 +116,7 @@ class TieredClusterTest : public testing::Test {
                       {{"remote.log.storage.url", "file:///unused"},
                        {"remote.log.manager.task.interval.ms", "500"},
                        {"remote.log.orphan.sweep.interval.ms", "20000"},
-                       {"log.stray.retention.ms", "40000"},
+                       {"log.stray.retention.ms", "1000"},
                        {"log.retention.check.interval.ms", "1000"}}};
   std::vector<std::string> written_;
   int serial_ = 0;
@@ -708,6 +730,29 @@ TEST_F(TieredClusterTest, ReadThatHangsIsReportedUntilTheStoreResponds) {
   EXPECT_EQ(status(1).read_problem, "");
 }
 
+TEST_F(TieredClusterTest, ReadProblemEndsWithItsCause) {
+  create({1});
+  write(1, 6);
+  settle();
+  fail_all_calls(objects::Fault::Kind::kReject);
+  EXPECT_EQ(world_.fetch(1, "t", 0).error, ErrorCode::kKafkaStorageError);
+  EXPECT_NE(status(1).read_problem, "");
+  world_.bucket().faults = {};
+  EXPECT_GT(world_.fetch(1, "t", 0).bytes, 0U);
+  EXPECT_EQ(status(1).read_problem, "");
+
+  world_.stop(4, runtime::CrashLoss::kNothing);
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  request.topics.emplace_back().name = "t";
+  request.topics[0].partitions.emplace_back().timestamp = storage::kLatestTieredTimestamp;
+  static_cast<void>(world_.call(1, request, 9));
+  EXPECT_TRUE(status(1).read_problem.starts_with(tiering::kMetadataTopic));
+  world_.start(4);
+  world_.advance(std::chrono::seconds(15));
+  EXPECT_EQ(status(1).read_problem, "");
+}
+
 TEST_F(TieredClusterTest, FollowerKeepsSegmentsThatItCannotFindInTheStore) {
   create({1, 2}, {{"local.retention.bytes", "-2"}});
   write(1, 10);
@@ -737,21 +782,51 @@ TEST_F(TieredClusterTest, OutageDoesNotGrowTheMetadata) {
 }
 
 // The broker cannot tell this from a restore of the controllers.
-TEST_F(TieredClusterTest, TopicThatIsMissingAtTheStartKeepsItsObjectsLikeAStrayLog) {
+TEST_F(TieredClusterTest, TopicThatIsMissingAtTheStartKeepsItsObjectsUntilAnOperatorDeletesThem) {
   create({1});
   write(1, 10);
   settle();
   for (const std::int32_t broker : {1, 2, 3, 4}) world_.stop(broker, runtime::CrashLoss::kNothing);
   world_.delete_topic("t");
   world_.start(4);
-  // The period of 40 s continues across restarts.
-  for (int starts = 0; starts < 2; ++starts) {
-    world_.advance(std::chrono::seconds(15));
-    EXPECT_EQ(objects(), 6U);
-    world_.stop(4, runtime::CrashLoss::kNothing);
-    world_.start(4);
-  }
-  world_.advance(std::chrono::seconds(20));
+  world_.advance(std::chrono::seconds(30));
+  EXPECT_EQ(objects(), 6U);
+  EXPECT_EQ(delete_unknown_segments(4), 2);
+  settle();
+  EXPECT_EQ(objects(), 0U);
+  EXPECT_TRUE(report(4).empty());
+}
+
+TEST_F(TieredClusterTest, CompleteSegmentsWithoutMetadataStayUntilAnOperatorDeletesThem) {
+  lose_metadata_and_upload_again();
+  world_.stop(1, runtime::CrashLoss::kNothing);
+  world_.start(1);
+  settle();
+  EXPECT_EQ(status(1).unknown_segments, 2);
+  EXPECT_EQ(delete_unknown_segments(1), 2);
+  settle();
+  EXPECT_EQ(objects(), 6U);
+  EXPECT_EQ(status(1).delete_problem, "");
+}
+
+TEST_F(TieredClusterTest, SegmentsWithoutMetadataExpire) {
+  lose_metadata_and_upload_again();
+  world_.configure_topic("t", {{"retention.ms", "1000"}});
+  world_.advance(std::chrono::seconds(25));
+  EXPECT_EQ(objects(), 0U);
+}
+
+TEST_F(TieredClusterTest, DeletionOnDisablingOutlastsItsSettingAnOutageAndTheLeader) {
+  create({1, 2});
+  write(1, 450);  // more than one batch of deletions
+  world_.run_until([&] { return local_start(1) >= 440; });
+  fail_all_calls(objects::Fault::Kind::kReject);
+  world_.configure_topic("t", {{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
+  settle();
+  world_.configure_topic("t", {{"remote.log.delete.on.disable", "false"}});
+  crash(1);
+  world_.bucket().faults = {};
+  settle();
   EXPECT_EQ(objects(), 0U);
 }
 

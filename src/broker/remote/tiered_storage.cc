@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <broker/config/memory_plan.h>
 #include <fmt/format.h>
 #include <runtime/live/allocator.h>
 #include <runtime/live/background_thread.h>
@@ -40,8 +41,14 @@ Result<> open_configured_store(runtime::Shards& shards, std::size_t index, const
   }
   std::vector<std::unique_ptr<runtime::IoThread>> threads(kMaxUploads + kMaxDownloads + kMaxDeletions);
   for (auto& thread : threads) thread = make_tiering_thread(shards, "tier-store");
-  DOHLE_ASSIGN(resources.store, objects::make_s3_store(std::get<objects::S3Options>(config.store), std::move(threads),
-                                                       shard.files(), shard.clock()));
+  if (const auto* const gcs = std::get_if<objects::GcsOptions>(&config.store)) {
+    DOHLE_ASSIGN(resources.store, objects::make_gcs_store(*gcs, std::move(threads), shard.files(), shard.clock()));
+  } else if (const auto* const azure = std::get_if<objects::AzureOptions>(&config.store)) {
+    DOHLE_ASSIGN(resources.store, objects::make_azure_store(*azure, std::move(threads), shard.files(), shard.clock()));
+  } else {
+    DOHLE_ASSIGN(resources.store, objects::make_s3_store(std::get<objects::S3Options>(config.store), std::move(threads),
+                                                         shard.files(), shard.clock()));
+  }
   return {};
 }
 
@@ -62,6 +69,7 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
     cache_bytes = std::min(cache_bytes, memory_bytes / 8);
   }
   tiered->cache_bytes = cache_bytes / shards.size();
+  tiered->buffers.emplace(shards, memory_bytes > 0 ? config::plan_memory(memory_bytes, shards.size()).buffer_bytes : 0);
   tiered->copy_quota.set_window(
       std::chrono::seconds(values.get_int("remote.log.manager.copy.quota.window.size.seconds")));
   tiered->fetch_quota.set_window(

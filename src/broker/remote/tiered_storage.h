@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <metadata/image.h>
 #include <objects/object_store.h>
 #include <replication/replication_quota.h>
+#include <runtime/buffer_gauge.h>
 #include <runtime/shard.h>
 #include <tiering/encryption.h>
 
@@ -43,7 +45,8 @@ struct TieredStorage {
 
   config::RemoteStorageConfig config;
   tiering::KeyRing keys;
-  std::uint64_t cache_bytes = 0;  // of each shard
+  std::uint64_t cache_bytes = 0;                // of each shard
+  std::optional<runtime::BufferGauge> buffers;  // set by open()
   replication::ReplicationQuota copy_quota;
   replication::ReplicationQuota fetch_quota;
   std::vector<ShardResources> shards;

@@ -102,6 +102,17 @@ std::string ShardTiering::delete_problem(const replication::Partition& partition
   return "the store keeps expired or incomplete segments: " + state.delete_error;
 }
 
+std::optional<TopicPartition> ShardTiering::name_of_unknown(const TopicIdPartition& id, const Progress& state) const {
+  if (state.unknown.empty()) return std::nullopt;
+  if (const auto replica = context_.here.replicas().find(id); replica != context_.here.replicas().end()) {
+    if (!replica->second->is_leader()) return std::nullopt;
+    return TopicPartition{replica->second->topic(), id.partition};
+  }
+  if (context_.here.image()->topics().find(id.topic) != nullptr) return std::nullopt;
+  return TopicPartition{fmt::format("{}-{}", context_.metadata.find(id).topic(), id.topic.uuid.to_string()),
+                        id.partition};
+}
+
 placement::TieringReport ShardTiering::status_report() const {
   placement::TieringReport report;
   for (const auto& [id, state] : progress_) {
@@ -118,6 +129,16 @@ placement::TieringReport ShardTiering::status_report() const {
       status.upload_lag_bytes = static_cast<std::int64_t>(state.usage->copy_lag_bytes);
     }
     report[{partition.topic(), id.partition}] = std::move(status);
+  }
+  for (const auto& [id, state] : progress_) {
+    const auto name = name_of_unknown(id, state);
+    if (!name) continue;
+    placement::TieringStatus& status = report[*name];
+    status.unknown_segments = std::ssize(state.unknown);
+    if (!status.delete_problem.empty()) continue;
+    status.delete_problem =
+        fmt::format("the store has {} segments that are not part of the log, and may be the only copy of their records",
+                    state.unknown.size());
   }
   return report;
 }

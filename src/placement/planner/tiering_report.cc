@@ -26,6 +26,7 @@ void add_tiering_report(protocol::UnknownTags& tags, const TieringReport& report
     if (!status.upload_problem.empty()) row.add("uploadProblem", truncated_problem(status.upload_problem));
     if (!status.read_problem.empty()) row.add("readProblem", truncated_problem(status.read_problem));
     if (!status.delete_problem.empty()) row.add("deleteProblem", truncated_problem(status.delete_problem));
+    if (status.unknown_segments > 0) row.add("unknownSegments", status.unknown_segments);
     rows.add(std::move(row));
   }
   tags.push_back({kTieringReportTag, Blob::copy_of(as_bytes(rows.dump()))});
@@ -47,8 +48,12 @@ std::optional<TieringReport> read_tiering_report(const protocol::UnknownTags& ta
     if (partition < 0 || !std::in_range<std::int32_t>(partition)) return std::nullopt;
     const auto size = [&row](std::string_view name) { return std::max<std::int64_t>(row.integer_of(name, -1), -1); };
     report[{row.text_of("topic"), static_cast<std::int32_t>(partition)}] = {
-        size("remoteBytes"), size("uploadLagBytes"), truncated_problem(row.text_of("uploadProblem")),
-        truncated_problem(row.text_of("readProblem")), truncated_problem(row.text_of("deleteProblem"))};
+        size("remoteBytes"),
+        size("uploadLagBytes"),
+        truncated_problem(row.text_of("uploadProblem")),
+        truncated_problem(row.text_of("readProblem")),
+        truncated_problem(row.text_of("deleteProblem")),
+        std::max<std::int64_t>(size("unknownSegments"), 0)};
   }
   return report;
 }

@@ -53,6 +53,9 @@ Result<std::vector<SegmentFacts>> Log::State::describe_segments(Probe probe) {
                      .size = segment->size(),
                      .largest_timestamp = timestamp,
                      .is_damaged = suspects.by_base.contains(base)});
+    if (!config.tiering.enabled || timestamp <= services.clock.wall_ms()) continue;
+    const auto modified_ms = services.files.modified_ms(runtime::join_path(path, file_name(base, kLogSuffix)));
+    if (modified_ms) facts.back().modified_ms = *modified_ms;
   }
   return facts;
 }

@@ -55,7 +55,8 @@ RetentionPlan plan_tiered_retention(const std::vector<SegmentFacts>& segments, c
   rules.cleanup_delete = config.cleanup_delete && segments.front().base <= input.log_start;
   RetentionPlan plan = plan_retention(segments, input, rules);
 
-  const std::vector rest(segments.begin() + static_cast<std::ptrdiff_t>(plan.delete_count), segments.end());
+  std::vector rest(segments.begin() + static_cast<std::ptrdiff_t>(plan.delete_count), segments.end());
+  for (SegmentFacts& each : rest) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
   rules.cleanup_delete = true;
   rules.retention_ms = config.tiering.local_retention_ms;
   rules.retention_bytes = config.tiering.local_retention_bytes;

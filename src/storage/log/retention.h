@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct SegmentFacts {
   std::uint64_t size = 0;
   std::int64_t largest_timestamp = -1;  // of its records, or when the file changed
   bool is_damaged = false;
+  std::optional<std::int64_t> modified_ms = {};  // in a tiered log, if the timestamp is in the future
 };
 
 struct RetentionInput {

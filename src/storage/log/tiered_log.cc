@@ -46,6 +46,8 @@ void TieredLog::prepend_leader_epochs(const std::vector<EpochEntry>& earlier) {
 
 void TieredLog::set_tiered_end(Offset end) { state_->tiered_end = end; }
 
+Offset TieredLog::active_segment_base() const { return state_->segments.active().base(); }
+
 Task<Result<std::vector<LocalSegment>>> TieredLog::segments() const {
   const auto log = state_;
   const auto describe = [&log](Probe probe) -> Result<std::vector<SegmentFacts>> {
@@ -56,7 +58,7 @@ Task<Result<std::vector<LocalSegment>>> TieredLog::segments() const {
   std::vector<LocalSegment> out;
   for (const SegmentFacts& each : facts) {
     if (!out.empty()) out.back().end = each.base;
-    out.push_back({each.base, log->log_end, each.size, each.largest_timestamp});
+    out.push_back({each.base, log->log_end, each.size, each.largest_timestamp, each.modified_ms});
   }
   co_return out;
 }

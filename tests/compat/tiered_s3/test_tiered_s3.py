@@ -1,10 +1,12 @@
-"""Tiered storage in a real S3 server, MinIO. Each record has 1,000 bytes."""
+"""Tiered storage in a real S3 server, MinIO, and in emulators of GCS and Azure. Each record has 1,000 bytes."""
 import re
+import subprocess
 import tempfile
 
 import dohle
 import pytest
 from fixtures import built, eventually, eventually_equal
+from fixtures.cloud_emulators import Azurite, FakeGcs
 from fixtures.minio import Bucket, Minio
 
 QUICK_TIERING = {'remote.log.manager.task.interval.ms': 500, 'log.retention.check.interval.ms': 500, 'log.initial.task.delay.ms': 500,
@@ -16,8 +18,9 @@ OBJECTS_PER_SEGMENT = 3
 
 
 class TieredBroker(dohle.Broker):
-    def __init__(self, bucket, shards):
-        super().__init__(shards=shards, env=bucket.server.env, settings={'remote.log.storage.url': f's3://{bucket.name}/cluster', **QUICK_TIERING, **QUICK_STREAMS})
+    def __init__(self, bucket, shards, store_settings=None):
+        store_settings = store_settings or {'remote.log.storage.url': f's3://{bucket.name}/cluster'}
+        super().__init__(shards=shards, env=bucket.server.env if bucket else {}, settings={**store_settings, **QUICK_TIERING, **QUICK_STREAMS})
 
     def create_tiered(self, topic, segment_bytes=10_000_000):
         """A segment of the default size is uploaded in parts."""
@@ -131,3 +134,44 @@ def test_replaced_credentials_file_is_read_and_a_deleted_topics_objects_are_remo
     eventually_equal(lambda: len(bucket.keys('cluster/t-')), 2 * OBJECTS_PER_SEGMENT)
     broker.run('topics', '--delete', '--topic', 't')
     eventually_equal(lambda: bucket.keys('cluster/t-'), [])
+
+
+def test_doctor_reports_segments_without_metadata_and_deletes_them_on_request(broker, bucket):
+    def doctor(*arguments):
+        command = [built('dohle'), 'doctor', '--bootstrap-server', broker.bootstrap_servers, '--tiered-storage', *arguments]
+        return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+
+    broker.run('topics', '--create', '--topic', 't', '--config', 'remote.storage.enable=true')
+    broker.write('t', LINES[:1500])
+    eventually(lambda: broker.run('get-offsets', '--topic', 't', '--time', 'latest-tiered'), lambda text: re.search(r':0:\d\d', text))
+    broker.run('topics', '--delete', '--topic', '__remote_log_metadata')
+    eventually_equal(lambda: len(bucket.keys('cluster/t-')), 2 * OBJECTS_PER_SEGMENT)
+    assert broker.nodes[0].stop() == 0
+    broker.nodes[0].start()
+
+    eventually(doctor, lambda text: 't-0: not deleted: the store has 1 segments' in text)
+    assert 'being deleted: 1' in doctor('--topic', 't', '--delete-unknown-segments')
+    eventually(doctor, lambda text: 'none reported' in text)
+    assert len(bucket.keys('cluster/t-')) == OBJECTS_PER_SEGMENT
+
+
+@pytest.mark.long
+@pytest.mark.builds('objects_test')
+@pytest.mark.parametrize(('emulator', 'name'), [(FakeGcs, 'Gcs'), (Azurite, 'Azure')])
+def test_store_keeps_its_contract(sandbox, emulator, name):
+    server = emulator(sandbox, 'contract')
+    output = sandbox.run([built('src/objects/objects_test'), '--gtest_also_run_disabled_tests', f'--gtest_filter=RealServerTest.DISABLED_{name}*'],
+                         env={'STORE_ENDPOINT': server.url, 'STORE_KEY': server.key})
+    assert '[  PASSED  ] 1 test' in output
+
+
+@pytest.mark.long
+@pytest.mark.parametrize('emulator', [FakeGcs, Azurite])
+def test_records_are_tiered_with_the_plugins_settings(sandbox, shards, emulator):
+    settings = {f'rsm.config.storage.{name}': value for name, value in emulator(sandbox, 'tier').plugin_settings.items()}
+    settings |= {'remote.log.storage.system.enable': 'true', 'remote.log.storage.manager.class.name': 'io.aiven.kafka.tieredstorage.RemoteStorageManager'}
+    with TieredBroker(None, shards, settings) as broker:
+        broker.create_tiered('t')
+        broker.write('t', LINES[:12_000])
+        broker.wait_until_only_remote('t', 9000)
+        assert broker.read('t', 12_000) == LINES[:12_000]

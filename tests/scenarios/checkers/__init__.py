@@ -1,6 +1,6 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
 from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, level, liveness, one_value, order,
-               plateau, quiet, registers, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
+               plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
 
 CHECKERS = {
     'C1': acknowledged,
@@ -27,4 +27,5 @@ CHECKERS = {
     'C22': surviving_copy,
     'C23': safe_stop,
     'C24': streams_results,
+    'C25': removed_objects,
 }

@@ -77,6 +77,10 @@ void Simulation::make_nodes(std::size_t shards) {
   for (std::int32_t id = 1; count > 1 && id <= voters; ++id) {
     if (plan.is_controller(id)) plan.voter_directories[id] = random_.uuid().to_string();
   }
+  bucket_.faults = [this](objects::Operation operation, std::string_view key) {
+    watch_store(operation, key);
+    return store_faults_ ? store_faults_(operation, key) : objects::Fault();
+  };
   for (std::int32_t id = 1; id <= count; ++id) {
     nodes_.push_back(std::make_unique<SimNode>(world_, history_, id, shards, scenario_.settings, plan));
     nodes_.back()->set_bucket(bucket_);
@@ -203,6 +207,25 @@ void Simulation::note_replicas() {
     }
   }
   note_remote_records();
+}
+
+// The upload reads its manifest once. Any further read is by a replica that takes the segment for finished.
+void Simulation::watch_store(objects::Operation operation, std::string_view key) {
+  const std::string stem(key.substr(0, key.rfind('.')));
+  if (operation == objects::Operation::kGet && key.ends_with(".rsm-manifest")) ++manifest_reads_[stem];
+  const auto object = bucket_.objects.find(key);
+  if (operation != objects::Operation::kRemove || !key.ends_with(".log") || object == bucket_.objects.end() ||
+      manifest_reads_[stem] < 2) {
+    return;
+  }
+  std::string records;
+  list_records(object->second.bytes, records);
+  for (const auto& topic : topics_) {
+    for (std::int32_t partition = 0; partition < topic.partitions; ++partition) {
+      if (!key.starts_with(topic.name + "-") || !key.contains(fmt::format("/{}/", partition))) continue;
+      note("removed", sim::Json().raw("tp", partition_json({topic.name, partition})).raw("records", "[" + records + "]"));
+    }
+  }
 }
 
 void Simulation::note_remote_records() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -38,7 +39,7 @@ class Simulation {
   // draw_node() takes the node with this id until it is called with 0.
   void aim_at(std::size_t id) { aimed_ = id; }
   [[nodiscard]] runtime::Random& random() { return random_; }
-  [[nodiscard]] objects::MemoryBucket& bucket() { return bucket_; }
+  void set_store_faults(objects::FaultPlan faults) { store_faults_ = std::move(faults); }
   // Whichever fault it was.
   [[nodiscard]] std::set<std::string>& rotted_logs() { return rotted_logs_; }
   void note(std::string_view event, const sim::Json& fields = {}) { history_.add("world", event, fields); }
@@ -65,6 +66,8 @@ class Simulation {
   void note_replicas();
   // The records in the object store, for C22.
   void note_remote_records();
+  // The records of each segment that is removed from the store after a replica has relied on it, for C25.
+  void watch_store(objects::Operation operation, std::string_view key);
   [[nodiscard]] bool has_seen_enough() const;
   void heal();
   void run_faults();
@@ -74,6 +77,8 @@ class Simulation {
   std::set<std::string> without_;
   bool brief_;
   std::set<std::string> rotted_logs_;
+  objects::FaultPlan store_faults_;
+  std::map<std::string, int> manifest_reads_;  // by the key without its suffix
   objects::MemoryBucket bucket_;
   runtime::MemoryWorld world_;
   runtime::SeededRandom random_;

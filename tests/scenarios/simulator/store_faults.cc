@@ -33,11 +33,11 @@ class StoreFault final : public Fault {
     if (kind == "down") rates = {.fail = kAll};
     if (kind == "denied") rates = {.deny = kAll};
     if (kind == "hung") rates = {.hang = kAll};
-    simulation().bucket().faults = objects::random_faults(rates, simulation().random());
+    simulation().set_store_faults(objects::random_faults(rates, simulation().random()));
     heal_after(draw("for", "1..8"));
   }
 
-  void heal() override { simulation().bucket().faults = {}; }
+  void heal() override { simulation().set_store_faults({}); }
 };
 
 }  // namespace

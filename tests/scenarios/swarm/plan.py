@@ -58,6 +58,8 @@ class Plan:
             checks.append('C23')
         if 'share' in kinds:
             checks.append('C21')
+        if 'tiered' in kinds:
+            checks.append('C25')
         return checks
 
     def budget(self, kinds: set[str]) -> str:

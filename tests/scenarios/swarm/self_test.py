@@ -84,6 +84,15 @@ class SurvivingCopy(unittest.TestCase):
         self.assertFalse(self.judge([], events=[event(20, 'a', 'trim', tp=T, o=1, end=1)]))
 
 
+class RemovedObjects(unittest.TestCase):
+    def test_only_a_recorded_deletion_or_another_object_excuses_a_removal(self):
+        removed = event(100, 'world', 'removed', tp=T, records=[[0, 'p1-1']])
+        self.assertTrue(judged('C25', budget(unclean=(T[0],)), removed))
+        self.assertTrue(judged('C25', budget(), removed, event(200, 'world', 'remote', tp=T, records=[[0, 'p1-2']])))
+        self.assertFalse(judged('C25', budget(), removed, event(200, 'world', 'remote', tp=T, records=[[0, 'p1-1']])))
+        self.assertFalse(judged('C25', budget(), event(20, 'a', 'trim', tp=T, o=1, end=1), removed))
+
+
 class Budget(unittest.TestCase):
     def test_loss_is_excused_by_unclean_elections_but_not_by_corruption(self):
         lost = [event(1, 'p1', 'send', tp=T, v='p1-1'), ack('p1-1', 0), event(11, 'world', 'rot', tp=T, of='a', first=0, last=0), *final()]

@@ -23,11 +23,13 @@ struct TieringStatus {
   std::string upload_problem = {};     // why uploads fail or stand still
   std::string read_problem = {};       // why remote records cannot be read
   std::string delete_problem = {};     // why local or remote segments outlive their retention
+  std::int64_t unknown_segments = 0;   // in the store, but neither part of the log nor deleted
   friend bool operator==(const TieringStatus&, const TieringStatus&) = default;
 };
 using TieringReport = std::map<TopicPartition, TieringStatus>;
 
-// Adds the field to a message that has no higher tag. In a request it asks for the report, and its value is ignored.
+// Adds the field to a message that has no higher tag. In DescribeLogDirs it asks for the report; in
+// AlterReplicaLogDirs it names the partitions whose unknown segments are to be deleted.
 void add_tiering_report(protocol::UnknownTags& tags, const TieringReport& report = {});
 [[nodiscard]] bool has_tiering_report(const protocol::UnknownTags& tags);
 // Empty if the field is missing or malformed.

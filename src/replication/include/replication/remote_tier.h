@@ -11,6 +11,7 @@
 #include <base/ids.h>
 #include <base/result.h>
 #include <replication/partition.h>
+#include <runtime/executor.h>
 #include <runtime/task.h>
 #include <storage/tiered_log.h>
 
@@ -28,13 +29,27 @@ using EpochEndQuery = std::function<runtime::Task<Result<storage::EpochEndOffset
 
 class RemoteTier {
  public:
+  // What read() does about records that have not arrived.
+  enum class IfMissing : std::uint8_t {
+    kSkip,      // it starts no download
+    kDownload,  // it returns at once
+    kWait,      // for at most max_wait()
+  };
+
   virtual ~RemoteTier() = default;
 
-  // Adds the records to `described`, a read with `is_remote`. If they have not arrived within remote.fetch.max.wait.ms
-  // there are none, `has_more` is set, and the download continues for the next call. kCorrupt if an object is missing
-  // or corrupt, kStorage if the store or the segment metadata is unavailable.
+  // Adds the records to `described`, a read with `is_remote`. Until they have arrived there are none, and `has_more`
+  // is set; the download continues for the next call. kCorrupt if an object is missing or corrupt, kStorage if the
+  // store or the segment metadata is unavailable.
   [[nodiscard]] virtual runtime::Task<Result<PartitionRead>> read(std::shared_ptr<Partition> partition,
-                                                                  ReadRequest request, PartitionRead described) = 0;
+                                                                  ReadRequest request, PartitionRead described,
+                                                                  IfMissing if_missing) = 0;
+  // Increases whenever repeating a read() may give a new result.
+  [[nodiscard]] virtual std::uint64_t progress() const = 0;
+  // Calls `callback` on this shard once progress() exceeds `seen`, unless the broker stops first.
+  virtual void on_progress(std::uint64_t seen, runtime::Work callback) = 0;
+  // remote.fetch.max.wait.ms
+  [[nodiscard]] virtual runtime::Duration max_wait() const = 0;
   // Log::offset_for_timestamp() over both tiers.
   [[nodiscard]] virtual runtime::Task<Result<std::optional<storage::TimestampOffset>>> offset_for_timestamp(
       std::shared_ptr<Partition> partition, std::int64_t timestamp) = 0;

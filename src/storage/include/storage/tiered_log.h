@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct LocalSegment {
   Offset end;  // the next segment's base offset, or the log end
   std::uint64_t size = 0;
   std::int64_t largest_timestamp = -1;  // of its records, or when the file changed
+  // Replaces a timestamp in the future for local retention, which destroys no record.
+  std::optional<std::int64_t> modified_ms = {};
 };
 
 // What a replica needs to continue a log at `offset` without the records before it, in Kafka's file formats.
@@ -44,6 +47,7 @@ class TieredLog {
   // Local retention may delete the segments that end at or below `end`, because remote storage has them.
   void set_tiered_end(Offset end);
 
+  [[nodiscard]] Offset active_segment_base() const;
   // In order, the active one last.
   [[nodiscard]] runtime::Task<Result<std::vector<LocalSegment>>> segments() const;
   // The batches of a closed segment. They stay readable if the segment is deleted. kCorrupt if it is known to be

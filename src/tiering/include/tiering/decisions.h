@@ -54,8 +54,11 @@ struct RemoteUsage {
 [[nodiscard]] bool is_deletable(const RemoteSegment& segment, const RemoteLog& remote, const LocalLog& local,
                                 LeaderEpoch leader_epoch);
 
-// Objects without metadata are deleted only if they start below this offset: the records that they may hold are
-// expired, or are in a known segment or the local log. If metadata has been lost, none qualifies.
+// Whether retention.ms has passed for a segment that is not part of the log, so that no log start offset covers it.
+[[nodiscard]] bool is_expired(std::int64_t timestamp_ms, const storage::LogConfig& config, std::int64_t now_ms);
+
+// The objects of an incomplete segment without metadata are deleted only if they start below this offset. If the
+// metadata has a gap, none qualifies.
 [[nodiscard]] Offset sweep_limit(const RemoteLog& remote, const LocalLog& local);
 
 }  // namespace dohle::tiering

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
 #include <ranges>
 #include <string>
 #include <vector>
@@ -34,7 +33,6 @@ class RemotePartition {
 
   // A topic can also be missing because the cluster's metadata is outdated, or was restored from an earlier copy.
   bool is_topic_deleted = false;
-  std::optional<std::int64_t> topic_missing_since_ms;
 
  private:
   friend class CacheSnapshot;

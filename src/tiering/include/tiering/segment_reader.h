@@ -43,6 +43,9 @@ class BatchWalker {
  public:
   BatchWalker(const RemoteSegment& segment, const SegmentIndexes& indexes, Offset from, Offset end);
 
+  // Skips the index: an earlier walk has verified the batches before `position`, which end at `from`.
+  void resume_at(std::uint64_t position);
+
   [[nodiscard]] bool is_done() const { return is_done_; }
   // The part of the segment that advance() needs next. More saves calls.
   [[nodiscard]] Extent wanted(std::uint64_t preferred_bytes) const;
