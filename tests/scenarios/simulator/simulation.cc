@@ -223,7 +223,8 @@ void Simulation::watch_store(objects::Operation operation, std::string_view key)
   for (const auto& topic : topics_) {
     for (std::int32_t partition = 0; partition < topic.partitions; ++partition) {
       if (!key.starts_with(topic.name + "-") || !key.contains(fmt::format("/{}/", partition))) continue;
-      note("removed", sim::Json().raw("tp", partition_json({topic.name, partition})).raw("records", "[" + records + "]"));
+      note("removed",
+           sim::Json().raw("tp", partition_json({topic.name, partition})).raw("records", "[" + records + "]"));
     }
   }
 }
