@@ -7,8 +7,8 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <broker/config/memory_plan.h>
 #include <fmt/format.h>
-#include <runtime/live/allocator.h>
 #include <runtime/live/background_thread.h>
 
 namespace dohle::broker {
@@ -40,8 +40,14 @@ Result<> open_configured_store(runtime::Shards& shards, std::size_t index, const
   }
   std::vector<std::unique_ptr<runtime::IoThread>> threads(kMaxUploads + kMaxDownloads + kMaxDeletions);
   for (auto& thread : threads) thread = make_tiering_thread(shards, "tier-store");
-  DOHLE_ASSIGN(resources.store, objects::make_s3_store(std::get<objects::S3Options>(config.store), std::move(threads),
-                                                       shard.files(), shard.clock()));
+  if (const auto* const gcs = std::get_if<objects::GcsOptions>(&config.store)) {
+    DOHLE_ASSIGN(resources.store, objects::make_gcs_store(*gcs, std::move(threads), shard.files(), shard.clock()));
+  } else if (const auto* const azure = std::get_if<objects::AzureOptions>(&config.store)) {
+    DOHLE_ASSIGN(resources.store, objects::make_azure_store(*azure, std::move(threads), shard.files(), shard.clock()));
+  } else {
+    DOHLE_ASSIGN(resources.store, objects::make_s3_store(std::get<objects::S3Options>(config.store), std::move(threads),
+                                                         shard.files(), shard.clock()));
+  }
   return {};
 }
 
@@ -54,14 +60,13 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
   auto tiered = std::make_unique<TieredStorage>();
   tiered->config = std::move(*config);
   DOHLE_TRY(load_key_pairs(shards.at(0).files(), *tiered));
-  // Parts and chunks have several MiB. By default their memory would return to the system before the next one needs it.
-  runtime::retain_free_memory(std::chrono::seconds(1));
   const config::Values& values = server.values();
   auto cache_bytes = static_cast<std::uint64_t>(values.get_long("remote.log.reader.cache.bytes"));
   if (memory_bytes > 0 && !server.is_set("remote.log.reader.cache.bytes")) {
     cache_bytes = std::min(cache_bytes, memory_bytes / 8);
   }
   tiered->cache_bytes = cache_bytes / shards.size();
+  tiered->buffers.emplace(shards, memory_bytes > 0 ? config::plan_memory(memory_bytes, shards.size()).buffer_bytes : 0);
   tiered->copy_quota.set_window(
       std::chrono::seconds(values.get_int("remote.log.manager.copy.quota.window.size.seconds")));
   tiered->fetch_quota.set_window(

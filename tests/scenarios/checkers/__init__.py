@@ -1,6 +1,6 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
 from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, level, liveness, mirrors, one_value,
-               order, plateau, quiet, registers, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
+               order, plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
 
 CHECKERS = {
     'C1': acknowledged,
@@ -28,4 +28,5 @@ CHECKERS = {
     'C23': safe_stop,
     'C24': streams_results,
     'C25': mirrors,
+    'C26': removed_objects,
 }

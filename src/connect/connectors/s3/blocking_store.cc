@@ -33,10 +33,10 @@ Result<objects::WriteReceipt> BlockingStore::put(const std::string& key, std::st
   return wait(s3_->put_with_metadata(key, bytes, condition, {{kTopicIdMetadata, topic_id}}));
 }
 
-Result<std::unique_ptr<objects::Upload>> BlockingStore::begin_upload(const std::string& key,
-                                                                     const std::string& topic_id) {
-  if (s3_ == nullptr) return wait(store_->begin_upload(key));
-  return wait(s3_->begin_upload_with_metadata(key, {{kTopicIdMetadata, topic_id}}));
+runtime::Task<Result<std::unique_ptr<objects::Upload>>> BlockingStore::begin_upload(const std::string& key,
+                                                                                    const std::string& topic_id) {
+  if (s3_ == nullptr) return store_->begin_upload(key);
+  return s3_->begin_upload_with_metadata(key, {{kTopicIdMetadata, topic_id}});
 }
 
 Result<std::string> BlockingStore::read_topic_id(const std::string& key) {

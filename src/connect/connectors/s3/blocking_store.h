@@ -36,8 +36,9 @@ class BlockingStore {
   [[nodiscard]] Result<objects::WriteReceipt> put(const std::string& key, std::string_view bytes,
                                                   const objects::WriteCondition& condition,
                                                   const std::string& topic_id);
-  [[nodiscard]] Result<std::unique_ptr<objects::Upload>> begin_upload(const std::string& key,
-                                                                      const std::string& topic_id);
+  // The call is passed to wait().
+  [[nodiscard]] runtime::Task<Result<std::unique_ptr<objects::Upload>>> begin_upload(const std::string& key,
+                                                                                     const std::string& topic_id);
   // Empty for an object of release 1.0 or of another program.
   [[nodiscard]] Result<std::string> read_topic_id(const std::string& key);
   [[nodiscard]] Result<> put_tags(const std::string& key, const PropertyMap& tags);
