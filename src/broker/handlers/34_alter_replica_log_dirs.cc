@@ -78,10 +78,10 @@ Answer<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(RequestContext
                                                                   const AlterReplicaLogDirsRequest& request,
                                                                   AllShards<replication::DirectoryMover> movers,
                                                                   AllShards<ShardTiering> tierings) {
-  AlterReplicaLogDirsResponse out = co_await alter_replica_log_dirs(ctx.here, request, movers);
-  if (const auto partitions = placement::read_tiering_report(request.unknown_tags)) {
+  auto out = co_await alter_replica_log_dirs(ctx.here, request, movers);
+  if (const auto partitions = placement::read_tiering_report(request.unknown_tags); out && partitions) {
     const auto accepted = co_await delete_unknown_remote_segments(ctx.broker, tierings, *partitions);
-    placement::add_tiering_report(out.unknown_tags, accepted);
+    placement::add_tiering_report(out->unknown_tags, accepted);
   }
   co_return out;
 }

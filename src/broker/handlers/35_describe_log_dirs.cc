@@ -80,7 +80,7 @@ Answer<DescribeLogDirsResponse> describe_log_dirs(BrokerShard& here, const Descr
   Broker& broker = here.broker();
   const auto directories =
       co_await runtime::submit_to(broker.at(0).shard(), [&broker] { return broker.logs().describe(); });
-  const metadata::MetadataVersion version(ctx.here.image()->features().metadata_version());
+  const metadata::MetadataVersion version(here.image()->features().metadata_version());
   DescribeLogDirsResponse out;
   for (const auto& directory : directories) {
     auto& result = out.results.emplace_back();
