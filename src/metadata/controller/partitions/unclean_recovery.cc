@@ -60,6 +60,8 @@ std::optional<std::int32_t> reported_epoch_at(const ReplicaLog& log, std::int64_
 // whose records were never committed.
 bool extends_log(const ReplicaLog& log, const ReplicaLog& base) {
   if (log.end_offset <= base.end_offset) return false;
+  // The high watermark of a log with an earlier epoch may cover records that an unclean election has replaced.
+  if (log.last_epoch && log.last_epoch < base.last_epoch) return false;
   if (log.high_watermark.value_or(0) >= base.end_offset) return true;
   return base.last_epoch &&
          (log.last_epoch == base.last_epoch || reported_epoch_at(log, base.end_offset - 1) == base.last_epoch);

@@ -402,6 +402,14 @@ TEST_F(UncleanRecoveryTest, FallsBackToTheLastKnownLeaderWhenNoBrokerResponds) {
   EXPECT_EQ(run(15s), 1);
 }
 
+// Broker 1 was away while an unclean election replaced its records.
+TEST(MostCompleteReplica, AHighWatermarkFromBeforeAnUncleanElectionDoesNotBeatACompleteLog) {
+  RecoveryState state;
+  state.replicas = {{.broker = 1, .online = true, .log = ReplicaLog{100, 3, true, 100}},
+                    {.broker = 2, .was_complete = true, .online = true, .log = ReplicaLog{50, 5, true, 50}}};
+  EXPECT_EQ(most_complete_replica(state)->broker, 2);
+}
+
 TEST(MostCompleteReplica, ADeposedLeadersLaterEpochDoesNotBeatAFlushedCompleteLog) {
   RecoveryState state;
   state.replicas = {{.broker = 1, .online = true, .log = ReplicaLog{120, 3, true}},
