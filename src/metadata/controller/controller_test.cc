@@ -50,12 +50,12 @@ class ControllerTest : public ::testing::Test {
       co_await controller.close();
     });
   }
-  void register_broker() {
+  void register_broker(std::int32_t id = 1) {
     protocol::BrokerRegistrationRequest request;
-    request.broker_id = 1;
+    request.broker_id = id;
     request.cluster_id = "c";
     request.incarnation_id = {1, 1};
-    request.log_dirs = {{9, 1000}};
+    request.log_dirs = {{9, 999 + static_cast<std::uint64_t>(id)}};
     request.features.push_back({Text("metadata.version"), 7, 33, {}});
     request.features.push_back({Text("eligible.leader.replicas.version"), 0, 1, {}});
     request.features.push_back({Text("kraft.version"), 0, 1, {}});
@@ -63,11 +63,11 @@ class ControllerTest : public ::testing::Test {
     const auto response = call(request, 4);
     ASSERT_EQ(response.error_code, 0);
     broker_epoch = response.broker_epoch;
-    ASSERT_FALSE(beat().is_fenced);
+    ASSERT_FALSE(beat(id).is_fenced);
   }
-  protocol::BrokerHeartbeatResponse beat() {
+  protocol::BrokerHeartbeatResponse beat(std::int32_t id = 1) {
     protocol::BrokerHeartbeatRequest request;
-    request.broker_id = 1;
+    request.broker_id = id;
     request.broker_epoch = broker_epoch;
     request.current_metadata_offset = INT64_MAX;
     return call(request, 2);
@@ -214,6 +214,26 @@ TEST_F(ControllerTest, AHeartbeatCanReportThatABrokerHasEnded) {
   EXPECT_TRUE(controller.brokers_without_calls().empty());
   EXPECT_TRUE(report(broker_epoch, broker_epoch));
   EXPECT_FALSE(metadata.image()->cluster().is_active(1));
+}
+
+TEST_F(ControllerTest, OneOfThreeBrokersCannotHaveAnotherFenced) {
+  register_broker(2);
+  register_broker(3);
+  const auto epoch_of = [this](std::int32_t id) { return metadata.image()->cluster().broker(id)->epoch; };
+  const auto report = [&](std::int32_t reporter, const EndedBrokers& ended) {
+    protocol::BrokerHeartbeatRequest request;
+    request.broker_id = reporter;
+    request.broker_epoch = epoch_of(reporter);
+    request.current_metadata_offset = INT64_MAX;
+    add_ended_brokers(request.unknown_tags, ended);
+    EXPECT_EQ(call(request, 1).error_code, 0);
+  };
+  for (const std::int32_t id : {1, 2, 3}) report(id, {});
+  for (int repeat = 0; repeat < 2; ++repeat) report(1, {{2, epoch_of(2)}, {3, epoch_of(3)}});
+  EXPECT_TRUE(metadata.image()->cluster().is_active(2));
+  EXPECT_TRUE(metadata.image()->cluster().is_active(3));
+  report(2, {{3, epoch_of(3)}});
+  EXPECT_FALSE(metadata.image()->cluster().is_active(3));
 }
 
 TEST_F(ControllerTest, FencingFindsPartitionsWhoseDeletionWasLost) {

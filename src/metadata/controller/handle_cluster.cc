@@ -64,6 +64,16 @@ runtime::Task<protocol::BrokerRegistrationResponse> Controller::execute(
   co_return response;
 }
 
+// A fault in one broker's network can make all others seem dead to it, so a second broker has to agree if there is one.
+void Controller::on_ended_report(std::int32_t reporter, std::int32_t broker, std::int64_t epoch) {
+  if (term_ == nullptr || term_->view().check_broker_epoch(broker, epoch).failed()) return;
+  std::ptrdiff_t watchers = 0;
+  for (const auto& [id, other] : term_->image->cluster().brokers) {
+    if (id != broker && !other->fenced && !term_->calls.is_known_not_to_poll({id, other->epoch})) ++watchers;
+  }
+  if (term_->calls.add_ended_report({broker, epoch}, reporter) > 1 || watchers < 2) broker_has_ended(broker, epoch);
+}
+
 runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::int32_t broker, CallFrame frame) {
   using Response = protocol::BrokerHeartbeatResponse;
   const auto pass = gate_.enter();
@@ -87,7 +97,7 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const proto
   const auto ended = read_ended_brokers(request.unknown_tags);
   if (term_ != nullptr && !term_->view().check_broker_epoch(request.broker_id, request.broker_epoch).failed()) {
     term_->calls.set_polls({request.broker_id, request.broker_epoch}, ended.has_value());
-    for (const auto& [id, epoch] : ended.value_or(EndedBrokers{})) broker_has_ended(id, epoch);
+    for (const auto& [id, epoch] : ended.value_or(EndedBrokers{})) on_ended_report(request.broker_id, id, epoch);
   }
   const auto reply = co_await write<ClusterControl::HeartbeatReply>(
       [this, &request](Term& term) -> Decided<ClusterControl::HeartbeatReply> {

@@ -7,6 +7,8 @@ namespace dohle::metadata {
 namespace {
 
 constexpr std::chrono::seconds kBrokerCallTimeout{5};
+// A broker repeats its report until the dead one is fenced.
+constexpr std::chrono::seconds kEndedReportLifetime{3};
 
 runtime::Task<void> close_broker_peer([[maybe_unused]] runtime::Gate::Pass pass,
                                       std::shared_ptr<transport::Peer> peer) {
@@ -35,6 +37,14 @@ void BrokerCalls::set_polls(BrokerIdAndEpoch broker, bool polls) {
 bool BrokerCalls::is_known_not_to_poll(BrokerIdAndEpoch broker) const {
   const auto link = links_.find(broker.id);
   return link != links_.end() && link->second.epoch == broker.epoch && link->second.polls == false;
+}
+
+std::ptrdiff_t BrokerCalls::add_ended_report(BrokerIdAndEpoch broker, std::int32_t reporter) {
+  const runtime::MonotonicTime now = parts_.shard.clock().now();
+  auto& reports = link_of(broker).ended_reports;
+  std::erase_if(reports, [now](const auto& report) { return now - report.second > kEndedReportLifetime; });
+  reports[reporter] = now;
+  return std::ssize(reports);
 }
 
 runtime::Task<bool> BrokerCalls::wait_for_change(Link* link, runtime::MonotonicTime deadline) {
@@ -112,6 +122,7 @@ void BrokerCalls::cancel(std::int32_t broker) {
   const auto link = links_.find(broker);
   if (link == links_.end()) return;
   link->second.pending.clear();
+  link->second.ended_reports.clear();
   link->second.notify();
 }
 

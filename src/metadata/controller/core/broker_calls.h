@@ -37,6 +37,9 @@ class BrokerCalls {
   // A heartbeat has shown whether the broker polls.
   void set_polls(BrokerIdAndEpoch broker, bool polls);
   [[nodiscard]] bool is_known_not_to_poll(BrokerIdAndEpoch broker) const;
+  // Records that `reporter` has seen the process of a registered broker end. Returns how many brokers have reported
+  // that in the last seconds, and since the broker was last fenced.
+  [[nodiscard]] std::ptrdiff_t add_ended_report(BrokerIdAndEpoch broker, std::int32_t reporter);
   // Takes a poll or a result from a registered broker, and returns the frame of the response. A call is handed out
   // again until a poll confirms it, so a broken connection does not lose it.
   [[nodiscard]] runtime::Task<CallFrame> exchange(std::int32_t broker, CallFrame frame);
@@ -46,7 +49,7 @@ class BrokerCalls {
   // Returns the body of the result. Fails after five seconds, and when the broker is fenced or the term ends.
   [[nodiscard]] runtime::Task<Result<Blob>> call(BrokerRef broker, CallKind kind, Blob body, DirectCall direct);
 
-  // Fails the calls that wait for this broker's poll or result.
+  // Fails the calls that wait for this broker's poll or result, and forgets the reports of its end.
   void cancel(std::int32_t broker);
   // Fails all calls and releases all polls, also later ones.
   void close();
@@ -62,6 +65,7 @@ class BrokerCalls {
     std::optional<bool> polls;                // unknown until the broker has contacted this controller
     std::map<std::int64_t, Pending> pending;  // by id
     std::size_t endpoint = 0;                 // how many have failed; direct calls continue with the next
+    std::map<std::int32_t, runtime::MonotonicTime> ended_reports;                            // by reporter
     std::shared_ptr<runtime::StopSource> changed = std::make_shared<runtime::StopSource>();  // stopped by notify()
 
     void notify() { std::exchange(changed, std::make_shared<runtime::StopSource>())->stop(); }

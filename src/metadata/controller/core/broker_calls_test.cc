@@ -52,6 +52,17 @@ class BrokerCallsTest : public ::testing::Test {
   BrokerCalls calls{{.shard = shards.at(0), .gate = gate}, LeaderEpoch(3)};
 };
 
+TEST_F(BrokerCallsTest, CountsEachRecentReporterOfAnEndedBrokerOnce) {
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch}, 2), 1);
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch}, 2), 1);
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch}, 3), 2);
+  calls.cancel(1);
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch}, 2), 1);
+  shards.advance(std::chrono::seconds(4));
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch}, 3), 1);
+  EXPECT_EQ(calls.add_ended_report({1, kEpoch + 1}, 2), 1);
+}
+
 TEST_F(BrokerCallsTest, RepeatsACallUntilAPollConfirmsIt) {
   const auto lost = poll(0);
   ASSERT_FALSE(*lost);

@@ -1,9 +1,10 @@
 // BrokerWatch: sees at once when another broker's process ends, so that its partitions need not wait for its session.
 //
 // Each broker keeps one connection to each other unfenced broker. A process that died closes it and refuses a new one.
-// The watching broker reports that in a heartbeat, and the active controller fences the dead one. A broker that is
-// silent, or was never reached from here, keeps its session's time, as in Kafka. One that was taken for dead by mistake
-// loses leaderships, never a record: its next heartbeat unfences it.
+// The watching broker reports that in a heartbeat. The active controller fences the dead one once two brokers agree, or
+// on the word of its own broker or the only other one. A broker that is silent, or was never reached from here, keeps
+// its session's time, as in Kafka. One that was taken for dead by mistake loses leaderships, never a record: its next
+// heartbeat unfences it.
 //
 // Clients lose their connections at the same moment, and ask for metadata at once. librdkafka asks again only a second
 // after a response that still names the dead broker, so Metadata requests wait for the failover.

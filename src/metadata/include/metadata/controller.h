@@ -123,6 +123,7 @@ class Controller final : public LeadershipListener {
   [[nodiscard]] MutationAllowance allowance(const Term& term, const ControllerRequestContext& context,
                                             std::int16_t strict_from);
   runtime::Task<protocol::BrokerHeartbeatResponse> exchange_call(std::int32_t broker, CallFrame frame);
+  void on_ended_report(std::int32_t reporter, std::int32_t broker, std::int64_t epoch);
   void claim(LeaderEpoch epoch);
   void renounce();
   void note_processed(runtime::MonotonicTime start);
