@@ -21,7 +21,7 @@ bool is_acl_pattern(const Acl& acl) { return acl.pattern == AclPattern::kPrefixe
 bool concerns_the_mirror(const Acl& acl) {
   return acl.operation == AclOperation::kClusterAction ||
          (acl.operation == AclOperation::kWrite && acl.permission == AclPermission::kDeny &&
-          acl.principal == security::kWildcardPrincipal);
+          acl.principal == security::kWildcardPrincipal && acl.host == security::kWildcard);
 }
 
 bool pattern_covers(const Acl& acl, std::string_view name) {

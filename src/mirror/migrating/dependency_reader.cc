@@ -1,6 +1,5 @@
 #include <mirror/migrating/dependency_reader.h>
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -63,17 +62,11 @@ Task<Answer<>> read_access(client::Admin& source, client::Admin& target, Migrati
   const Acls originals = state.source.acls.value_or(Acls{});
   DOHLE_CO_TRY(co_await complete_scope(source, target, originals, state.scope));
   if (!reads_all) co_return Answer<>{};
-  std::vector groups(state.scope.groups.copied.begin(), state.scope.groups.copied.end());
+  const std::vector groups(state.scope.groups.copied.begin(), state.scope.groups.copied.end());
   for (const auto& [admin, out] : {std::pair(&source, &state.source), std::pair(&target, &state.target)}) {
     out->quotas = co_await list_quotas(*admin);
     out->users = co_await list_scram_users(*admin);
     out->groups = co_await describe_settings(*admin, ConfigResource::kGroup, groups);
-    // The target is asked only about the groups that have settings.
-    const SettingsByName described = out->groups.value_or(SettingsByName{});
-    const auto is_own = [](const auto& entry) { return entry.second == SettingOrigin::kOwn; };
-    std::erase_if(groups, [&](const std::string& name) {
-      return !described.contains(name) || std::ranges::none_of(described.at(name).origins, is_own);
-    });
   }
   co_return Answer<>{};
 }

@@ -39,7 +39,7 @@ std::string acl_text(const Acl& acl) {
                      acl.principal, acl.host, acl_name(acl.pattern), acl_name(acl.resource), acl.name);
 }
 
-// The settings that the source has set on a group, and that the target lacks.
+// The settings that the first cluster has set on a group, and that the second lacks.
 std::map<std::string, SettingChanges> group_differences(const SettingsByName& source, const SettingsByName& target) {
   std::map<std::string, SettingChanges> groups;
   for (const auto& [name, settings] : source) {
@@ -190,7 +190,16 @@ struct Comparison {
 
   void compare_groups() {
     if (!is_known(&Dependencies::groups, "group", "DescribeConfigs on the groups")) return;
-    for (const auto& [group, settings] : group_differences(*source.groups, *target.groups)) {
+    auto missing = group_differences(*source.groups, *target.groups);
+    for (const auto& [group, settings] : group_differences(*target.groups, *source.groups)) {
+      for (const auto& [key, value] : settings) {
+        if (missing[group].contains(key)) continue;
+        add(fmt::format("group:{}:{}", group, key), fmt::format("only the target has the value {}", *value),
+            tool("configs", fmt::format("--alter --entity-type groups --entity-name {} --delete-config {}",
+                                        shell_word(group), shell_word(key))));
+      }
+    }
+    for (const auto& [group, settings] : missing) {
       for (const auto& [key, value] : settings)
         add(fmt::format("group:{}:{}", group, key), fmt::format("only the source has the value {}", *value),
             set_command("groups", group, key, *value));

@@ -95,6 +95,23 @@ TEST_F(DifferencesTest, ComparesTheAccessOfMigratedPrincipalsInBothDirections) {
                                    "quota:user=default:rate", "user:app"));
 }
 
+TEST_F(DifferencesTest, ADenialForOneHostIsNotTakenForAFreeze) {
+  security::Acl denial = acl(security::AclResource::kTopic, "orders", "*", security::AclPermission::kDeny);
+  source_.acls = Acls{denial};
+  EXPECT_THAT(names(), IsEmpty());
+  denial.host = "192.0.2.1";
+  source_.acls = Acls{denial};
+  EXPECT_THAT(names(), ElementsAre("acl:User:*:TOPIC:orders"));
+  EXPECT_TRUE(access_to_copy(source_, target_, scope_.names).acls.contains(denial));
+}
+
+TEST_F(DifferencesTest, ComparesTheSettingsOfGroupsInBothDirections) {
+  source_.groups = SettingsByName{{"g", settings_from(SettingOrigin::kOwn, {{"both", "1"}, {"equal", "1"}})}};
+  target_.groups =
+      SettingsByName{{"g", settings_from(SettingOrigin::kOwn, {{"both", "2"}, {"equal", "1"}, {"extra", "1"}})}};
+  EXPECT_THAT(names(), ElementsAre("group:g:extra", "group:g:both"));
+}
+
 TEST(DifferenceTest, IsAcceptedByWholePartsOfItsName) {
   const Difference difference{"acl:User:bob:TOPIC:orders", ""};
   for (const char* name : {"acl", "acl:User:bob", "acl:User:bob:TOPIC:orders"})

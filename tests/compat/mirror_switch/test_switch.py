@@ -173,6 +173,8 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     applications.produce(source)
     applications.consume(source, choices.randrange(1, len(applications.unread)))
     applications.count_words(source)
+    plan = subprocess.run([*command, '--plan', '--exclude-topics', '.*-changelog'], capture_output=True, text=True, check=False)
+    assert re.search(r'^DIFFERENT: topic:shop\.words-\S+-changelog: ', plan.stdout, re.MULTILINE), plan
     earlier = len(mirror.log)
     mirror.wait_until(lambda: re.search('check this before you switch clients: (acl|user|quota):', mirror.log[earlier:]))
     assert 'it is safe' not in mirror.log

@@ -14,12 +14,21 @@ namespace {
 
 using runtime::Task;
 
-// The topics that the mirror leaves out on its own, and unselected ones that a migrated group also reads.
+// The topics that the mirror leaves out on its own, and unselected ones that a migrated group also uses.
 std::vector<mirror::Difference> omitted_topics(const MigrationReport& report, const GroupOffsets& groups) {
   std::map<std::string, std::string> texts;
+  // Streams names them after its group, and commits no offsets in them.
+  std::vector<std::string> changelogs;
+  for (const auto& [name, topic] : report.source.cluster().metadata().topics) {
+    if (name.ends_with("-changelog") && !report.policy.copies_topic(name)) changelogs.push_back(name);
+  }
   for (const auto& [group, offsets] : groups.offsets) {
     const auto is_copied = [&report](const auto& entry) { return report.policy.copies_topic(entry.first.topic); };
     if (std::ranges::none_of(offsets, is_copied)) continue;
+    for (const std::string& name : changelogs) {
+      if (name.starts_with(group + "-"))
+        texts[name] = fmt::format("it is not selected, but is named like a Streams changelog of the group {}", group);
+    }
     for (const auto& entry : offsets) {
       if (!is_copied(entry))
         texts[entry.first.topic] =
