@@ -1,5 +1,5 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
-from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, level, liveness, mirrors, one_value,
+from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, leftover_objects, level, liveness, mirrors, one_value,
                order, plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
 
 CHECKERS = {
@@ -29,4 +29,5 @@ CHECKERS = {
     'C24': streams_results,
     'C25': mirrors,
     'C26': removed_objects,
+    'C27': leftover_objects,
 }

@@ -19,7 +19,7 @@ def check(history):
     sent = {event['v']: event['t'] for event in history.of('send')}
     compacted = history.compacted()
     damaged = {event['of'] for event in history.of('rot', 'restored') if 'of' in event}
-    if len(damaged) >= REPLICAS:
+    if len(damaged) >= REPLICAS or not history.of('replica'):
         return []
     lost = collections.defaultdict(list)
     for tp, offset, name in sorted(committed, key=lambda record: record[:2]):

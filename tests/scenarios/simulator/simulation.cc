@@ -206,7 +206,6 @@ void Simulation::note_replicas() {
       }
     }
   }
-  note_remote_records();
 }
 
 // The upload reads its manifest once. Any further read is by a replica that takes the segment for finished.
@@ -232,16 +231,15 @@ void Simulation::watch_store(objects::Operation operation, std::string_view key)
 void Simulation::note_remote_records() {
   for (const auto& topic : topics_) {
     for (std::int32_t partition = 0; partition < topic.partitions; ++partition) {
-      std::string records;
+      const std::string folder = fmt::format("/{}/", partition);
       for (const auto& [key, object] : bucket_.objects) {
-        if (key.starts_with(topic.name + "-") && key.contains(fmt::format("/{}/", partition)) &&
-            key.ends_with(".log")) {
-          list_records(object.bytes, records);
-        }
+        if (!key.starts_with(topic.name + "-") || !key.contains(folder) || !key.ends_with(".log")) continue;
+        std::string records;
+        list_records(object.bytes, records);
+        if (records.empty()) continue;
+        note("remote",
+             sim::Json().raw("tp", partition_json({topic.name, partition})).raw("records", "[" + records + "]"));
       }
-      if (records.empty()) continue;
-      note("remote",
-           sim::Json().raw("tp", partition_json({topic.name, partition})).raw("records", "[" + records + "]"));
     }
   }
 }
@@ -356,6 +354,7 @@ bool Simulation::run() {
     world_.advance(kCatchUp);
     note_replicas();
   }
+  note_remote_records();
   Duration stall{0};
   for (const auto& node : nodes_) stall = std::max(stall, node->longest_stall());
   note("over", sim::Json()

@@ -64,7 +64,7 @@ class Simulation {
   void note_resources(std::string_view event, sim::Json fields = {});
   // What each node of a cluster has of each partition, for C11 and C18.
   void note_replicas();
-  // The records in the object store, for C22.
+  // The records of each segment in the object store, for C22, C26 and C27.
   void note_remote_records();
   // The records of each segment that is removed from the store after a replica has relied on it, for C26.
   void watch_store(objects::Operation operation, std::string_view key);

@@ -83,6 +83,18 @@ class RemovedObjects(unittest.TestCase):
         self.assertFalse(judged('C26', budget(), event(20, 'a', 'trim', tp=T, o=1, end=1), removed))
 
 
+class LeftoverObjects(unittest.TestCase):
+    def judge(self, low, start, at):
+        return judged('C27', budget(), event(1, 'a', 'trimmed', tp=T, o=low, low=low), event(2, 'final', 'final', tp=T, start=start, end=9),
+                      event(at, 'world', 'remote', tp=T, records=[[0, 'p1-1'], [1, 'p1-2']]))
+
+    def test_only_a_segment_that_was_deleted_entirely_and_long_ago_is_a_violation(self):
+        self.assertTrue(self.judge(low=2, start=2, at=6 * S))
+        self.assertFalse(self.judge(low=1, start=2, at=6 * S))
+        self.assertFalse(self.judge(low=2, start=0, at=6 * S))
+        self.assertFalse(self.judge(low=2, start=2, at=S))
+
+
 class Budget(unittest.TestCase):
     def test_loss_is_excused_by_unclean_elections_but_not_by_corruption(self):
         lost = [event(1, 'p1', 'send', tp=T, v='p1-1'), ack('p1-1', 0), event(11, 'world', 'rot', tp=T, of='a', first=0, last=0), *final()]
