@@ -1,6 +1,7 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
-from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, leftover_objects, level, liveness, mirrors, one_value,
-               order, plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls, streams_results, surviving_copy)
+from . import (aborted, acknowledged, atomic, availability, bounds, compaction, copies, exactly_once, groups, last_values, leftover_objects, level,
+               liveness, mirrors, one_value, order, plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls,
+               streams_results, surviving_copy)
 
 CHECKERS = {
     'C1': acknowledged,
