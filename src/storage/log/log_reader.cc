@@ -222,7 +222,9 @@ Result<std::optional<TimestampOffset>> LogReader::offset_of_max_timestamp() {
     BatchFileReader reader(file, place->position, place->end(), probe_);
     DOHLE_ASSIGN(const auto batch, reader.next());
     if (!batch) return std::optional<TimestampOffset>{};
-    if (batch->record_count() == 0 && largest.timestamp >= 0) return TimestampOffset{largest.timestamp, place->last_offset, place->leader_epoch};
+    if (batch->record_count() == 0 && largest.timestamp >= 0) {
+      return TimestampOffset{largest.timestamp, place->last_offset, place->leader_epoch};
+    }
     records::RecordReader records(*batch, &log_.services.decompressor);
     for (;;) {
       DOHLE_ASSIGN(const bool more, records.next());

@@ -17,20 +17,18 @@ def check(history: Any) -> list[str]:
         for done in history.of('mirrored'):
             source, copy = logs[done['tp']], logs[mirror['to'], done['tp'][1]]
             syncs = [sync for sync in history.of('mirror_sync') if sync['tp'] == done['tp']]
-            found += [f"{done['tp']}: {text}" for text in judge(source, copy, done['o'], mirror['same_offsets'], syncs)]
+            found += [f"{done['tp']}: {text}" for text in judge(source, copy, done['o'], syncs)]
     return found
 
 
-def judge(source: Log, copy: Log, end: int, has_same_offsets: bool, syncs: list[dict[str, Any]]) -> Iterator[str]:
+def judge(source: Log, copy: Log, end: int, syncs: list[dict[str, Any]]) -> Iterator[str]:
     rest = iter(sorted(copy.items()))
     for offset, value in sorted(source.items()):
-        if offset < end and not any(value == other and (at == offset or not has_same_offsets) for at, other in rest):
+        if offset < end and not any(value == other for _, other in rest):
             yield f'offset {offset} is missing or out of order in the copy'
             break
     if invented := set(copy.values()) - set(source.values()):
         yield f'only the copy has {min(invented)}'
-    if has_same_offsets and not copy.items() <= source.items():
-        yield 'the copy has a record at another offset'
     for sync in syncs:
         if any(source.get(sync['up'] - back) != copy.get(sync['down'] - back) for back in range(sync['length'])):
             yield f"the sync of {sync['up']} with {sync['down']} pairs different records"

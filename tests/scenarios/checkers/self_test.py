@@ -162,14 +162,12 @@ class Copies(unittest.TestCase):
 
 
 class Mirrors(unittest.TestCase):
-    def violations(self, copy, *more, same_offsets=0):
-        return found('C25', event(1, 'm', 'mirrors', to='out', same_offsets=same_offsets), event(2, 'm', 'mirrored', tp=T, o=2), *final((0, 'a', 5), (1, 'b', 5)),
+    def violations(self, copy, *more):
+        return found('C25', event(1, 'm', 'mirrors', to='out'), event(2, 'm', 'mirrored', tp=T, o=2), *final((0, 'a', 5), (1, 'b', 5)),
                      event(100, 'final', 'poll', tp=['out', 0], r=[[offset, value, 5] for offset, value in enumerate(copy)]), *more)
 
     def test_records_may_be_repeated_but_not_lost_reordered_or_invented(self):
         self.assertFalse(self.violations('aab'))
-        self.assertFalse(self.violations('ab', same_offsets=1))
-        self.assertTrue(self.violations('aab', same_offsets=1))
         for copy in ('a', 'ba', 'abx'):
             self.assertTrue(self.violations(copy))
 

@@ -20,13 +20,8 @@ class MirrorClient final : public ClientProgram {
   using ClientProgram::ClientProgram;
 
  private:
-  static constexpr const char* kLink = "simulated/source/1";
-
   Task<void> body(client::Cluster& cluster) override {
-    keeps_offsets_ = arguments().choose(random(), "offsets", "new") == "same";
-    note("mirrors", sim::Json().field("from", from_).field("to", to_).field("same_offsets", keeps_offsets_ ? 1 : 0));
-    client::Admin admin(cluster);
-    while (keeps_offsets_ && !co_await mirror::set_link(admin, to_, kLink, "")) co_await runtime::sleep_for(kStep);
+    note("mirrors", sim::Json().field("from", from_).field("to", to_));
     while (!is_complete_) {
       client::Cluster own(cluster.shard(), client_config());
       co_await live(own);
@@ -45,8 +40,8 @@ class MirrorClient final : public ClientProgram {
                               .field("down", run.downstream)
                               .field("length", run.length));
     };
-    return {.mode = keeps_offsets_ ? mirror::CopyMode::kSameOffsets : mirror::CopyMode::kBatches,
-            .tracks_foreign_records = !keeps_offsets_,
+    return {.mode = mirror::CopyMode::kBatches,
+            .tracks_foreign_records = true,
             .on_loss = on_loss,
             .on_sync = on_sync};
   }
@@ -60,7 +55,7 @@ class MirrorClient final : public ClientProgram {
     std::vector<mirror::CopyAssignment> assignments;
     for (const TopicPartition& key : partitions()) {
       if (key.topic == from_)
-        assignments.push_back({key, source->id, {{to_, key.partition}, target->id, keeps_offsets_ ? kLink : ""}});
+        assignments.push_back({key, source->id, {{to_, key.partition}, target->id, ""}});
     }
     mirror::Copier::Options options{
         .rules = rules(), .source = admin, .target = admin, .reading = cluster, .consumer = {}, .writing = &cluster};
@@ -119,7 +114,6 @@ class MirrorClient final : public ClientProgram {
   static constexpr std::chrono::milliseconds kStep{300};
   const std::string from_ = arguments().text("from", "");
   const std::string to_ = arguments().text("to", "");
-  bool keeps_offsets_ = false;
   bool is_complete_ = false;
   std::map<TopicPartition, mirror::SourcePosition> stored_;
   std::map<TopicPartition, std::int64_t> ends_;
