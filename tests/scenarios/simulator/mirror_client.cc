@@ -40,10 +40,7 @@ class MirrorClient final : public ClientProgram {
                               .field("down", run.downstream)
                               .field("length", run.length));
     };
-    return {.mode = mirror::CopyMode::kBatches,
-            .tracks_foreign_records = true,
-            .on_loss = on_loss,
-            .on_sync = on_sync};
+    return {.mode = mirror::CopyMode::kBatches, .tracks_foreign_records = true, .on_loss = on_loss, .on_sync = on_sync};
   }
 
   Task<void> live(client::Cluster& cluster) {
@@ -54,8 +51,7 @@ class MirrorClient final : public ClientProgram {
     if (!listed || source == nullptr || target == nullptr) co_return;
     std::vector<mirror::CopyAssignment> assignments;
     for (const TopicPartition& key : partitions()) {
-      if (key.topic == from_)
-        assignments.push_back({key, source->id, {{to_, key.partition}, target->id, ""}});
+      if (key.topic == from_) assignments.push_back({key, source->id, {{to_, key.partition}, target->id, ""}});
     }
     mirror::Copier::Options options{
         .rules = rules(), .source = admin, .target = admin, .reading = cluster, .consumer = {}, .writing = &cluster};

@@ -307,8 +307,9 @@ Task<Result<>> TopicSync::copy_access(const Topics& topics) {
     // Creating the ACLs reports why the target does not list its own.
     if (!is_migration_ && !state.target.acls) state.target.acls = mirror::Acls{};
     changes = mirror::access_to_copy(state.source, state.target, state.scope);
-  } else if ((state.source.acls = co_await mirror::list_acls(source_))) {
-    changes.acls = read_only_acls(*state.source.acls, topics);
+  } else {
+    state.source.acls = co_await mirror::list_acls(source_);
+    if (state.source.acls) changes.acls = read_only_acls(*state.source.acls, topics);
   }
   if (!is_migration_ && !state.source.acls && state.source.acls.error().code != ErrorCode::kSecurityDisabled)
     co_return failed_to(action, state.source.acls.error());
