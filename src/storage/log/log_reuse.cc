@@ -1,5 +1,8 @@
 // A log's reuse of the files of expired segments: docs/decisions/015-segment-reuse.md.
+#include <algorithm>
+#include <cstddef>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,12 +13,23 @@
 namespace dohle::storage {
 namespace {
 
-void scrub(runtime::FileSystem& fs, CommitLog& directory, SpareSegment& spare) {
-  if (directory.offline() || !fs.is_reusable(spare.path)) return spare.state.store(SpareSegment::State::kUnusable);
-  const auto scrubbed = scrub_for_reuse(fs, spare.path, spare.split_headers);
-  // A sync reports a lost write only once, and that of the directory may concern other files.
-  if (!scrubbed && scrubbed.error().code == Errc::kIo) directory.report_failure(scrubbed.error());
-  spare.state.store(scrubbed ? SpareSegment::State::kReady : SpareSegment::State::kUnusable);
+// In steps, so that the checkpoints and truncations that use the same thread do not wait for all spares.
+void scrub_in_background(runtime::FileSystem& fs, CommitLog& directory, std::shared_ptr<SpareSegment> spare,
+                         std::size_t done) {
+  constexpr std::size_t kHeadersPerStep = 128;
+  directory.run_in_background([&fs, &directory, spare = std::move(spare), done] {
+    if (spare->state.load() != SpareSegment::State::kScrubbing) return;
+    if (directory.offline() || (done == 0 && !fs.is_reusable(spare->path))) {
+      return spare->state.store(SpareSegment::State::kUnusable);
+    }
+    const std::size_t count = std::min(kHeadersPerStep, spare->split_headers.size() - done);
+    const auto scrubbed = scrub_for_reuse(fs, spare->path, std::span(spare->split_headers).subspan(done, count));
+    // A sync reports a lost write only once, and that of the directory may concern other files.
+    if (!scrubbed && scrubbed.error().code == Errc::kIo) directory.report_failure(scrubbed.error());
+    if (!scrubbed) return spare->state.store(SpareSegment::State::kUnusable);
+    if (done + count == spare->split_headers.size()) return spare->state.store(SpareSegment::State::kReady);
+    scrub_in_background(fs, directory, spare, done + count);
+  });
 }
 
 }  // namespace
@@ -50,7 +64,10 @@ void Log::State::keep_as_spare(Segment& segment, std::vector<std::string>& paths
 }
 
 void Log::State::delete_spares(const SpareSegments::Spares& unwanted) {
-  for (const auto& spare : unwanted) deletes.add({spare->path}, spare->due_ms);
+  for (const auto& spare : unwanted) {
+    spare->state.store(SpareSegment::State::kUnusable);  // ends its scrubbing
+    deletes.add({spare->path}, spare->due_ms);
+  }
 }
 
 void Log::State::give_up_reuse() {
@@ -65,14 +82,17 @@ void Log::State::review_spares() {
   const std::int64_t now_ms = services.clock.now().ms();
   delete_spares(may_reuse_files() ? spares->take_surplus(now_ms) : spares->take_all());
   for (auto& spare : spares->start_scrubbing(now_ms)) {
-    services.commit_log.run_in_background([&fs = services.files, &directory = services.commit_log,
-                                           spare = std::move(spare)] { scrub(fs, directory, *spare); });
+    scrub_in_background(services.files, services.commit_log, std::move(spare), 0);
   }
 }
 
+// Also shortly before segment.ms has passed, so that the roll need not wait for the tail's removal.
 bool Log::State::has_expired_tail() {
-  return segments.active().has_stale_tail() && !services.commit_log.offline() &&
-         (!may_reuse_files() || services.clock.now().ms() >= spares->stale_tail_expires_ms());
+  constexpr std::int64_t kRollMarginMs = 2'000;
+  if (!segments.active().has_stale_tail() || services.commit_log.offline()) return false;
+  const std::int64_t now_ms = services.clock.now().ms();
+  return !may_reuse_files() || now_ms >= spares->stale_tail_expires_ms() ||
+         now_ms - spares->started_ms() + kRollMarginMs >= config.segment_ms - config.segment_jitter_ms;
 }
 
 }  // namespace dohle::storage

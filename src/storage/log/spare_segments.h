@@ -41,6 +41,7 @@ class SpareSegments {
   [[nodiscard]] Spares take_all();
   // When the old data in the spare that roll() returned last must be gone.
   [[nodiscard]] std::int64_t stale_tail_expires_ms() const { return stale_tail_expires_ms_; }
+  [[nodiscard]] std::int64_t started_ms() const { return started_ms_; }
   void expire_stale_tail() { stale_tail_expires_ms_ = 0; }
 
  private:

@@ -203,6 +203,10 @@ Task<Result<>> LogRepair::seal(Offset base) {
   {
     const auto turn = co_await log_->door.lock();
     DOHLE_CO_TRY(check_wanted());
+    if (log_->segments.active().base() == base && log_->segments.active().has_stale_tail()) {
+      DOHLE_CO_TRY(co_await log_->fit_file_in_turn());  // off the shard
+      DOHLE_CO_TRY(check_wanted());
+    }
     if (log_->segments.active().base() == base) DOHLE_CO_TRY(log_->guard(log_->roll(log_->log_end)));
     if (log_->segments.active().base() <= base) co_return changed_during_repair();
   }
