@@ -28,7 +28,8 @@ void visit_fields(auto& checkpoint, auto number, auto bits) {
   }
   numbers(checkpoint.expired.end, checkpoint.expired.log_start, checkpoint.expired.scanned, checkpoint.expired.bytes,
           checkpoint.matched, checkpoint.first_copy, checkpoint.last_run.source, checkpoint.last_run.target,
-          checkpoint.last_run.length);
+          checkpoint.last_run.length, checkpoint.lead.ms, checkpoint.lead.newest_record_ms,
+          checkpoint.lead.awaits_marker);
 }
 
 }  // namespace

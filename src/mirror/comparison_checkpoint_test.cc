@@ -12,7 +12,7 @@ TEST(ComparisonCheckpointTest, KeepsItsFormatAndRejectsOthers) {
   checkpoint.source.end = 7;
   checkpoint.last_source.content = UINT64_MAX - 1;
   const std::string bytes = checkpoint.encode();
-  ASSERT_EQ(bytes.size(), 34U * 8);
+  ASSERT_EQ(bytes.size(), 37U * 8);
   EXPECT_EQ(bytes[7], 1);
   EXPECT_EQ(bytes[7 * 8 + 7], 7);
   EXPECT_EQ(ComparisonCheckpoint::decode(bytes)->encode(), bytes);

@@ -1,6 +1,7 @@
 #include <mirror/expired_prefix.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace dohle::mirror {
 
@@ -22,6 +23,19 @@ bool ExpiredPrefix::add(const records::BatchView& batch, const RetentionLimits& 
   // A transaction stays as long as its marker, however old its records are.
   if (is_excess || batch.is_control() || !batch.is_transactional()) end = std::max(end, scanned);
   return true;
+}
+
+void MarkerLead::add(const records::BatchView& batch) {
+  // So that no sum overflows.
+  constexpr std::int64_t kMaxTimestampMs = std::int64_t{1} << 50;
+  const std::int64_t time_ms = std::min(batch.max_timestamp(), kMaxTimestampMs);
+  if (time_ms < 0) return;
+  if (!batch.is_control()) {
+    newest_record_ms = std::max(newest_record_ms, time_ms);
+    awaits_marker |= batch.is_transactional();
+  } else if (std::exchange(awaits_marker, false)) {
+    ms = std::max(ms, time_ms - newest_record_ms);
+  }
 }
 
 }  // namespace dohle::mirror

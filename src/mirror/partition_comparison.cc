@@ -72,7 +72,8 @@ std::optional<ComparisonCheckpoint> PartitionComparison::checkpoint() const {
       expired_,
       state_.matched,
       state_.is_by_key_only ? target_.start : std::min(earliest_copy(source_.start), target_.end),
-      has_runs ? MatchedRun(state_.runs.back()) : MatchedRun{source_.end, target_.end, 0}};
+      has_runs ? MatchedRun(state_.runs.back()) : MatchedRun{source_.end, target_.end, 0},
+      state_.lead};
 }
 
 void PartitionComparison::restore(const ComparisonCheckpoint& checkpoint) {
@@ -84,6 +85,7 @@ void PartitionComparison::restore(const ComparisonCheckpoint& checkpoint) {
       std::tie(checkpoint.last_source, checkpoint.last_target, checkpoint.matched);
   state_.after_match = checkpoint.last_run.target + checkpoint.last_run.length;
   state_.runs = {Run{{-1, checkpoint.first_copy, 0}}, Run{checkpoint.last_run, true}};
+  state_.lead = checkpoint.lead;
   state_.is_restored = true;
   result_.emplace();
 }
@@ -133,6 +135,7 @@ runtime::Task<client::Answer<bool>> PartitionComparison::advance(bool has_new) {
                       std::max(state_.last_source.offset, source_.start), source_.end);
   RecordReader target(options_.target.cluster, options_.target.partition,
                       std::max(state_.last_target.offset, target_start), target_.end);
+  source.measure(state_.lead);
   DOHLE_CO_ASSIGN(const bool has_source, co_await skip_last_record(source, state_.last_source, source_.start));
   DOHLE_CO_ASSIGN(const bool has_target, co_await skip_last_record(target, state_.last_target, target_start));
   if (!has_source || !has_target) co_return false;

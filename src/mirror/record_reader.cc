@@ -5,6 +5,7 @@
 #include <string>
 
 #include <base/hash_map.h>
+#include <mirror/log_bounds.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 
@@ -68,6 +69,31 @@ runtime::Task<client::Answer<FetchedLog>> fetch_log(client::Cluster& cluster, To
   co_return co_await cluster.retry(5'000, [&] { return fetch_once(cluster, partition, offset, isolation); });
 }
 
+runtime::Task<std::int64_t> sample_marker_lead(client::Admin& admin, std::string topic, std::int32_t partitions) {
+  constexpr std::int32_t kMaxPartitions = 3;
+  constexpr int kMaxFetches = 8;
+  constexpr auto kIsolation = client::IsolationLevel::kReadCommitted;
+  std::vector<TopicPartition> keys;
+  for (TopicPartition key{topic, 0}; key.partition < std::min(partitions, kMaxPartitions); ++key.partition)
+    keys.push_back(key);
+  std::int64_t lead_ms = 0;
+  for (const auto& [key, bounds] : co_await list_log_bounds(admin, std::move(keys), kIsolation)) {
+    MarkerLead lead;
+    LogBounds unread = bounds.value_or(LogBounds{});
+    for (int fetches = 0; fetches < kMaxFetches && unread.start < unread.end; ++fetches) {
+      const auto log = co_await fetch_once(admin.cluster(), key, unread.start, kIsolation);
+      records::BatchCursor cursor(log ? log->batches : Bytes{});
+      while (const auto batch = cursor.next().value_or(std::nullopt)) {
+        lead.add(*batch);
+        unread.start = batch->next_offset().value();
+      }
+      if (!lead.awaits_marker || lead.ms > 0) break;
+    }
+    lead_ms = std::max(lead_ms, lead.ms);
+  }
+  co_return lead_ms;
+}
+
 void RecordReader::read_headers(Bytes batches) {
   records::BatchCursor cursor(batches);
   std::int64_t expected = position_;
@@ -78,6 +104,7 @@ void RecordReader::read_headers(Bytes batches) {
     has_seen_gap_ |= batch.base_offset().value() > expected ||
                      batch.record_count().value_or(-1) != std::int64_t{batch.last_offset_delta()} + 1;
     expected = batch.next_offset().value();
+    if (lead_ != nullptr) lead_->add(batch);
     producers_.emplace_back(expected - 1, batch.has_producer_id() ? batch.producer_id() : kNoProducerId);
   }
 }

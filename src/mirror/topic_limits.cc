@@ -75,4 +75,14 @@ std::vector<Shortfall> find_shortfalls(const PropertyMap& copy, const PropertyMa
   return shortfalls;
 }
 
+std::optional<std::int64_t> retention_without_markers(const PropertyMap& copy, const PropertyMap& source,
+                                                      std::int64_t lead_ms) {
+  constexpr std::int64_t kMinToleranceMs = 60'000;
+  const std::int64_t retention_ms = limit_in(source, "retention.ms");
+  const std::int64_t surplus_ms = std::max<std::int64_t>(limit_in(copy, "retention.ms") - retention_ms, 0);
+  if (!has_cleanup(copy, "delete") || lead_ms - surplus_ms <= std::max(kMinToleranceMs, retention_ms / 10))
+    return std::nullopt;
+  return retention_ms + lead_ms;
+}
+
 }  // namespace dohle::mirror

@@ -37,11 +37,11 @@ SettingOrigin origin_of(std::int8_t config_source) {
   return config_source == kDefault ? SettingOrigin::kDefault : SettingOrigin::kCluster;
 }
 
-EffectiveSettings settings_in(const auto& configs) {
+EffectiveSettings settings_in(const auto& configs, bool is_broker = false) {
   EffectiveSettings settings;
   for (const auto& config : configs) {
-    if (!config.value || config.read_only) continue;
-    settings.values[config.name.str()] = config.value->str();
+    if (config.value ? config.read_only && !is_broker : !(is_broker && config.is_sensitive)) continue;
+    settings.values[config.name.str()] = config.value ? config.value->str() : std::string(kHiddenValue);
     settings.origins[config.name.str()] = origin_of(config.config_source);
   }
   return settings;
@@ -60,9 +60,9 @@ Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResou
   const ErrorCode absent =
       resource == ConfigResource::kTopic ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidRequest;
   for (const auto& result : reply->results) {
-    if (result.error_code == protocol::number(absent)) continue;
+    if (result.error_code == protocol::number(absent) && resource != ConfigResource::kBroker) continue;
     DOHLE_CO_TRY(error_in(result));
-    described[result.resource_name.str()] = settings_in(result.configs);
+    described[result.resource_name.str()] = settings_in(result.configs, resource == ConfigResource::kBroker);
   }
   co_return described;
 }

@@ -17,12 +17,8 @@ using security::AclResource;
 
 bool is_acl_pattern(const Acl& acl) { return acl.pattern == AclPattern::kPrefixed || acl.name == security::kWildcard; }
 
-// The first is a mirror's own right. The second freezes a topic for a migration, and would stop the mirror too.
-bool concerns_the_mirror(const Acl& acl) {
-  return acl.operation == AclOperation::kClusterAction ||
-         (acl.operation == AclOperation::kWrite && acl.permission == AclPermission::kDeny &&
-          acl.principal == security::kWildcardPrincipal && acl.host == security::kWildcard);
-}
+// ClusterAction is a mirror's own right.
+bool concerns_the_mirror(const Acl& acl) { return acl.operation == AclOperation::kClusterAction || is_freeze(acl); }
 
 bool pattern_covers(const Acl& acl, std::string_view name) {
   return acl.pattern == AclPattern::kPrefixed ? name.starts_with(acl.name) : acl.name == security::kWildcard;
@@ -94,6 +90,11 @@ bool has_acl(const Acls& acls, const Acl& wanted) {
 
 }  // namespace
 
+bool is_freeze(const Acl& acl) {
+  return acl.operation == AclOperation::kWrite && acl.permission == AclPermission::kDeny &&
+         acl.principal == security::kWildcardPrincipal && acl.host == security::kWildcard;
+}
+
 MigratedPrincipals::MigratedPrincipals(const Acls& originals, const AclScope& scope) {
   for (const Acl& acl : originals) {
     if (acl.resource == AclResource::kTopic && acl.permission == AclPermission::kAllow &&
@@ -134,13 +135,14 @@ Acls acls_to_copy(const Acls& originals, const AclScope& scope) {
   return out;
 }
 
-AclDifferences compare_acls(const Acls& source, const Acls& target, const AclScope& scope) {
+AclDifferences compare_acls(const Acls& source, const Acls& target, const AclScope& scope, bool reports_operators) {
   const MigratedPrincipals migrated(source, scope);
   AclDifferences differences;
   std::set<std::string> source_principals;
   for (const Acl& acl : source) {
     source_principals.insert(acl.principal);
-    if (concerns_the_mirror(acl) || target.contains(acl) || !migrated.contains(acl.principal)) continue;
+    if (acl.operation == AclOperation::kClusterAction || target.contains(acl) || !migrated.contains(acl.principal))
+      continue;
     const AclNames* names = names_of(acl, scope);
     if (names == nullptr || is_open(acl, *names)) {
       differences.missing.insert(acl);
@@ -160,9 +162,9 @@ AclDifferences compare_acls(const Acls& source, const Acls& target, const AclSco
     const bool denies = acl.permission == AclPermission::kDeny;
     const bool is_migrated = migrated.contains(acl.principal);
     const bool applies = names == nullptr
-                             ? is_migrated && (denies || source_principals.contains(acl.principal))
+                             ? is_migrated && (denies || reports_operators || source_principals.contains(acl.principal))
                              : matches_any(acl, names->copied) || (denies && is_migrated && is_open(acl, *names));
-    if (!applies || (!denies && operators.contains(acl.principal))) continue;
+    if (!applies || (!denies && !reports_operators && operators.contains(acl.principal))) continue;
     // The source's freeze for the switch does not explain a denial on the target.
     if (concerns_the_mirror(acl) ? denies : !has_acl(source, acl)) differences.extra.insert(acl);
   }

@@ -21,6 +21,17 @@ Task<Answer<std::set<std::string>>> list_group_names(client::Admin& admin) {
   co_return names;
 }
 
+Task<Answer<SettingsByName>> describe_brokers(client::Admin& admin) {
+  SettingsByName settings;
+  DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
+  for (const std::int32_t broker : brokers) {
+    const std::vector names{std::to_string(broker)};
+    DOHLE_CO_ASSIGN(SettingsByName one, co_await describe_settings(admin, ConfigResource::kBroker, names, broker));
+    settings.merge(one);
+  }
+  co_return settings;
+}
+
 // Adds the groups and the target's other topics, with a name for each prefix under which the target may have topics
 // that the mirror cannot see. A client that may create ACLs sees all groups.
 Task<Answer<>> complete_scope(client::Admin& source, client::Admin& target, const Acls& originals, AclScope& scope) {
@@ -54,6 +65,11 @@ Task<Answer<>> read_topics(client::Admin& admin, std::vector<std::string> names,
   out.replicas = co_await describe_replication_factors(admin, names);
   DOHLE_CO_ASSIGN(out.topics, co_await describe_settings(admin, ConfigResource::kTopic, std::move(names)));
   co_return Answer<>{};
+}
+
+Task<void> read_brokers(client::Admin& source, client::Admin& target, MigrationState& state) {
+  state.source.brokers = co_await describe_brokers(source);
+  state.target.brokers = co_await describe_brokers(target);
 }
 
 Task<Answer<>> read_access(client::Admin& source, client::Admin& target, MigrationState& state, bool reads_all) {

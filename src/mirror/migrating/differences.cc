@@ -1,8 +1,10 @@
 #include <mirror/migrating/differences.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/migrating/setting_copies.h>
@@ -51,6 +53,70 @@ std::map<std::string, SettingChanges> group_differences(const SettingsByName& so
   return groups;
 }
 
+// The target's value must be at least or at most the source's number, the same, or have all items of the source's list.
+enum class BrokerRule : std::uint8_t { kAtLeast, kAtMost, kEqual, kSuperset };
+struct BrokerLimit {
+  std::string_view key;
+  BrokerRule rule = BrokerRule::kAtLeast;
+  // Only for the authorizer's settings, which a broker does not list unless they are set.
+  std::optional<std::string_view> default_value = std::nullopt;
+};
+constexpr std::string_view kAllowEveryone = "allow.everyone.if.no.acl.found";
+// The settings with which a broker rejects requests that another one accepts.
+constexpr auto kBrokerLimits = std::to_array<BrokerLimit>({
+    {kAllowEveryone, BrokerRule::kEqual, "false"},
+    {"super.users", BrokerRule::kSuperset, ""},
+    {"auto.create.topics.enable"},
+    {"delete.topic.enable"},
+    {"group.consumer.max.size"},
+    {"group.coordinator.rebalance.protocols", BrokerRule::kSuperset},
+    {"group.max.session.timeout.ms"},
+    {"group.max.size"},
+    {"group.min.session.timeout.ms", BrokerRule::kAtMost},
+    {"group.share.max.size"},
+    {"group.streams.max.size"},
+    {"offset.metadata.max.bytes"},
+    {"offsets.retention.minutes"},
+    {"socket.request.max.bytes"},
+    {"transaction.max.timeout.ms"},
+});
+
+// The values that the cluster's brokers have.
+std::set<std::string> values_of(const Dependencies& cluster, const BrokerLimit& limit) {
+  std::set<std::string> values;
+  if (!cluster.brokers) return values;
+  for (const auto& [id, settings] : *cluster.brokers) {
+    if (settings.values.contains(limit.key) || limit.default_value)
+      values.emplace(setting_text(settings.values, limit.key, limit.default_value.value_or("")));
+  }
+  return values;
+}
+
+bool satisfies(const BrokerLimit& limit, std::string source, std::string target) {
+  if (source == kHiddenValue || target == kHiddenValue) return source.empty();
+  if (limit.rule == BrokerRule::kEqual) return ascii_upper(source) == ascii_upper(target);
+  if (limit.rule == BrokerRule::kSuperset) {
+    // A principal may have commas, so those of super.users are compared with the commas masked.
+    for (std::string* text : {&source, &target}) {
+      if (limit.default_value) std::ranges::replace(*text, ',', '\0');
+      std::ranges::replace(*text, ';', ',');
+    }
+    const std::vector<std::string> items = list_items(target);
+    return std::ranges::all_of(list_items(source),
+                               [&items](const std::string& item) { return std::ranges::count(items, item) > 0; });
+  }
+  const auto number = [](const std::string& text) {
+    return parse_number<std::int64_t>(text).value_or(text == "true" ? 1 : 0);
+  };
+  return limit.rule == BrokerRule::kAtLeast ? number(target) >= number(source) : number(target) <= number(source);
+}
+
+// Whether any broker has this value of allow.everyone.if.no.acl.found.
+bool allows_everyone(const Dependencies& cluster, std::string_view value) {
+  return std::ranges::any_of(values_of(cluster, kBrokerLimits.front()),
+                             [value](const std::string& one) { return ascii_upper(one) == ascii_upper(value); });
+}
+
 struct Comparison {
   const Dependencies& source;
   const Dependencies& target;
@@ -83,9 +149,31 @@ struct Comparison {
     return false;
   }
 
+  // Returns whether the source's retention.ms is too short for the copy. Either value is then a difference.
+  bool compare_expiry(const std::string& topic, const PropertyMap& original, const PropertyMap& copy) {
+    const auto lead = source.marker_leads_ms.find(topic);
+    if (scope.keeps_offsets || lead == source.marker_leads_ms.end() ||
+        !retention_without_markers(original, original, lead->second))
+      return false;
+    const std::string cause =
+        fmt::format("its transactional records are up to {} ms older than their commits", lead->second);
+    if (const auto needed = retention_without_markers(copy, original, lead->second)) {
+      add("expiry:" + topic, cause + ", so the copy expires that much earlier",
+          set_command("topics", topic, "retention.ms", std::to_string(*needed)));
+    } else {
+      add("setting:retention.ms:" + topic,
+          fmt::format(
+              "the source has {0} and the target {1}, because {2}. Accept it, and lower it {0} ms after the switch",
+              setting_text(original, "retention.ms"), setting_text(copy, "retention.ms"), cause));
+    }
+    return true;
+  }
+
   void compare_settings(const std::string& topic, const EffectiveSettings& original, const EffectiveSettings& copy) {
     const std::vector<Shortfall> shortfalls = find_shortfalls(copy.values, original.values);
+    const bool needs_longer_retention = compare_expiry(topic, original.values, copy.values);
     for (const auto& [key, value] : original.values) {
+      if (key == "retention.ms" && needs_longer_retention) continue;
       const auto there = copy.values.find(key);
       if ((there != copy.values.end() && there->second == value) || !is_required_setting(key, original, copy)) continue;
       const std::string name = fmt::format("setting:{}:{}", key, topic);
@@ -138,6 +226,10 @@ struct Comparison {
                          is_missing ? "--add" : "--remove --force",
                          acl.permission == security::AclPermission::kAllow ? "allow" : "deny",
                          shell_word(acl.principal), shell_word(acl.host), operation, resource, acl_name(acl.pattern))));
+    if (!is_missing || !is_freeze(acl)) return;
+    Difference& freeze = found.back();
+    freeze.text += ", which would stop the mirror. Accept it; unless it is only for the switch, run this afterwards: " +
+                   std::exchange(freeze.command, {});
   }
 
   void compare_access() {
@@ -147,9 +239,28 @@ struct Comparison {
                                    : "only the source has an authorizer, so the target allows everything");
     }
     if (has_no_authorizer(source) || !is_known(&Dependencies::acls, "acl", "Describe on the cluster")) return;
-    const AclDifferences acls = compare_acls(*source.acls, *target.acls, scope.names);
+    // Where a resource without ACLs is open, the mirror's own ACL closes it to the applications.
+    const AclDifferences acls = compare_acls(*source.acls, *target.acls, scope.names, allows_everyone(target, "true"));
     for (const Acl& acl : acls.missing) add_acl(acl, true);
     for (const Acl& acl : acls.extra) add_acl(acl, false);
+  }
+
+  void compare_brokers() {
+    if (!is_known(&Dependencies::brokers, "broker", "DescribeConfigs on the cluster")) return;
+    for (const BrokerLimit& limit : kBrokerLimits) {
+      if (limit.default_value && (has_no_authorizer(source) || has_no_authorizer(target))) continue;
+      std::string text;
+      for (const std::string& wanted : values_of(source, limit)) {
+        for (const std::string& there : values_of(target, limit)) {
+          if (satisfies(limit, wanted, there)) continue;
+          text = fmt::format("the source has {} and the target {}; {}", wanted, there.empty() ? "none" : there,
+                             wanted == kHiddenValue || there == kHiddenValue
+                                 ? "compare the brokers' properties files, and then accept it"
+                                 : "change the properties files of the target's brokers");
+        }
+      }
+      if (!text.empty()) add(fmt::format("broker:{}", limit.key), text);
+    }
   }
 
   void compare_quotas() {
@@ -177,9 +288,17 @@ struct Comparison {
   void compare_users() {
     if ((source.users && source.users->empty()) || !is_known(&Dependencies::users, "user", "Describe on the cluster"))
       return;
+    // A user without an ACL on a topic may be a super user, or may need none.
+    std::set<std::string> others;
+    for (const Acl& acl : source.acls.value_or(Acls{})) {
+      if (acl.resource == AclResource::kTopic && acl.permission == security::AclPermission::kAllow)
+        others.insert(acl.principal);
+    }
+    if (allows_everyone(source, "true") || allows_everyone(source, kHiddenValue)) others.clear();
     for (const auto& user : *source.users) {
       const auto& [name, mechanism] = user;
-      if (target.users->contains(user) || !migrated.contains("User:" + name)) continue;
+      if (target.users->contains(user) || (!migrated.contains("User:" + name) && others.contains("User:" + name)))
+        continue;
       add("user:" + name, fmt::format("only the source has a password for {}, and passwords cannot be read", mechanism),
           tool(
               "configs",
@@ -231,6 +350,7 @@ std::vector<Difference> find_differences(const Dependencies& source, const Depen
   Comparison comparison{source, target, scope};
   comparison.compare_topics();
   comparison.compare_access();
+  comparison.compare_brokers();
   comparison.compare_quotas();
   comparison.compare_users();
   comparison.compare_groups();

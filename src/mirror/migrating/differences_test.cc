@@ -82,23 +82,24 @@ TEST_F(DifferencesTest, ReportsFewerReplicasAndPartsThatCannotBeRead) {
 
 TEST_F(DifferencesTest, ComparesTheAccessOfMigratedPrincipalsInBothDirections) {
   using enum security::AclResource;
-  source_.acls =
-      Acls{acl(kTopic, "orders", "app"), acl(kTransactionalId, "t", "app"), acl(kTransactionalId, "t", "other")};
+  source_.acls = Acls{acl(kTopic, "orders", "app"), acl(kTransactionalId, "t", "app"),
+                      acl(kTransactionalId, "t", "other"), acl(kTopic, "unselected", "other")};
   target_.acls = Acls{acl(kTopic, "orders", "revoked"), acl(kTopic, "*", "mirror"),
                       acl(kTransactionalId, "*", "app", security::AclPermission::kDeny)};
-  source_.users = ScramUsers{{"app", "SCRAM-SHA-256"}, {"other", "SCRAM-SHA-256"}};
+  source_.users = ScramUsers{{"app", "SCRAM-SHA-256"}, {"other", "SCRAM-SHA-256"}, {"root", "SCRAM-SHA-256"}};
   source_.quotas = Quotas{
       {{{{"user", "app"}}, "rate"}, 1}, {{{{"user", "other"}}, "rate"}, 1}, {{{{"user", std::nullopt}}, "rate"}, 2}};
   access_to_copy(source_, target_, scope_.names).apply_to(target_);
   EXPECT_EQ(target_.quotas->size(), 1U);
   EXPECT_THAT(names(), ElementsAre("acl:User:revoked:TOPIC:orders", "acl:User:app:TRANSACTIONAL_ID:*",
-                                   "quota:user=default:rate", "user:app"));
+                                   "quota:user=default:rate", "user:app", "user:root"));
 }
 
-TEST_F(DifferencesTest, ADenialForOneHostIsNotTakenForAFreeze) {
+TEST_F(DifferencesTest, AFreezeIsReportedAndOnlyADenialForOneHostIsCopied) {
   security::Acl denial = acl(security::AclResource::kTopic, "orders", "*", security::AclPermission::kDeny);
   source_.acls = Acls{denial};
-  EXPECT_THAT(names(), IsEmpty());
+  EXPECT_THAT(names(), ElementsAre("acl:User:*:TOPIC:orders"));
+  EXPECT_THAT(access_to_copy(source_, target_, scope_.names).acls, IsEmpty());
   denial.host = "192.0.2.1";
   source_.acls = Acls{denial};
   EXPECT_THAT(names(), ElementsAre("acl:User:*:TOPIC:orders"));

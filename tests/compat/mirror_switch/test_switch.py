@@ -37,7 +37,7 @@ DEFAULTS = {
 class Node:
     """Dohle, or a release of Kafka. The test is a super user on one listener, and the applications log in on another."""
 
-    def __init__(self, sandbox, name, choices, release=None):
+    def __init__(self, sandbox, name, choices, release=None, settings=None):
         self.address, self.secure, controller = (f'127.0.0.1:{sandbox.reserve_port()}' for _ in range(3))
         self.defaults = {key: choices.choice(values) for key, (_, values) in DEFAULTS.items()}
         self.sandbox, self.name = sandbox, name
@@ -49,7 +49,7 @@ class Node:
             'listener.name.secure.plain.sasl.jaas.config': f'{PLAIN} user_app="pw" user_former="pw";', 'super.users': 'User:ANONYMOUS',
             'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'auto.create.topics.enable': 'false',
             'log.retention.check.interval.ms': 500, 'log.initial.task.delay.ms': 0, 'log.cleaner.backoff.ms': 500, 'group.initial.rebalance.delay.ms': 0,
-            **ONE_REPLICA, **({} if release else QUICK_GROUPS), **self.defaults}.items()))
+            **ONE_REPLICA, **({} if release else QUICK_GROUPS), **self.defaults, **(settings or {})}.items()))
         java = [*JAVA, '-Xmx400m', '-cp', jars(release) / '*'] if release else None
         storage, server = ([*java, 'kafka.tools.StorageTool'], [*java, 'kafka.Kafka']) if java else ([dohle.binary(), 'storage'], [dohle.binary(), 'server'])
         sandbox.run([*storage, 'format', '-t', f'{name:A<21}A', '-c', file], cwd=sandbox.directory)
@@ -146,6 +146,12 @@ def prepare(source, target, choices):
     return expected
 
 
+def report(command, *options):
+    """The names of the differences, and all that was printed."""
+    ran = subprocess.run([*command, *options], capture_output=True, text=True, check=False)
+    return set(re.findall(r'^DIFFERENT: (\S+): ', ran.stdout, re.MULTILINE)), ran.stdout + ran.stderr
+
+
 @pytest.fixture(scope='module')
 def word_count(tmp_path_factory):
     program = tmp_path_factory.mktemp('streams') / 'word_count'
@@ -164,8 +170,11 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     applications.produce(source)
     command = [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address, *['--keep-offsets'] * (seed % 2)]
 
-    plan = subprocess.run([*command, '--plan'], capture_output=True, text=True, check=False)
-    assert set(re.findall(r'^DIFFERENT: (\S+): ', plan.stdout, re.MULTILINE)) == expected and re.search(r'To copy: \d{6,} bytes', plan.stdout), plan
+    # Kafka does not return its super users.
+    accepted = {'broker:super.users'} if release else set()
+    names, plan = report(command, '--plan')
+    assert names == expected | accepted and re.search(r'To copy: \d{6,} bytes', plan), plan
+    command += [f'--accept={name}' for name in accepted]
     assert not target.run('topics', '--list').strip()
 
     mirror = sandbox.spawn('mirror', command)
@@ -173,8 +182,8 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     applications.produce(source)
     applications.consume(source, choices.randrange(1, len(applications.unread)))
     applications.count_words(source)
-    plan = subprocess.run([*command, '--plan', '--exclude-topics', '.*-changelog'], capture_output=True, text=True, check=False)
-    assert re.search(r'^DIFFERENT: topic:shop\.words-\S+-changelog: ', plan.stdout, re.MULTILINE), plan
+    names, plan = report(command, '--plan', '--exclude-topics', '.*-changelog')
+    assert any(re.fullmatch(r'topic:shop\.words-\S+-changelog', name) for name in names), plan
     earlier = len(mirror.log)
     mirror.wait_until(lambda: re.search('check this before you switch clients: (acl|user|quota):', mirror.log[earlier:]))
     assert 'it is safe' not in mirror.log
@@ -200,3 +209,58 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     former.produce(ORDERS, 'x', on_delivery=lambda error, _: errors.append(error and error.code()))
     former.flush(WAIT_S)
     assert errors == [KafkaError.TOPIC_AUTHORIZATION_FAILED]
+
+
+def start_pair(sandbox, source_settings, target_settings):
+    """With the same defaults for topics, and the command that mirrors them."""
+    common = {'log.message.timestamp.type': 'CreateTime', 'log.message.timestamp.before.max.ms': 2**63 - 1, 'log.cleanup.policy': 'delete'}
+    source, target = (Node(sandbox, name, random.Random(SEED), settings=common | settings) for name, settings in (('source', source_settings), ('target', target_settings)))
+    return source, target, [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address]
+
+
+def test_stricter_brokers_users_without_acls_and_a_freeze_are_differences(sandbox):
+    stricter = {'transaction.max.timeout.ms': 60_000, 'group.min.session.timeout.ms': 30_000, 'delete.topic.enable': 'false', 'allow.everyone.if.no.acl.found': 'true'}
+    source, target, command = start_pair(sandbox, {'super.users': 'User:ANONYMOUS;User:root', 'group.max.size': 5}, stricter)
+    source.run('topics', '--create', '--topic', ORDERS)
+    for user in ('root', 'other'):
+        source.run('configs', '--alter', '--user', user, '--add-config', 'SCRAM-SHA-256=[password=secret]')
+    source.run('acls', '--add', '--allow-principal', 'User:other', '--topic', 'unselected', '--operation', 'Read')
+    source.run('acls', '--add', '--deny-principal', 'User:*', '--topic', ORDERS, '--operation', 'Write')
+    # With allow.everyone.if.no.acl.found, this ACL closes all topics to the others.
+    target.run('acls', '--add', '--allow-principal', 'User:mirror', '--topic', '*', '--operation', 'All')
+    expected = {*(f'broker:{key}' for key in (*stricter, 'super.users')), 'user:root', f'acl:User:*:TOPIC:{ORDERS}', 'acl:User:mirror:TOPIC:*'}
+    eventually(lambda: report(command, '--plan', '--topics', ORDERS)[0], lambda names: names == expected)
+    sandbox.run([*command, '--plan', '--topics', ORDERS, *(f'--accept={name}' for name in expected)])
+
+
+def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
+    source, target, command = start_pair(sandbox, {}, {})
+    hour_ms = 3_600_000
+    producer = Producer({'bootstrap.servers': source.address, 'transactional.id': 'replay'})
+    producer.init_transactions(WAIT_S)
+
+    def commit(topic, age_ms):
+        producer.begin_transaction()
+        producer.produce(topic, 'x', timestamp=int(time.time() * 1000) - age_ms)
+        producer.commit_transaction(WAIT_S)
+
+    for topic in ('early', 'late', 'recent'):
+        source.run('topics', '--create', '--topic', topic, '--partitions', '1', f'--config=retention.ms={hour_ms}')
+    commit('early', hour_ms // 2)
+    commit('recent', 1000)
+    names, plan = report(command, '--plan')
+    assert names == {'setting:retention.ms:early'}, plan
+    command.append('--accept=setting:retention.ms')
+    mirror = sandbox.spawn('mirror', command)
+    eventually(lambda: 'late' in target.run('topics', '--list'))
+    # The copy has this record for now, but would delete it half an hour before the source.
+    commit('late', hour_ms // 2)
+    mirror.wait_until(lambda: 'check this before you switch clients: expiry:late' in mirror.log)
+    assert mirror.stop() == 0 and 'it is safe' not in mirror.log.partition('expiry:late')[2]
+    names, text = report(command, '--promote')
+    assert names == {'expiry:late'} and 'Read 0 records' in text, text
+    assert fix_differences(command) == {'expiry:late'}
+    assert 'it is safe to switch' in sandbox.run([*command, '--promote'])
+    for topic in ('early', 'late'):
+        assert int(target.settings(topic)['retention.ms']) >= hour_ms * 3 // 2
+    assert int(target.settings('recent')['retention.ms']) == hour_ms

@@ -28,7 +28,7 @@ def client_file(name, password, *lines):
 (a, restricted_a), (b, restricted_b) = secured('a'), secured('b')
 CLIENT = client_file('client.properties', 'hunter2')
 # These cases are about records and hidden names. Their ACLs differ on purpose, and the mirror may not read quotas.
-ACCEPT = [f'--accept={name}' for name in ('acl', 'quota', 'user', 'group')]
+ACCEPT = [f'--accept={name}' for name in ('acl', 'quota', 'user', 'group', 'broker')]
 PREFIXED = '--resource-pattern-type=prefixed'
 
 

@@ -8,6 +8,7 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <mirror/record_reader.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
 
@@ -99,6 +100,11 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
   for (const auto& [key, value] : mirror::settings_to_copy(original, plan.result.settings, nullptr, setting_rules()))
     plan.request.settings[key] = *value;
   if (!is_migration_) co_return plan;
+  if (!config_.flag("offsets.preserved") && policy_.copies_config("retention.ms")) {
+    const std::int64_t lead_ms = co_await mirror::sample_marker_lead(source_, name, partitions);
+    if (const auto needed = mirror::retention_without_markers(original.values, original.values, lead_ms))
+      plan.request.settings["retention.ms"] = std::to_string(*needed);
+  }
   auto validated = co_await mirror::create_topic(target_, plan.request, true);
   if (!validated &&
       (validated.error().code == ErrorCode::kInvalidConfig || validated.error().code == ErrorCode::kPolicyViolation)) {

@@ -50,6 +50,7 @@ struct ComparisonCheckpoint {
   std::int64_t matched = 0;
   std::int64_t first_copy = 0;  // no required record has its copy before this offset
   MatchedRun last_run;
+  MarkerLead lead;  // of the source
 
   [[nodiscard]] std::string encode() const;
   // Nothing for another format, or for values that no comparison has.

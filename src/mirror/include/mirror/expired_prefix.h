@@ -25,4 +25,15 @@ struct ExpiredPrefix {
   [[nodiscard]] bool add(const records::BatchView& batch, const RetentionLimits& limits);
 };
 
+// How much later than its records a log expires because of its transaction markers, which have the time of the commit.
+// A copy with new offsets has no markers, so it expires that much earlier.
+struct MarkerLead {
+  std::int64_t ms = 0;
+  std::int64_t newest_record_ms = -1;
+  bool awaits_marker = false;
+
+  // In the order of their offsets. Batches may be repeated.
+  void add(const records::BatchView& batch);
+};
+
 }  // namespace dohle::mirror

@@ -52,6 +52,7 @@ class PartitionComparison {
   [[nodiscard]] runtime::Task<client::Answer<bool>> skips_nothing(std::int64_t committed, std::int64_t position);
   [[nodiscard]] std::int64_t matched_records() const { return state_.matched; }
   [[nodiscard]] std::int64_t extra_records() const { return state_.extra; }
+  [[nodiscard]] std::int64_t marker_lead_ms() const { return state_.lead.ms; }
   // The source's records that this object has read and compared.
   [[nodiscard]] std::int64_t read_records() const { return read_records_; }
 
@@ -73,6 +74,7 @@ class PartitionComparison {
     std::int64_t extra = 0;
     bool is_by_key_only = false;
     bool is_restored = false;  // `keys` lacks those before the checkpoint
+    MarkerLead lead;
     std::vector<Run> runs;
     HashMap<std::uint64_t, std::size_t> key_index;
     std::vector<Key> keys;

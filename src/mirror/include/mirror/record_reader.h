@@ -6,11 +6,13 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include <client/admin.h>
 #include <client/fetched_records.h>
+#include <mirror/expired_prefix.h>
 
 namespace dohle::mirror {
 
@@ -43,6 +45,10 @@ struct FetchedLog {
                                                                   std::int64_t offset,
                                                                   client::IsolationLevel isolation);
 
+// The largest MarkerLead at the start of the topic's first partitions. It is an estimate, and ignores errors.
+[[nodiscard]] runtime::Task<std::int64_t> sample_marker_lead(client::Admin& admin, std::string topic,
+                                                             std::int32_t partitions);
+
 class RecordReader {
  public:
   // Reads the offsets [from, end). `cluster` outlives the reader.
@@ -60,6 +66,8 @@ class RecordReader {
   [[nodiscard]] bool has_seen_gap() const { return has_seen_gap_; }
   // Has `visit` called with each record when it is read.
   void on_record(std::function<void(const client::ConsumerRecord&)> visit) { visit_ = std::move(visit); }
+  // Adds each fetched batch to `lead`, which outlives the reader.
+  void measure(MarkerLead& lead) { lead_ = &lead; }
   // Takes up to `limit` records.
   [[nodiscard]] runtime::Task<client::Answer<std::vector<Fingerprint>>> take(std::size_t limit);
 
@@ -75,6 +83,7 @@ class RecordReader {
   std::deque<std::pair<std::int64_t, ProducerId>> producers_;  // of the fetched batches, by their last offsets
   std::vector<Fingerprint> records_;
   std::function<void(const client::ConsumerRecord&)> visit_;
+  MarkerLead* lead_ = nullptr;
   std::size_t taken_ = 0;
   bool has_seen_gap_ = false;
 };

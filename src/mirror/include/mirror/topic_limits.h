@@ -1,6 +1,8 @@
 // The topic settings that decide which records a topic accepts and keeps. No I/O.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,5 +27,9 @@ struct Shortfall {
 [[nodiscard]] bool is_topic_limit(std::string_view key);
 // A missing or malformed number counts as no limit.
 [[nodiscard]] std::vector<Shortfall> find_shortfalls(const PropertyMap& copy, const PropertyMap& source);
+// The retention.ms that a copy without transaction markers needs, if its source has this MarkerLead. Nothing if the
+// copy's is short of it by at most a minute or a tenth of the source's, since every transaction takes some time.
+[[nodiscard]] std::optional<std::int64_t> retention_without_markers(const PropertyMap& copy, const PropertyMap& source,
+                                                                    std::int64_t lead_ms);
 
 }  // namespace dohle::mirror

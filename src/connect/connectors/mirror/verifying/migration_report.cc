@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <mirror/record_reader.h>
 
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
@@ -82,6 +83,7 @@ Task<Result<mirror::MigrationState>> MigrationReport::read(std::set<std::string>
   if (outcome) outcome = co_await mirror::read_topics(target, names, state.target);
   if (outcome) outcome = co_await mirror::read_access(source, target, state, true);
   if (!outcome) co_return failed_to("read the settings, ACLs and groups", outcome.error());
+  co_await mirror::read_brokers(source, target, state);
   co_return state;
 }
 
@@ -132,6 +134,10 @@ Task<Result<MigrationPlan>> MigrationReport::plan() const {
       plan.remaining.differences.push_back(fmt::format("The share group {} is copied only with --keep-offsets", name));
   }
   DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await read(plan.remaining.topics));
+  for (const auto& [name, topic] : topics) {
+    if (!options.requires_equal_offsets)
+      state.source.marker_leads_ms[name] = co_await mirror::sample_marker_lead(source, name, topic.partitions);
+  }
   DOHLE_CO_TRY(co_await plan_topics(sync, state, plan.steps));
   mirror::AccessChanges changes = mirror::access_to_copy(state.source, state.target, state.scope);
   if (!config.flag("sync.topic.acls.enabled")) changes.acls.clear();

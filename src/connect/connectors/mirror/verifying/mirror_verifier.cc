@@ -546,7 +546,11 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   DOHLE_CO_TRY(co_await look_for_changes_on_source());
   if (!is_migration_) co_return Result<>{};
   const MigrationReport migration = report();
-  DOHLE_CO_ASSIGN(const mirror::MigrationState state, co_await migration.read(result_.topics));
+  DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await migration.read(result_.topics));
+  for (const auto& [key, comparison] : comparisons_) {
+    std::int64_t& lead_ms = state.source.marker_leads_ms[key.topic];
+    lead_ms = std::max(lead_ms, comparison.marker_lead_ms());
+  }
   migration.add_differences(state, source_.all_offsets, result_);
   co_return Result<>{};
 }

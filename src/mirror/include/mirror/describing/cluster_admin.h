@@ -16,11 +16,15 @@
 
 namespace dohle::mirror {
 
-enum class ConfigResource : std::int8_t { kTopic = 2, kGroup = 32 };
+enum class ConfigResource : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
 // kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
 enum class SettingOrigin : std::uint8_t { kOwn, kCluster, kFile, kDefault };
 
-// Without read-only settings.
+// The value of a broker's setting that is set, and that the broker does not return. Kafka hides those of its
+// authorizer.
+inline constexpr std::string_view kHiddenValue = "a hidden value";
+
+// Those of a topic or group are without read-only settings.
 struct EffectiveSettings {
   PropertyMap values;  // as the brokers apply them
   std::map<std::string, SettingOrigin, std::less<>> origins = {};

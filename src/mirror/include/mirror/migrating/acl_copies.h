@@ -35,6 +35,9 @@ class MigratedPrincipals {
   std::set<std::string> principals_;
 };
 
+// Whether it denies Write to everyone, as operators do for a switch. It would stop the mirror too, and is not copied.
+[[nodiscard]] bool is_freeze(const security::Acl& acl);
+
 // Those of topics, groups and transactional IDs, and IdempotentWrite. A pattern that also matches another name of the
 // target becomes a literal ACL on each copy, so that access to the target's own topics and groups does not change. A
 // prefix that allows gets every denial that overlaps it.
@@ -45,7 +48,9 @@ struct AclDifferences {
   Acls extra;    // and to remove these
 };
 // Empty if the migrated principals have the same access on both clusters, to the copies and to selected names that are
-// created later.
-[[nodiscard]] AclDifferences compare_acls(const Acls& source, const Acls& target, const AclScope& scope);
+// created later. What the target allows to a principal that may write to the state topic counts only with
+// `reports_operators`.
+[[nodiscard]] AclDifferences compare_acls(const Acls& source, const Acls& target, const AclScope& scope,
+                                          bool reports_operators = false);
 
 }  // namespace dohle::mirror

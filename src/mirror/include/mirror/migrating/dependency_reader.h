@@ -18,6 +18,8 @@ struct MigrationState {
   Dependencies source = {};
   Dependencies target = {};
 };
+// The settings of each live broker.
+[[nodiscard]] runtime::Task<void> read_brokers(client::Admin& source, client::Admin& target, MigrationState& state);
 // Reads the ACLs, and completes the scope. With `reads_all`, also the quotas, SCRAM users and group settings.
 [[nodiscard]] runtime::Task<client::Answer<>> read_access(client::Admin& source, client::Admin& target,
                                                           MigrationState& state, bool reads_all);

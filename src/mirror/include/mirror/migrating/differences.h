@@ -22,6 +22,8 @@ struct Dependencies {
   client::Answer<Quotas> quotas = {};
   client::Answer<ScramUsers> users = {};
   client::Answer<SettingsByName> groups = {};
+  client::Answer<SettingsByName> brokers = {};
+  std::map<std::string, std::int64_t> marker_leads_ms = {};  // the largest MarkerLead of each topic
 };
 
 // A setting that the copy can get only when the last record has been copied.
