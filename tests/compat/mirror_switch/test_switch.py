@@ -77,8 +77,8 @@ class Node:
 class Applications:
     """They remember what they have written and read, and expect to continue from there on any cluster."""
 
-    def __init__(self, choices, word_count, largest):
-        self.choices, self.word_count, self.largest = choices, word_count, largest
+    def __init__(self, choices, word_count, largest, protocol):
+        self.choices, self.word_count, self.largest, self.protocol = choices, word_count, largest, protocol
         self.numbers, self.unread, self.stock, self.words = itertools.count(), collections.deque(), {}, collections.Counter()
 
     def produce(self, node):
@@ -110,7 +110,8 @@ class Applications:
 
     def count_words(self, node):
         """Without local state, so it restores its counts from the changelog."""
-        settings = {**node.login(), 'application.id': 'shop.words', 'processing.guarantee': 'exactly_once_v2', 'state.dir': node.sandbox.directory / f'state-{node.name}'}
+        settings = {**node.login(), 'application.id': 'shop.words', 'processing.guarantee': 'exactly_once_v2', 'state.dir': node.sandbox.directory / f'state-{node.name}',
+                    'group.protocol': self.protocol}
         process = node.sandbox.spawn(f'streams-{node.name}', [self.word_count, node.secure, *(f'{key}={value}' for key, value in settings.items())])
         eventually(lambda: {record.key().decode(): int.from_bytes(record.value()) for record in node.read(OUTPUT)}, lambda counts: counts == self.words)
         assert process.stop() == 0
@@ -166,7 +167,7 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     choices = random.Random(seed)
     source, target = Node(sandbox, 'source', choices, release), Node(sandbox, 'target', choices)
     expected = prepare(source, target, choices)
-    applications = Applications(choices, word_count, source.defaults['message.max.bytes'] * 2 // 5)
+    applications = Applications(choices, word_count, source.defaults['message.max.bytes'] * 2 // 5, 'classic' if release == '3.9.1' else 'streams')
     applications.produce(source)
     command = [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address, *['--keep-offsets'] * (seed % 2)]
 
