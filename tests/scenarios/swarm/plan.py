@@ -60,6 +60,8 @@ class Plan:
             checks.append('C21')
         if 'tiered' in kinds:
             checks.append('C26')
+        if {'tiered', 'delete_records'} <= kinds:
+            checks.append('C27')
         return checks
 
     def budget(self, kinds: set[str]) -> str:
@@ -115,7 +117,9 @@ def draw(seed: int) -> Plan:
     if any(kind_of(label) == 'replaced_disk' for label in features):
         features['voter_changes'] = []  # the victim could be one of only two voters, which exceeds the budget
     features['tiered'] = tiering.draw_settings(stream('tiered'))
-    features['store_faults'] = tiering.draw_faults(moments, stream('store_faults')) if features['tiered'] else []
+    features['store_faults'], store_end = tiering.draw_faults(moments, stream('store_faults')) if features['tiered'] else ([], 0.0)
+    if features['tiered'] and features['delete_records']:
+        end = max(end, store_end) + tiering.DELETION_S
     features.update(listeners.draw_features(cluster, stream))
     drop_conflicts(cluster, features)
     return Plan(cluster, max(SHORTEST_LIFE_S, math.ceil(end) + 1), workloads.base(cluster, stream('base')),

@@ -84,15 +84,23 @@ class RemovedObjects(unittest.TestCase):
 
 
 class LeftoverObjects(unittest.TestCase):
-    def judge(self, low, start, at):
+    def judge(self, low, start, at, next_record=2):
         return judged('C27', budget(), event(1, 'a', 'trimmed', tp=T, o=low, low=low), event(2, 'final', 'final', tp=T, start=start, end=9),
-                      event(at, 'world', 'remote', tp=T, records=[[0, 'p1-1'], [1, 'p1-2']]))
+                      event(at, 'world', 'healed'), event(at, 'world', 'remote', tp=T, records=[[0, 'p1-1'], [1, 'p1-2']]),
+                      event(at, 'world', 'remote', tp=T, records=[[next_record, 'p1-3']]))
 
     def test_only_a_segment_that_was_deleted_entirely_and_long_ago_is_a_violation(self):
         self.assertTrue(self.judge(low=2, start=2, at=6 * S))
         self.assertFalse(self.judge(low=1, start=2, at=6 * S))
         self.assertFalse(self.judge(low=2, start=0, at=6 * S))
         self.assertFalse(self.judge(low=2, start=2, at=S))
+
+    def test_a_transaction_marker_may_keep_a_segment(self):
+        self.assertFalse(self.judge(low=2, start=2, at=6 * S, next_record=3))
+        self.assertTrue(self.judge(low=3, start=3, at=6 * S, next_record=3))
+
+    def test_the_first_100_seeds_check_for_leftovers(self):
+        self.assertTrue(any('C27' in drawn.text() for drawn in PLANS[1:101]))
 
 
 class Budget(unittest.TestCase):

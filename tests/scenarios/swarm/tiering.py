@@ -3,6 +3,7 @@ import random
 import re
 
 PROBABILITY = 0.25
+DELETION_S = 15  # after the last fault, for elections, timeouts of the store and two sweeps; C27 needs them
 TOPICS = re.compile(r'topic [tur] (?!.*cleanup\.policy=compact)')
 
 
@@ -16,9 +17,12 @@ def draw_settings(rng: random.Random) -> list[str]:
             f"set follower.fetch.last.tiered.offset.enable={rng.choice(('true', 'false'))}"]
 
 
-def draw_faults(moments: list[float], rng: random.Random) -> list[str]:
-    """None, or one that overlaps the other incidents."""
-    return [f'fault store at={rng.choice(moments) * rng.random():.2f} for={rng.uniform(1, 12):.2f}'] if rng.random() < 0.6 else []
+def draw_faults(moments: list[float], rng: random.Random) -> tuple[list[str], float]:
+    """None, or one that overlaps the other incidents, and the time at which it is over."""
+    if rng.random() >= 0.6:
+        return [], 0.0
+    at, seconds = rng.choice(moments) * rng.random(), rng.uniform(1, 12)
+    return [f'fault store at={at:.2f} for={seconds:.2f}'], at + seconds
 
 
 def enable(line: str) -> str:
