@@ -20,3 +20,7 @@ has_lines() { tool console-consumer --topic "$1" --partition 0 --offset earliest
 offset_at() { tool get-offsets --topic "$1" --time "$2" | cut -d: -f3; }
 # starts_locally_after TOPIC OFFSET
 starts_locally_after() { [ "$(offset_at "$1" earliest-local)" -gt "$2" ]; }
+# move_to_store TOPIC OFFSET: enables tiered storage for an existing topic, and waits until the records up to OFFSET are only remote.
+move_to_store() {
+  tool configs --alter --topic "$1" --add-config remote.storage.enable=true,local.retention.bytes=1 && eventually starts_locally_after "$1" "$2"
+}

@@ -1,4 +1,4 @@
-"""Fetches over a bare socket and looks at the bytes: fetch.py HOST:PORT. A line a case, `ok` or `FAILED`.
+"""Fetches over a bare socket and looks at the bytes: fetch.py HOST:PORT [LABEL]. A line a case, `ok` or `FAILED`.
 
 Version 4: the oldest that Kafka 4 serves, and the plainest.
 """
@@ -134,6 +134,7 @@ def starts_within_a_batch():
 
 
 def case(name, test):
+    name = ': '.join([*sys.argv[2:], name])
     try:
         test()
         print(f'ok      {name}')
