@@ -157,12 +157,18 @@ def test_doctor_reports_segments_without_metadata_and_deletes_them_on_request(br
 
 @pytest.mark.long
 @pytest.mark.builds('objects_test')
-@pytest.mark.parametrize(('emulator', 'name'), [(FakeGcs, 'Gcs'), (Azurite, 'Azure')])
-def test_store_keeps_its_contract(sandbox, emulator, name):
+@pytest.mark.parametrize(('emulator', 'name', 'deviations'), [
+    (FakeGcs, 'Gcs', []),
+    (Azurite, 'Azure', ['code_of(co_await store.get(key, {10, 1}))'])])  # it rejects a range only if it starts after the blob's end, not at it
+def test_store_keeps_its_contract(sandbox, emulator, name, deviations):
     server = emulator(sandbox, 'contract')
-    output = sandbox.run([built('src/objects/objects_test'), '--gtest_also_run_disabled_tests', f'--gtest_filter=RealServerTest.DISABLED_{name}*'],
-                         env={'STORE_ENDPOINT': server.url, 'STORE_KEY': server.key})
-    assert '[  PASSED  ] 1 test' in output
+    try:
+        output = sandbox.run([built('src/objects/objects_test'), '--gtest_also_run_disabled_tests', f'--gtest_filter=RealServerTest.DISABLED_{name}*'],
+                             env={'STORE_ENDPOINT': server.url, 'STORE_KEY': server.key})
+    except dohle.CommandError as error:
+        output = error.output
+    assert '1 test from 1 test suite ran' in output, output
+    assert re.findall(r': Failure\n.*\n *(.*)', output) == deviations, output
 
 
 @pytest.mark.long
