@@ -13,10 +13,11 @@
 namespace dohle::storage {
 namespace {
 
+constexpr std::size_t kHeadersPerStep = 128;
+
 // In steps, so that the checkpoints and truncations that use the same thread do not wait for all spares.
 void scrub_in_background(runtime::FileSystem& fs, CommitLog& directory, std::shared_ptr<SpareSegment> spare,
                          std::size_t done) {
-  constexpr std::size_t kHeadersPerStep = 128;
   directory.run_in_background([&fs, &directory, spare = std::move(spare), done] {
     if (spare->state.load() != SpareSegment::State::kScrubbing) return;
     if (directory.offline() || (done == 0 && !fs.is_reusable(spare->path))) {
