@@ -153,14 +153,24 @@ std::uint64_t RemoteReader::pool_bytes() const {
   return std::max(context_.tiered.cache_bytes / 2, kMaxRemoteReadBytes);
 }
 
-// Evicts results, the delivered ones first. Responses that clients have not read yet count in the node's buffers.
+// Responses that clients have not read yet count in the node's buffers. Remote reads leave the last eighth to other
+// requests, but not for ever: a client that has stopped reading is disconnected only when the buffers are full.
+bool RemoteReader::has_buffers() {
+  constexpr std::chrono::seconds kMaxWait{5};
+  const runtime::BufferGauge& buffers = *context_.tiered.buffers;
+  if (buffers.is_nearly_full()) return now() - had_buffers_at_ > kMaxWait && !buffers.is_full();
+  had_buffers_at_ = now();
+  return true;
+}
+
+// Evicts results, the delivered ones first.
 bool RemoteReader::make_room(std::uint64_t bytes) {
   const auto rank = [](const auto& each) {
     return std::tuple(!each.second->result, !each.second->is_delivered, each.second->used_at);
   };
   std::uint64_t reserved = 0;
   for (const auto& [key, pending] : reads_) reserved += pending->reserved_bytes;
-  while (reserved + bytes > pool_bytes() || context_.tiered.buffers->is_nearly_full()) {
+  while (reserved + bytes > pool_bytes() || !has_buffers()) {
     const auto victim = std::ranges::min_element(reads_, {}, rank);
     const PendingRead& read = *victim->second;  // there is at least the one that needs room
     if (!read.result || (!read.is_delivered && now() - read.used_at < kProtectedResultLifetime)) return false;

@@ -100,6 +100,7 @@ class RemoteReader final : public replication::RemoteTier {
   // remote_reader.cc
   [[nodiscard]] runtime::MonotonicTime now() const { return context_.here.shard().clock().now(); }
   [[nodiscard]] std::uint64_t pool_bytes() const;
+  [[nodiscard]] bool has_buffers();
   [[nodiscard]] bool make_room(std::uint64_t bytes);
   void schedule_reads();
   runtime::Task<void> start_reads();
@@ -127,6 +128,7 @@ class RemoteReader final : public replication::RemoteTier {
   std::deque<ReadKey> queue_;  // of reads that wait for memory
   bool is_scheduled_ = false;
   runtime::MonotonicTime throttled_until_;  // as far as the metric has counted
+  runtime::MonotonicTime had_buffers_at_;
   std::uint64_t progress_ = 0;
   std::vector<runtime::Work> progress_callbacks_;
 };

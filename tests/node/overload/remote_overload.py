@@ -12,7 +12,8 @@ from wire import MIB
 NODE = wire.Node(sys.argv[1], sys.argv[2])
 LIMIT_MIB = int(sys.argv[3]) // MIB
 CONSUMERS = 80
-BATCHES = 100
+STALLED_CONSUMERS = 170
+BATCHES = 200
 PATIENCE_S = 100
 BATCH = wire.batch(wire.record(os.urandom(MIB - 200)))
 
@@ -29,7 +30,7 @@ def fill_store():
         while written < BATCHES:  # a new topic may have no leader yet
             assert time.monotonic() < deadline, 'the writes fail'
             written += wire.produce_error(connection.ask(wire.produce('remote', BATCH)))[0] == 0
-    while int(tool('get-offsets', '--time', 'earliest-local').split(':')[2]) < CONSUMERS + 10:
+    while int(tool('get-offsets', '--time', 'earliest-local').split(':')[2]) <= STALLED_CONSUMERS:
         assert time.monotonic() < deadline, 'the records are still local'
         time.sleep(0.2)
 
@@ -56,5 +57,22 @@ def consumers_of_remote_records():
         return check_limit(memory)
 
 
+def consumers_of_remote_records_that_stop_reading():
+    """Their responses are in memory, unlike those from local files. They must not block the remote reads of others."""
+    readers = [NODE.connect(receive_buffer=4096) for _ in range(STALLED_CONSUMERS)]
+    try:
+        with wire.Memory(NODE) as memory:
+            for offset, reader in enumerate(readers):
+                reader.send(wire.fetch('remote', offset, 10 * MIB, wait_ms=500) * 16)
+            consume(STALLED_CONSUMERS)
+            served_s = max(NODE.serves(timeout=60) for _ in range(5))
+            assert served_s < 45, f'the next client waited {served_s:.1f} s'
+            return f'{check_limit(memory)}, next client {served_s * 1000:.0f} ms'
+    finally:
+        for reader in readers:
+            reader.reset()
+
+
+NODE.create_topic('healthy')
 fill_store()
-sys.exit(1 if wire.run_cases([consumers_of_remote_records]) else 0)
+sys.exit(1 if wire.run_cases([consumers_of_remote_records, consumers_of_remote_records_that_stop_reading]) else 0)
