@@ -110,6 +110,10 @@ const tiering::RemotePartition& MetadataTopic::find(const TopicIdPartition& id) 
   return found == source->second.cache.partitions.end() ? empty_ : found->second;
 }
 
+void MetadataTopic::remember(const TopicIdPartition& id, const std::string& topic) {
+  sources_[source_of(id)].cache.partitions.try_emplace(id, topic);
+}
+
 void MetadataTopic::forget(const TopicIdPartition& id) {
   unsaved_changes_ += sources_[source_of(id)].cache.partitions.erase(id);
 }

@@ -51,6 +51,8 @@ class MetadataTopic {
   // Valid until the next wait.
   [[nodiscard]] const tiering::RemotePartition& find(const TopicIdPartition& id) const;
   [[nodiscard]] const tiering::MetadataCache& cache(std::int32_t source) { return sources_[source].cache; }
+  // Lists `id` in its cache even if it has no segments.
+  void remember(const TopicIdPartition& id, const std::string& topic);
   void forget(const TopicIdPartition& id);
   // The next sync of each source marks their partitions.
   void on_topics_deleted(const std::vector<TopicId>& ids);

@@ -53,8 +53,14 @@ void ShardTiering::on_leading(const PartitionRef& partition) {
   if (partition->log().config().tiering.enabled) next_review_ = now();
 }
 
-// Soon, so that the snapshot records the deletion.
-void ShardTiering::on_topics_deleted(const std::vector<TopicId>& ids, const std::vector<std::string>& /*names*/) {
+// The next review is soon, so that the snapshot records the deletion. A partition without recorded segments may still
+// have objects, so it needs the final sweep too.
+void ShardTiering::on_topics_deleted(const std::vector<TopicId>& ids, const std::vector<std::string>& names) {
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    for (auto at = progress_.lower_bound({ids[i], 0}); at != progress_.end() && at->first.topic == ids[i]; ++at) {
+      context_.metadata.remember(at->first, names[i]);
+    }
+  }
   context_.metadata.on_topics_deleted(ids);
   next_review_ = now();
 }

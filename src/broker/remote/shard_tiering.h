@@ -40,7 +40,7 @@ class ShardTiering final : public replication::LeadershipListener {
   // replication::LeadershipListener
   void on_leading(const PartitionRef& partition) override;
   void on_stopped_leading(const std::string& /*topic*/, std::int32_t /*partition*/) override {}
-  void on_topics_deleted(const std::vector<TopicId>& ids, const std::vector<std::string>& /*names*/) override;
+  void on_topics_deleted(const std::vector<TopicId>& ids, const std::vector<std::string>& names) override;
 
  private:
   // Of a partition that has remote segments or is tiered.

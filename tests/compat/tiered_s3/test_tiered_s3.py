@@ -155,6 +155,20 @@ def test_doctor_reports_segments_without_metadata_and_deletes_them_on_request(br
     assert len(bucket.keys('cluster/t-')) == OBJECTS_PER_SEGMENT
 
 
+def test_deleting_a_topic_removes_its_segments_without_metadata(bucket, shards):
+    with TieredBroker(bucket, shards, {'remote.log.storage.url': f's3://{bucket.name}', 'remote.log.storage.request.timeout.ms': 2000}) as broker:
+        broker.run('topics', '--create', '--topic', 't', '--config', 'remote.storage.enable=true')
+        broker.write('t', LINES[:1500])
+        eventually(lambda: broker.run('get-offsets', '--topic', 't', '--time', 'latest-tiered'), lambda text: re.search(r':0:\d\d', text))
+        broker.run('configs', '--alter', '--topic', 't', '--add-config', 'remote.log.copy.disable=true')
+        broker.run('topics', '--delete', '--topic', '__remote_log_metadata')
+        broker.wait_for_log('was re-created or truncated')
+        assert len(bucket.keys('t-')) == OBJECTS_PER_SEGMENT
+
+        broker.run('topics', '--delete', '--topic', 't')
+        eventually_equal(lambda: bucket.keys('t-'), [])
+
+
 @pytest.mark.long
 @pytest.mark.builds('objects_test')
 @pytest.mark.parametrize(('emulator', 'name', 'deviations'), [

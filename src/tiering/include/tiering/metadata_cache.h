@@ -7,6 +7,7 @@
 #include <map>
 #include <ranges>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <tiering/remote_segment.h>
@@ -17,6 +18,9 @@ namespace dohle::tiering {
 class RemotePartition {
  public:
   using Segments = std::deque<RemoteSegment>;
+
+  RemotePartition() = default;
+  explicit RemotePartition(std::string topic) : topic_(std::move(topic)) {}
 
   // Ignores repeated events, and changes of state that are not allowed.
   void apply(const SegmentEvent& event);
