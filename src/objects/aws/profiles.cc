@@ -1,6 +1,7 @@
 #include "aws/profiles.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <utility>
 
@@ -36,12 +37,20 @@ Profile* open_section(std::string_view name, bool is_config_file, Profiles& prof
 }
 
 std::string amazon_host(std::string_view service, const std::string& region, bool uses_fips, bool is_dual_stack) {
-  const bool is_china = region.starts_with("cn-");
-  std::string_view domain = is_china ? "amazonaws.com.cn" : "amazonaws.com";
+  struct Domains {
+    std::string_view region_prefix;
+    std::string_view standard;
+    std::string_view dual_stack;  // S3 does not use it
+  };
+  static constexpr std::array<Domains, 3> kDomains{{{"cn-", "amazonaws.com.cn", "api.amazonwebservices.com.cn"},
+                                                    {"eusc-", "amazonaws.eu", "api.amazonwebservices.eu"},
+                                                    {"", "amazonaws.com", "api.aws"}}};
+  const Domains& domains =
+      *std::ranges::find_if(kDomains, [&](const Domains& each) { return region.starts_with(each.region_prefix); });
+  const std::string_view domain = is_dual_stack && service != "s3" ? domains.dual_stack : domains.standard;
   if (service == "s3") {
     return fmt::format("s3{}{}.{}.{}", uses_fips ? "-fips" : "", is_dual_stack ? ".dualstack" : "", region, domain);
   }
-  if (is_dual_stack) domain = is_china ? "api.amazonwebservices.com.cn" : "api.aws";
   const bool is_always_fips = region.starts_with("us-gov-") && !is_dual_stack;
   return fmt::format("{}{}.{}.{}", service, uses_fips && !is_always_fips ? "-fips" : "", region, domain);
 }

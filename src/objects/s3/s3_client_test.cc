@@ -127,6 +127,7 @@ TEST_F(S3ClientTest, ComputesTheBucketsAddress) {
     return found ? found->server.origin() + found->path : "invalid";
   };
   EXPECT_EQ(address({.bucket = "b"}), "https://b.s3.eu-west-1.amazonaws.com");
+  EXPECT_EQ(address({.bucket = "b", .region = "eusc-de-east-1"}), "https://b.s3.eusc-de-east-1.amazonaws.eu");
   EXPECT_EQ(address({.bucket = "a.b", .region = "cn-north-1"}), "https://s3.cn-north-1.amazonaws.com.cn/a.b");
   EXPECT_EQ(address({.bucket = "b", .endpoint = "http://minio:9000/", .is_path_style = true}), "http://minio:9000/b");
   EXPECT_EQ(address({.bucket = "b", .region = "x.example/"}), "invalid");
