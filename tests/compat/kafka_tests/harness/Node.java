@@ -17,6 +17,8 @@ public final class Node {
   static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final long START_LIMIT_MS = 60_000, STOP_LIMIT_MS = 40_000;
   private static final int SIGNAL_STATUS = 128, SIGTERM = 15;
+  /** A child holds copies of the open sockets until it has started, which would keep a released port in use. */
+  private static final Object SPAWN_LOCK = new Object();
 
   public final KafkaConfig config;
   public final int id;
@@ -46,8 +48,10 @@ public final class Node {
   public synchronized void choosePorts() throws IOException {
     if (!ports.isEmpty()) return;
     for (var listener : CollectionConverters.asJava(config.listeners())) {
-      try (var socket = sockets.openServerSocket(listener.listener(), new InetSocketAddress(LOOPBACK, listener.port()), 50, -1)) {
-        ports.put(listener.listener(), socket.socket().getLocalPort());
+      synchronized (SPAWN_LOCK) {
+        try (var socket = sockets.openServerSocket(listener.listener(), new InetSocketAddress(LOOPBACK, listener.port()), 50, -1)) {
+          ports.put(listener.listener(), socket.socket().getLocalPort());
+        }
       }
     }
   }
@@ -80,7 +84,9 @@ public final class Node {
         .filter(key -> key.matches("java.security.(auth.login.config|krb5.conf)|org.apache.kafka.sasl.*"))
         .map(key -> "-D" + key + "=" + System.getProperty(key)).collect(Collectors.joining(" ")));
     isUp = false;
-    process = command.start();
+    synchronized (SPAWN_LOCK) {
+      process = command.start();
+    }
     Nodes.add(this);
     await(() -> call(new ApiVersionsRequestData(), 0) != null);
     isUp = true;
