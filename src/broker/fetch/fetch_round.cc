@@ -147,15 +147,17 @@ void watch_downloads(Broker& broker, const std::vector<ReadItem>& items, const F
 
 runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadItem>& items, ReadBudget budget) {
   FetchRound round;
+  budget.is_provisional = true;  // each shard may use the whole budget
   round.outcomes = co_await read_everywhere(here, items, budget);
   for (std::size_t i = 0; i < items.size(); ++i) {
     auto& outcome = round.outcomes[i];
-    const bool over = outcome.bytes > budget.bytes && (round.bytes > 0 || budget.hard);
+    const bool hard = round.bytes > 0 || budget.hard;
+    const bool over = hard && outcome.bytes > budget.bytes;
     if (over && budget.bytes == 0) {
       outcome.records.clear();
       outcome.bytes = 0;
-    } else if (over) {
-      auto again = co_await read_everywhere(here, {items[i]}, {.bytes = budget.bytes, .hard = true, .waits_for_download = false});
+    } else if (over || outcome.is_provisional) {
+      auto again = co_await read_everywhere(here, {items[i]}, {.bytes = budget.bytes, .hard = hard, .waits_for_download = false});
       outcome = std::move(again.front());
     }
     round.bytes += outcome.bytes;

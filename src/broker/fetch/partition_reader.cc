@@ -118,7 +118,7 @@ IfMissing missing_records_policy(const ReadBudget& budget, std::size_t downloads
 // `described` has `is_remote`. A follower copies only the local log.
 runtime::Task<ReadOutcome> read_remote(BrokerShard& shard, PartitionRef partition, const ReadItem& item,
                                        replication::ReadRequest request, replication::PartitionRead described,
-                                       IfMissing if_missing) {
+                                       replication::RemoteTier::ReadOptions options) {
   if (partition->has_failed()) co_return ReadOutcome{.error = protocol::ErrorCode::kNotLeaderOrFollower};
   if (item.read.follower) {
     co_return ReadOutcome{.error = protocol::ErrorCode::kOffsetMovedToTieredStorage,
@@ -127,12 +127,14 @@ runtime::Task<ReadOutcome> read_remote(BrokerShard& shard, PartitionRef partitio
   replication::RemoteTier* const tier = shard.remote_tier();
   if (tier == nullptr) co_return outcome_of(shard, *partition, item, 0, fail(Errc::kStorage));
   const PendingDownload download{tier->progress(), tier->max_wait()};
-  auto records = co_await tier->read(partition, request, std::move(described), if_missing);
+  auto records = co_await tier->read(partition, request, std::move(described), options);
   // A repair would take a corrupt object for records that no replica has.
   if (!records && records.error().code == Errc::kCorrupt && item.is_repair) records.error().code = Errc::kStorage;
   if (partition->has_failed()) co_return ReadOutcome{.error = protocol::ErrorCode::kNotLeaderOrFollower};
   const bool is_pending = records && records->bytes == 0 && records->has_more;
+  const bool is_provisional = options.is_provisional && records && records->bytes > 0 && records->is_remote;
   ReadOutcome out = outcome_of(shard, *partition, item, request.max_bytes, std::move(records));
+  out.is_provisional = is_provisional;
   if (is_pending) out.download = download;
   co_return out;
 }
@@ -160,7 +162,8 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
   std::vector<ReadOutcome> outcomes;
   outcomes.reserve(items.size());
   bool first = !budget.hard;
-  const ReadBudget again{.bytes = budget.bytes, .hard = budget.hard, .waits_for_download = budget.waits_for_download};
+  ReadBudget again = budget;
+  again.waits_for_flush = false;
   std::vector<PendingFlush> flushes;
   std::size_t downloads = 0;
   std::uint64_t throttled_bytes = 0;
@@ -188,8 +191,11 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       read = co_await keep->read(request);
     }
     if (read && read->is_remote) [[unlikely]] {
-      outcomes.push_back(co_await read_remote(shard, (*found)->shared_from_this(), item, request, std::move(*read),
-                                              missing_records_policy(budget, downloads)));
+      const replication::RemoteTier::ReadOptions options{.if_missing = missing_records_policy(budget, downloads),
+                                                         .download_bytes = std::min(item.read.max_bytes, again.bytes),
+                                                         .is_provisional = budget.is_provisional};
+      outcomes.push_back(
+          co_await read_remote(shard, (*found)->shared_from_this(), item, request, std::move(*read), options));
       if (outcomes.back().download) ++downloads;
     } else {
       const bool is_from_file =

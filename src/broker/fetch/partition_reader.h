@@ -32,6 +32,8 @@ struct ReadBudget {
   bool waits_for_flush = false;
   // For remote records, up to remote.fetch.max.wait.ms for each partition. A Fetch waits in wait_for_news() instead.
   bool waits_for_download = true;
+  // The caller may discard remote records, and reads those that it keeps again.
+  bool is_provisional = false;
 };
 
 // Remote records that have not arrived yet.
@@ -48,6 +50,7 @@ struct ReadOutcome {
   bool at_end = false;          // there is nothing yet for who reads there
   bool is_throttled = false;    // the leader's replication quota has limited the read
   bool is_replay = false;       // it has records of a closed or remote segment, so fetch.min.bytes does not apply
+  bool is_provisional = false;  // it has remote records, which stay in memory until they are read again
   std::optional<PendingDownload> download;
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;

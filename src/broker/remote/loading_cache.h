@@ -54,12 +54,14 @@ class LoadingCache {
   void put(const Key& key, Value value) {
     if (!touch(key)) finish(key, *(entries_[key] = std::make_shared<Entry>()), std::move(value));
   }
-  // Removes the value. Null if there is none.
+  // Null if there is none. Counts as a use.
+  [[nodiscard]] std::shared_ptr<const Value> find(const Key& key) {
+    return touch(key) && entries_.at(key)->done.is_set() ? *entries_.at(key)->value : nullptr;
+  }
+  // The same, and removes the value.
   [[nodiscard]] std::shared_ptr<const Value> take(const Key& key) {
-    const auto found = entries_.find(key);
-    if (found == entries_.end() || !found->second->done.is_set()) return nullptr;
-    auto value = *found->second->value;
-    erase(found);
+    auto value = find(key);
+    if (value) erase(entries_.find(key));
     return value;
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include <base/mark.h>
@@ -37,6 +38,15 @@ BatchSummary summarize_batches(Bytes batches) {
   return out;
 }
 
+Bytes batches_from(Bytes batches, Offset from) {
+  records::BatchCursor cursor(batches);
+  for (;;) {
+    const std::size_t position = cursor.consumed();
+    const auto batch = cursor.next().value_or(std::nullopt);
+    if (!batch || batch->last_offset() >= from) return batches.subspan(position);
+  }
+}
+
 }  // namespace
 
 // kNotFound for an offset that no segment holds: it is never skipped.
@@ -56,17 +66,17 @@ Result<RemoteReader::Located> RemoteReader::locate(Attempt& attempt, Offset offs
 // Empty only when the walker is done.
 Task<Result<SegmentDownloads::Window>> RemoteReader::next_batches(const Located& at, SegmentDownloads::Indexes indexes,
                                                                   tiering::BatchWalker& walker, std::uint64_t bytes,
-                                                                  const SegmentDownloads::Bookmark* bookmark) {
+                                                                  std::optional<std::uint64_t> spare_bytes) {
   while (!walker.is_done()) {
-    DOHLE_CO_ASSIGN(auto window, co_await downloads_.read(at.ref, indexes, walker, bytes, bookmark));
+    DOHLE_CO_ASSIGN(auto window, co_await downloads_.read(at.ref, indexes, walker, bytes, spare_bytes));
     if (!window.batches.empty()) co_return window;
   }
   co_return SegmentDownloads::Window();
 }
 
-Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt, replication::ReadRequest request) {
+Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt, replication::ReadRequest request,
+                                                               std::uint64_t spare_bytes) {
   replication::Partition& partition = *attempt.partition;
-  const std::uint64_t bytes = request.max_bytes + kIndexSlackBytes;
   // A topic that was compacted earlier has gaps, which may be whole segments.
   for (Offset from = request.from;;) {
     DOHLE_CO_TRY(context_.check_open(partition));
@@ -75,17 +85,16 @@ Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt,
     const Offset upper_bound = partition.fetchable_end(request.isolation);
     if (from >= upper_bound) co_return Records{};
     DOHLE_CO_ASSIGN(const Located at, locate(attempt, from));
-    const auto saved = downloads_.take_bookmark(at.ref.segment.id, from);
-    SegmentDownloads::Bookmark fresh;
-    if (!saved) {
-      DOHLE_CO_ASSIGN(fresh.indexes, co_await downloads_.indexes(at.ref));
+    const auto bookmark = downloads_.take_bookmark(at.ref.segment.id, from);
+    Records records{.segment = at.ref.segment.id, .indexes = bookmark ? bookmark->indexes : nullptr};
+    if (!bookmark) {
+      DOHLE_CO_ASSIGN(records.indexes, co_await downloads_.indexes(at.ref));
     }
-    tiering::BatchWalker walker(at.ref.segment, *(saved ? *saved : fresh).indexes, from, std::min(at.end, upper_bound));
-    if (saved) walker.resume_at(saved->position);
-    if (!saved) fresh.indexes = SegmentDownloads::without_lookup_tables(fresh.indexes);
-    const SegmentDownloads::Bookmark* const bookmark = saved ? saved.get() : &fresh;
-    Records records{.segment = at.ref.segment.id, .indexes = bookmark->indexes};
-    DOHLE_CO_ASSIGN(records.window, co_await next_batches(at, records.indexes, walker, bytes, bookmark));
+    tiering::BatchWalker walker(at.ref.segment, *records.indexes, from, std::min(at.end, upper_bound));
+    if (bookmark) walker.resume_at(bookmark->position);
+    records.indexes = SegmentDownloads::without_lookup_tables(records.indexes);
+    const std::uint64_t bytes = request.max_bytes + (bookmark ? records::kPrefixBytes : kIndexSlackBytes);
+    DOHLE_CO_ASSIGN(records.window, co_await next_batches(at, records.indexes, walker, bytes, spare_bytes));
     if (request.isolation == replication::Isolation::kReadCommitted) {
       DOHLE_CO_TRY(co_await add_aborted(attempt, from, records));
     }
@@ -103,8 +112,9 @@ Task<Result<>> RemoteReader::add_aborted(Attempt& attempt, Offset from, Records&
     DOHLE_CO_TRY(context_.check_open(partition));
     if (from < partition.log().log_start()) co_return fail(Errc::kOffsetOutOfRange);
     if (next >= partition.log().local_log_start()) {
-      const auto local = storage::TieredLog(partition.log()).aborted_between(next, batches.end);
-      records.aborted.insert(records.aborted.end(), local.begin(), local.end());
+      for (const auto& txn : storage::TieredLog(partition.log()).aborted_between(next, batches.end)) {
+        records.aborted.push_back({txn.producer_id, txn.first_offset, next, kNoOffset});  // the marker is not earlier
+      }
       co_return Result<>{};
     }
     DOHLE_CO_ASSIGN(const Located at, locate(attempt, next));
@@ -119,22 +129,24 @@ Task<Result<>> RemoteReader::add_aborted(Attempt& attempt, Offset from, Records&
     }
     for (const storage::TransactionIndexEntry& txn : indexes->aborted) {
       if (txn.last_offset < at.from || txn.last_offset >= at.end) continue;
-      if (txn.first_offset < batches.end) records.aborted.push_back({txn.producer_id, txn.first_offset});
+      if (txn.first_offset < batches.end) records.aborted.push_back(txn);
       if (txn.last_stable_offset >= batches.end) co_return Result<>{};
     }
     if (at.end == at.ref.segment.end && indexes->stable_end >= batches.end) co_return Result<>{};
   }
 }
 
-Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending) {
+Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending, std::uint64_t spare_bytes) {
   const auto pass = context_.gate.enter();
   const PartitionRef partition = std::exchange(pending->partition, nullptr);
   const replication::ReadRequest request = pending->request;
   const TopicPartition name{partition->topic(), partition->id().partition};
   ++context_.counts[name.topic].fetches.requests;
-  auto result = co_await run_attempts<Records>(partition, [&](Attempt& each) { return read_records(each, request); });
+  auto result = co_await run_attempts<Records>(partition,
+                                               [&](Attempt& each) { return read_records(each, request, spare_bytes); });
   RemoteCounts& counts = context_.counts[name.topic];
   if (result) {
+    pending->end = summarize_batches(result->window.batches.bytes()).end;
     std::erase_if(counts.fetches.last_failures,
                   [&](const auto& each) { return each.first == name.partition && each.second.offset == request.from; });
   } else {
@@ -150,7 +162,7 @@ Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending) {
 }
 
 std::uint64_t RemoteReader::pool_bytes() const {
-  return std::max(context_.tiered.cache_bytes / 2, kMaxRemoteReadBytes);
+  return std::max(context_.tiered.cache_bytes / 8 * 7, kMaxRemoteReadBytes);
 }
 
 // Responses that clients have not read yet count in the node's buffers. Remote reads leave the last eighth to other
@@ -194,10 +206,12 @@ Task<void> RemoteReader::start_reads() {
       reads_.erase(queue_.front());
       continue;
     }
-    const std::uint64_t bytes = 2 * (pending->request.max_bytes + kIndexSlackBytes);  // the download, and its copy
+    const std::uint64_t spare_bytes = std::min(downloads_.encoded_chunk_bytes(), pool_bytes() / 2);
+    // The download, and its copy.
+    const std::uint64_t bytes = (2 * (pending->request.max_bytes + kIndexSlackBytes)) + spare_bytes;
     if (!make_room(bytes)) break;
     pending->reserved_bytes = bytes;
-    runtime::spawn(run_read(pending));
+    runtime::spawn(run_read(pending, spare_bytes));
   }
 }
 
@@ -240,20 +254,34 @@ runtime::Duration RemoteReader::longest_wait(const TopicIdPartition& partition) 
   return now() - oldest;
 }
 
+// The read that starts at this offset, or an earlier one whose result holds it. Null if there is none.
+std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_read(const ReadKey& key) const {
+  const auto after = reads_.upper_bound(key);
+  if (after == reads_.begin()) return nullptr;
+  const auto& [start, read] = *std::prev(after);
+  ReadKey end = start;
+  std::get<Offset>(end) = read->end;
+  return start == key || key < end ? read : nullptr;
+}
+
 // Null if there is none, and none may start now.
 std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_or_queue(const ReadKey& key,
                                                                        const PartitionRef& partition,
                                                                        replication::ReadRequest request,
-                                                                       IfMissing if_missing) {
+                                                                       ReadOptions options) {
   constexpr std::uint64_t kMinConcurrentReads = 3;
-  if (const auto found = reads_.find(key); found != reads_.end()) return found->second;
-  if (const auto range = context_.remote_log(*partition).find(request.from)) downloads_.add_reader(range->segment->id);
-  if (if_missing == IfMissing::kSkip ||
+  auto found = find_read(key);
+  if (found && !found->partition) return found;
+  if (const auto range = context_.remote_log(*partition).find(request.from)) {
+    downloads_.add_reader(range->segment->id, request.from);
+  }
+  if (found) return found;
+  if (options.if_missing == IfMissing::kSkip ||
       std::cmp_greater_equal(pending_reads(), context_.settings().get_int("remote.log.reader.max.pending.tasks"))) {
     return nullptr;
   }
   request.max_bytes = static_cast<std::uint32_t>(
-      std::min({std::uint64_t{request.max_bytes}, kMaxRemoteReadBytes, pool_bytes() / (2 * kMinConcurrentReads)}));
+      std::min({std::uint64_t{options.download_bytes}, kMaxRemoteReadBytes, pool_bytes() / (2 * kMinConcurrentReads)}));
   auto pending = reads_[key] = std::make_shared<PendingRead>(PendingRead{.partition = partition,
                                                                          .request = request,
                                                                          .created_at = now(),
@@ -274,34 +302,42 @@ Task<void> RemoteReader::wait_for_progress(runtime::Duration timeout) {
 }
 
 void RemoteReader::deliver(const std::string& topic, PendingRead& pending, const replication::ReadRequest& request,
-                           replication::PartitionRead& out) {
+                           bool is_provisional, replication::PartitionRead& out) {
   const Records& records = **pending.result;
   const Slice& all = records.window.batches;
-  const Bytes batches = tiering::leading_batches(all.bytes(), request.max_bytes, request.min_one_batch);
+  const Bytes unread = batches_from(all.bytes(), request.from);
+  const Bytes batches = tiering::leading_batches(unread, request.max_bytes, request.min_one_batch);
   if (batches.empty()) return;
-  DOHLE_MARK("tiering.records_read");
   out.records.emplace_back(all.sub(batches));
   out.bytes = batches.size();
-  out.aborted = records.aborted;
-  downloads_.save_bookmark(records.segment, summarize_batches(batches).end, records.indexes, records.window, out.bytes);
+  for (const storage::TransactionIndexEntry& txn : records.aborted) {
+    // Without the marker, a consumer would take the producer's next transaction for the aborted one.
+    if (txn.last_offset >= request.from) out.aborted.push_back({txn.producer_id, txn.first_offset});
+  }
+  if (is_provisional) return;
+  DOHLE_MARK("tiering.records_read");
   context_.counts[topic].fetches.bytes += out.bytes;
   context_.tiered.fetch_quota.record(out.bytes, now());
-  pending.is_delivered = true;
+  // A small rest is not worth a fetch of its own, and becomes the start of the next read.
+  const std::size_t rest = unread.size() - batches.size();
+  pending.is_delivered = rest <= kIndexSlackBytes;
+  if (!pending.is_delivered) return;
+  pending.end = summarize_batches(batches).end;
+  downloads_.save_bookmark(records.segment, pending.end, records.indexes, records.window, all.size() - rest);
   schedule_reads();
 }
 
 Task<Result<replication::PartitionRead>> RemoteReader::read(PartitionRef partition, replication::ReadRequest request,
-                                                            replication::PartitionRead described,
-                                                            IfMissing if_missing) {
+                                                            replication::PartitionRead described, ReadOptions options) {
   const auto pass = context_.gate.enter();
-  const ReadKey key{partition->id(), partition->leader_epoch(), request.from, request.isolation};
-  const runtime::MonotonicTime deadline = if_missing == IfMissing::kWait ? now() + max_wait() : now();
+  const ReadKey key{partition->id(), partition->leader_epoch(), request.isolation, request.from};
+  const runtime::MonotonicTime deadline = options.if_missing == IfMissing::kWait ? now() + max_wait() : now();
   described.has_more = true;
   std::shared_ptr<PendingRead> pending;
   for (;; co_await wait_for_progress(deadline - now())) {
     DOHLE_CO_TRY(context_.check_open(*partition));
     const runtime::Duration throttle = context_.tiered.fetch_quota.pause(now());
-    pending = throttle > runtime::Duration(0) ? nullptr : find_or_queue(key, partition, request, if_missing);
+    pending = throttle > runtime::Duration(0) ? nullptr : find_or_queue(key, partition, request, options);
     if (pending) pending->used_at = now();
     if (pending && pending->result) break;
     if (pending && now() >= pending->expires_at) {
@@ -315,7 +351,7 @@ Task<Result<replication::PartitionRead>> RemoteReader::read(PartitionRef partiti
     if (now() >= deadline) co_return described;
   }
   if (*pending->result && !(*pending->result)->window.batches.empty()) {
-    deliver(partition->topic(), *pending, request, described);
+    deliver(partition->topic(), *pending, request, options.is_provisional, described);
     co_return described;
   }
   reads_.erase(key);

@@ -1,6 +1,7 @@
 // RemoteReader: serves a shard's reads, searches and new followers from remote storage.
 //
-// A read waits in a queue until its memory is reserved, downloads, and keeps its result for the fetch that asks next.
+// A read waits in a queue until its memory is reserved, downloads, and keeps its result until fetches have taken it.
+// When memory is short, partitions therefore take turns instead of evicting each other's records.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +42,7 @@ class RemoteReader final : public replication::RemoteTier {
   [[nodiscard]] runtime::Task<Result<replication::PartitionRead>> read(PartitionRef partition,
                                                                        replication::ReadRequest request,
                                                                        replication::PartitionRead described,
-                                                                       IfMissing if_missing) override;
+                                                                       ReadOptions options) override;
   [[nodiscard]] std::uint64_t progress() const override { return progress_; }
   void on_progress(std::uint64_t seen, runtime::Work callback) override;
   [[nodiscard]] runtime::Duration max_wait() const override {
@@ -71,31 +72,33 @@ class RemoteReader final : public replication::RemoteTier {
     SegmentDownloads::Window window = {};
     Uuid segment = {};
     SegmentDownloads::Indexes indexes = {};  // for the bookmark
-    std::vector<storage::AbortedTransaction> aborted = {};
+    std::vector<storage::TransactionIndexEntry> aborted = {};
     Offset continues_locally_at = kNoOffset;  // after a gap that reaches the local log
   };
-  // Outlives a fetch that stops waiting, and is found by the next one at that offset. A delivered result stays while
-  // there is room, because the fetch discards what exceeds its limit over all shards.
+  // Outlives a fetch that stops waiting. A delivered result stays while there is room, for readers that follow.
   struct PendingRead {
     PartitionRef partition;  // until it starts
     replication::ReadRequest request;
     std::uint64_t reserved_bytes = 0;
     std::optional<Result<Records>> result = {};
-    bool is_delivered = false;
+    Offset end = kNoOffset;     // the result serves the offsets below this
+    bool is_delivered = false;  // all of it, or the bookmark has the rest
     runtime::MonotonicTime created_at;
     runtime::MonotonicTime used_at;     // when it was last asked for, or finished
     runtime::MonotonicTime expires_at;  // for the metric of expired fetches
   };
-  using ReadKey = std::tuple<TopicIdPartition, LeaderEpoch, Offset, replication::Isolation>;
+  using ReadKey = std::tuple<TopicIdPartition, LeaderEpoch, replication::Isolation, Offset>;
   enum class Goal : std::uint8_t { kFirst, kLargest };
 
   [[nodiscard]] Result<Located> locate(Attempt& attempt, Offset offset) const;
   template <typename T>
   [[nodiscard]] runtime::Task<Result<T>> run_attempts(PartitionRef partition,
                                                       std::function<runtime::Task<Result<T>>(Attempt&)> run);
-  [[nodiscard]] runtime::Task<Result<SegmentDownloads::Window>> next_batches(
-      const Located& at, SegmentDownloads::Indexes indexes, tiering::BatchWalker& walker, std::uint64_t bytes,
-      const SegmentDownloads::Bookmark* bookmark);
+  [[nodiscard]] runtime::Task<Result<SegmentDownloads::Window>> next_batches(const Located& at,
+                                                                             SegmentDownloads::Indexes indexes,
+                                                                             tiering::BatchWalker& walker,
+                                                                             std::uint64_t bytes,
+                                                                             std::optional<std::uint64_t> spare_bytes);
 
   // remote_reader.cc
   [[nodiscard]] runtime::MonotonicTime now() const { return context_.here.shard().clock().now(); }
@@ -105,13 +108,15 @@ class RemoteReader final : public replication::RemoteTier {
   void schedule_reads();
   runtime::Task<void> start_reads();
   void announce_progress();
+  [[nodiscard]] std::shared_ptr<PendingRead> find_read(const ReadKey& key) const;
   [[nodiscard]] std::shared_ptr<PendingRead> find_or_queue(const ReadKey& key, const PartitionRef& partition,
-                                                           replication::ReadRequest request, IfMissing if_missing);
-  runtime::Task<void> run_read(std::shared_ptr<PendingRead> pending);
+                                                           replication::ReadRequest request, ReadOptions options);
+  runtime::Task<void> run_read(std::shared_ptr<PendingRead> pending, std::uint64_t spare_bytes);
   [[nodiscard]] runtime::Task<void> wait_for_progress(runtime::Duration timeout);
   void deliver(const std::string& topic, PendingRead& pending, const replication::ReadRequest& request,
-               replication::PartitionRead& out);
-  [[nodiscard]] runtime::Task<Result<Records>> read_records(Attempt& attempt, replication::ReadRequest request);
+               bool is_provisional, replication::PartitionRead& out);
+  [[nodiscard]] runtime::Task<Result<Records>> read_records(Attempt& attempt, replication::ReadRequest request,
+                                                            std::uint64_t spare_bytes);
   [[nodiscard]] runtime::Task<Result<>> add_aborted(Attempt& attempt, Offset from, Records& records);
 
   // remote_search.cc

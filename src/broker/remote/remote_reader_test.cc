@@ -255,29 +255,39 @@ TEST_F(RemoteReaderTest, BrokerWithoutASnapshotTakesOneFromTheStore) {
   EXPECT_GT(bytes_replayed(), 0);
 }
 
-constexpr int kFewPartitions = 4;
+struct Replay {
+  int partitions = 0;
+  bool is_compressed = false;
+  std::size_t batch_bytes = 0;
+  std::uint64_t max_percent = 0;
+};
 
-// As many partitions for each chunk of the cache as at 200 partitions with the default sizes, or few enough to read
-// ahead.
-class ReplayTest : public RemoteReaderTest, public testing::WithParamInterface<int> {};
+// The cache, the chunks and a partition's limit have an eighth of their default sizes.
+class ReplayTest : public RemoteReaderTest, public testing::WithParamInterface<Replay> {};
 
 TEST_P(ReplayTest, DownloadsEachByteAboutOnce) {
-  const int partitions = GetParam();
-  constexpr std::int64_t kRecords = 16;
-  world_.set("rsm.config.chunk.size", "400000");
-  world_.set("remote.log.reader.cache.bytes", "12000000");  // 11 chunks for each shard
-  start(partitions, {{"internal.segment.bytes", "1000000"}});
-  for (int i = 0; i < (kRecords + 1) * partitions; ++i) {
-    ASSERT_EQ(world_.produce("t", i % partitions, {.value_bytes = 60'000}).error, ErrorCode::kNone);
+  constexpr std::uint64_t kChunksPerSegment = 2;
+  const Replay replay = GetParam();
+  const auto batches = static_cast<std::int64_t>((1 << 20) / (replay.batch_bytes + 100));
+  world_.set("rsm.config.chunk.size", "524288");
+  world_.set("rsm.config.compression.enabled", replay.is_compressed ? "true" : "false");
+  world_.set("remote.log.reader.cache.bytes", "33554432");
+  start(replay.partitions, {{"internal.segment.bytes", "1048576"}});
+  for (int i = 0; i < (batches + 1) * replay.partitions; ++i) {
+    ASSERT_EQ(world_.produce("t", i % replay.partitions, {.value_bytes = replay.batch_bytes}).error, ErrorCode::kNone);
   }
   settle();
-  on_gets({.delay = std::chrono::milliseconds(20)});
+  std::uint64_t downloads = 0;
+  world_.bucket.faults = [&](objects::Operation operation, std::string_view key) {
+    if (operation == objects::Operation::kGet && key.ends_with(".log")) ++downloads;
+    return objects::Fault{.delay = std::chrono::milliseconds(20)};
+  };
   const std::uint64_t read_before = world_.bucket.bytes_read;
   std::uint64_t received = 0;
-  auto request = fetch_request(partitions, 0);
-  request.max_bytes = 500'000;  // each shard offers that much, so some records are discarded
+  auto request = fetch_request(replay.partitions, 0);
+  request.max_bytes = 1'000'000;  // each shard offers that much, so some records are discarded
   auto& rows = request.topics[0].partitions;
-  for (auto& row : rows) row.partition_max_bytes = 100'000;
+  for (auto& row : rows) row.partition_max_bytes = 128 << 10;
   for (int fetches = 0; fetches < 5000 && !rows.empty(); ++fetches) {
     const auto response = world_.call(request, 12);
     for (const auto& part : response.responses.at(0).partitions) {
@@ -289,15 +299,25 @@ TEST_P(ReplayTest, DownloadsEachByteAboutOnce) {
       received += part.records->size();
       std::rotate(row, row + 1, rows.end());  // as consumers do
     }
-    std::erase_if(rows, [](const auto& row) { return row.fetch_offset == kRecords; });
+    std::erase_if(rows, [&](const auto& row) { return row.fetch_offset == batches; });
+    // The consumer is slower than the store, and sometimes pauses for longer than a result is protected.
+    world_.shards.advance(std::chrono::milliseconds(fetches % 50 == 20 ? 7000 : 100));
   }
+  world_.bucket.faults = {};
   EXPECT_TRUE(rows.empty());
-  EXPECT_GT(world_.bucket.bytes_read - read_before, received * 99 / 100);
-  // With many partitions the target of 120 % is not met yet (docs/ROADMAP.md). The bound only detects a regression.
-  const std::uint64_t max_percent = partitions == kFewPartitions ? 110 : 165;
-  EXPECT_LT(world_.bucket.bytes_read - read_before, received * max_percent / 100);
+  // These records compress to less than the manifest and the indexes, so their chunks are counted instead.
+  const std::uint64_t percent = replay.is_compressed ? downloads * 100 / (kChunksPerSegment * replay.partitions)
+                                                     : (world_.bucket.bytes_read - read_before) * 100 / received;
+  RecordProperty("percent", std::to_string(percent));
+  EXPECT_GE(percent, 100U);
+  EXPECT_LT(percent, replay.max_percent);
+  // Discarded records do not count.
+  EXPECT_EQ(world_.scrape()[R"(kafka_server_brokertopicmetrics_remotefetchbytes_total{topic="t"})"], received);
 }
-INSTANTIATE_TEST_SUITE_P(Partitions, ReplayTest, testing::Values(kFewPartitions, 80));
+INSTANTIATE_TEST_SUITE_P(Partitions, ReplayTest,
+                         testing::Values(Replay{4, false, 60'000, 110},  // few enough to read ahead
+                                         Replay{200, false, 60'000, 120}, Replay{200, true, 60'000, 120},
+                                         Replay{40, false, 200'000, 120}));  // batches exceed the partition's limit
 
 TEST_F(RemoteReaderTest, ReadyRecordsDoNotWaitForAHungStore) {
   start(2);
@@ -451,6 +471,22 @@ TEST_F(RemoteReaderTest, AbortedTransactionsComeFromLaterSegmentsOfBothTiers) {
   EXPECT_FALSE(is_listed_as_aborted(committed));
   EXPECT_TRUE(is_listed_as_aborted(local));
   world_.bucket.faults = {};
+}
+
+TEST_F(RemoteReaderTest, FetchFromTheMiddleOfADownloadListsNoEarlierAbortedTransaction) {
+  start(1, {{"internal.segment.bytes", "200000"}});
+  const std::int64_t aborted = run_transaction(false, 0);
+  const std::int64_t committed = run_transaction(true, 0);
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(world_.produce("t", 0, {.value_bytes = 150'000}).error, ErrorCode::kNone);
+  settle();
+  ASSERT_GT(offset_at(storage::kEarliestLocalTimestamp), committed);
+  EXPECT_TRUE(is_listed_as_aborted(aborted));
+  auto request = fetch_request(1, committed);
+  request.isolation_level = 1;
+  const auto row = world_.call(request, 12).responses.at(0).partitions.at(0);
+  EXPECT_EQ(records::BatchCursor(row.records->bytes()).next().value()->base_offset().value(), committed);
+  EXPECT_TRUE(row.aborted_transactions->empty());
+  EXPECT_EQ(world_.scrape()[R"(kafka_server_brokertopicmetrics_remotefetchrequests_total{topic="t"})"], 1);
 }
 
 // 15388

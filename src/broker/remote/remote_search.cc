@@ -24,7 +24,7 @@ Task<Result<RemoteReader::Found>> RemoteReader::search_segment(const Located& at
   tiering::BatchWalker walker(at.ref.segment, *indexes, std::max(at.from, indexes->search_start(timestamp)), at.end);
   Found found;
   while (!walker.is_done() && !(found && goal == Goal::kFirst)) {
-    DOHLE_CO_ASSIGN(const auto window, co_await next_batches(at, indexes, walker, kStepBytes, nullptr));
+    DOHLE_CO_ASSIGN(const auto window, co_await next_batches(at, indexes, walker, kStepBytes, std::nullopt));
     records::BatchCursor cursor(window.batches.bytes());
     while (const auto batch = cursor.next().value_or(std::nullopt)) {
       const auto is_better = [&](std::int64_t each) {

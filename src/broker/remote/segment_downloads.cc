@@ -21,14 +21,22 @@ Result<T> naming_object(Result<T> decoded, const std::string& key) {
               fmt::format("{}: {}", key, decoded.error().message));
 }
 
+// Above all chunk numbers.
+LoadingCache<std::string>::Key leftover_key(const Uuid& segment, std::uint64_t position) {
+  return {segment, (std::uint64_t{1} << 32U) + position};
+}
+
 }  // namespace
 
 SegmentDownloads::SegmentDownloads(RemoteContext& context)
     : context_(context),
       indexes_(context.tiered.cache_bytes / 4, [](const tiering::SegmentIndexes& each) { return each.memory_bytes(); }),
       chunks_(context.tiered.cache_bytes / 4 * 3, [](const std::string& each) { return each.capacity(); }),
-      bookmarks_(context.tiered.cache_bytes / 2,
-                 [](const Bookmark& each) { return each.indexes->memory_bytes() + each.bytes.capacity(); }) {}
+      bookmarks_(context.tiered.cache_bytes / 8, [](const Bookmark& each) { return each.indexes->memory_bytes(); }) {}
+
+std::string SegmentDownloads::log_key(const SegmentRef& ref) const {
+  return context_.stem(ref) + std::string(tiering::kLogObject);
+}
 
 void SegmentDownloads::evict(const Uuid& segment) {
   indexes_.evict(segment);
@@ -60,6 +68,9 @@ Task<Result<tiering::SegmentIndexes>> SegmentDownloads::load_indexes(const Segme
   DOHLE_CO_ASSIGN(const auto manifest, co_await runtime::run_on(thread, [&] {
                     return naming_object(tiering::parse_manifest(text), manifest_key);
                   }));
+  if (manifest.is_compressed || manifest.encryption) {
+    encoded_chunk_bytes_ = std::max(encoded_chunk_bytes_, manifest.chunks.original(0).size);
+  }
   DOHLE_CO_ASSIGN(const std::string object, co_await download(indexes_key, {0, manifest.indexes_size()}));
   co_return co_await runtime::run_on(thread, [&] {
     return naming_object(tiering::SegmentIndexes::decode(ref.segment, manifest, object, context_.tiered.keys),
@@ -70,7 +81,7 @@ Task<Result<tiering::SegmentIndexes>> SegmentDownloads::load_indexes(const Segme
 Task<Result<>> SegmentDownloads::check_objects(const SegmentRef& ref) {
   DOHLE_CO_ASSIGN(const tiering::SegmentIndexes indexes, co_await load_indexes(ref));
   if (indexes.chunks.count() == 0) co_return Result<>{};
-  const std::string key = context_.stem(ref) + std::string(tiering::kLogObject);
+  const std::string key = log_key(ref);
   const std::uint64_t size = indexes.chunks.stored(indexes.chunks.count() - 1).end();
   DOHLE_CO_ASSIGN(const std::string tail, co_await download(key, {size - 1, 2}));
   if (tail.size() != 1) co_return fail(Errc::kCorrupt, fmt::format("{} has more than {} bytes", key, size));
@@ -94,17 +105,24 @@ Task<Result<std::string>> SegmentDownloads::load_chunk(std::string key, Indexes 
 }
 
 Task<Result<SegmentDownloads::Chunk>> SegmentDownloads::chunk(Uuid segment, std::string key, Indexes indexes,
-                                                              std::size_t number) {
+                                                              std::size_t number, CacheUse use) {
+  if (use == CacheUse::kSkip && !chunks_.touch({segment, number})) {
+    DOHLE_CO_ASSIGN(std::string loaded, co_await load_chunk(key, indexes, number));
+    co_return std::make_shared<const std::string>(std::move(loaded));
+  }
   co_return co_await chunks_.get({segment, number}, [&] { return load_chunk(key, indexes, number); });
 }
 
 Task<void> SegmentDownloads::prefetch(Uuid segment, std::string key, Indexes indexes, std::size_t number) {
   const auto pass = context_.gate.enter();
-  static_cast<void>(co_await chunk(segment, std::move(key), std::move(indexes), number));
+  static_cast<void>(co_await chunk(segment, std::move(key), std::move(indexes), number, CacheUse::kFill));
 }
 
-void SegmentDownloads::add_reader(const Uuid& segment) {
+void SegmentDownloads::add_reader(const Uuid& segment, Offset offset) {
   constexpr std::chrono::seconds kRecent{5};
+  if (const auto bookmark = bookmarks_.find({segment, static_cast<std::size_t>(offset.value())})) {
+    static_cast<void>(chunks_.touch(leftover_key(segment, bookmark->position)));
+  }
   const runtime::MonotonicTime now = context_.here.shard().clock().now();
   recent_reads_[segment] = now;
   if (now - readers_pruned_at_ < std::chrono::seconds(1)) return;
@@ -133,44 +151,60 @@ SegmentDownloads::Indexes SegmentDownloads::without_lookup_tables(const Indexes&
 void SegmentDownloads::save_bookmark(const Uuid& segment, Offset next, const Indexes& indexes, const Window& window,
                                      std::size_t bytes) {
   if (window.position + bytes >= indexes->chunks.segment_size) return;
-  const Bytes rest = window.uncached.bytes().subspan(std::min(bytes, window.uncached.size()));
-  bookmarks_.put({segment, static_cast<std::size_t>(next.value())},
-                 {indexes, window.position + bytes, std::string(as_text(rest))});
+  bookmarks_.put({segment, static_cast<std::size_t>(next.value())}, {indexes, window.position + bytes});
+  save_leftover(segment, window, bytes);
 }
 
-// With more readers than the cache has room for, a chunk would be evicted before its reader returns for the rest. Only
-// a segment that is neither compressed nor encrypted can be read in smaller pieces.
+// Keeps what follows the first `bytes` of `window` for the read that starts there.
+void SegmentDownloads::save_leftover(const Uuid& segment, const Window& window, std::size_t bytes) {
+  if (bytes >= window.uncached.size()) return;
+  chunks_.put(leftover_key(segment, window.position + bytes),
+              std::string(as_text(window.uncached.bytes().subspan(bytes))));
+}
+
+// With more readers than the cache has room for, a chunk would be evicted before its reader returns for the rest. A
+// reader then downloads just its range, or keeps the whole chunk in its own memory if that must be decoded.
 bool SegmentDownloads::should_skip_cache(const Uuid& segment, const tiering::SegmentIndexes& indexes,
-                                         tiering::Extent extent) {
+                                         tiering::Extent extent, std::uint64_t spare_bytes) {
   const std::uint32_t chunk_size = indexes.chunks.chunk_size;
-  return indexes.codec.is_identity() && window_chunks(chunk_size) < 2 &&
+  return (indexes.codec.is_identity() || indexes.chunks.original(0).size <= spare_bytes) &&
+         window_chunks(chunk_size) < 2 &&
          !(chunks_.touch({segment, extent.position / chunk_size}) &&
            chunks_.touch({segment, (extent.end() - 1) / chunk_size}));
 }
 
-Task<Result<Slice>> SegmentDownloads::read_range(std::string key, tiering::Extent extent, const Bookmark* bookmark) {
-  std::string_view known;
-  if (bookmark->position == extent.position) known = std::string_view(bookmark->bytes).substr(0, extent.size);
-  DOHLE_CO_ASSIGN(const std::string rest,
-                  co_await download(std::move(key), {extent.position + known.size(), extent.size - known.size()}));
-  const std::pair<Slice, MutableBytes> window = Slice::allocate(known.size() + rest.size());
+Task<Slice> SegmentDownloads::concatenate(std::vector<Bytes> pieces) {
+  std::size_t size = 0;
+  for (const Bytes piece : pieces) size += piece.size();
+  const std::pair<Slice, MutableBytes> all = Slice::allocate(size);
   co_await runtime::run_on(*context_.resources.decoder, [&] {
-    return std::ranges::copy(as_bytes(rest), std::ranges::copy(as_bytes(known), window.second.data()).out).out;
+    auto* end = all.second.data();
+    for (const Bytes piece : pieces) end = std::ranges::copy(piece, end).out;
+    return end;
   });
-  co_return window.first;
+  co_return all.first;
 }
 
-// Fewer bytes if a later chunk cannot be read, so that it hides only its own records.
-Task<Result<Slice>> SegmentDownloads::read_chunks(Uuid segment, std::string key, Indexes indexes,
-                                                  tiering::Extent extent, std::uint64_t min_bytes, bool reads_ahead) {
+// `known`, followed by `extent`.
+Task<Result<Slice>> SegmentDownloads::read_range(const SegmentRef& ref, Bytes known, tiering::Extent extent) {
+  DOHLE_CO_ASSIGN(const std::string rest, co_await download(log_key(ref), extent));
+  co_return co_await concatenate({known, as_bytes(rest)});
+}
+
+// The same, up to the end of the last chunk if that is not cached. Fewer bytes if a later chunk cannot be read, so that
+// it hides only its own records.
+Task<Result<Slice>> SegmentDownloads::read_chunks(const SegmentRef& ref, Indexes indexes, Bytes known,
+                                                  tiering::Extent extent, std::uint64_t min_bytes, CacheUse use) {
+  const Uuid& segment = ref.segment.id;
+  const std::string key = log_key(ref);
   const tiering::ChunkIndex& layout = indexes->chunks;
   const std::size_t first = extent.position / layout.chunk_size;
   const std::size_t end = ((extent.end() - 1) / layout.chunk_size) + 1;
   std::vector<Task<Result<Chunk>>> loads;
-  for (std::size_t number = first; number < end; ++number) loads.push_back(chunk(segment, key, indexes, number));
+  for (std::size_t number = first; number < end; ++number) loads.push_back(chunk(segment, key, indexes, number, use));
   auto loading = runtime::start_all(std::move(loads));
 
-  if (reads_ahead) {
+  if (use == CacheUse::kReadAhead) {
     const std::size_t ahead = static_cast<std::size_t>(context_.tiered.config.prefetch_bytes) / layout.chunk_size;
     const std::size_t ahead_end = std::min({layout.count(), end + ahead, first + window_chunks(layout.chunk_size)});
     // Unread chunks must outlast those that have been read. Read-ahead uses only idle connections, so it never delays
@@ -182,45 +216,48 @@ Task<Result<Slice>> SegmentDownloads::read_chunks(Uuid segment, std::string key,
   }
 
   const auto chunks = co_await loading;
-  const auto failed = std::ranges::find_if(chunks, [](const Result<Chunk>& each) { return !each; });
-  if (failed == chunks.begin()) co_return fail(failed->error());
-  const std::size_t loaded_end = first + static_cast<std::size_t>(failed - chunks.begin());
-  const std::size_t size = std::min(extent.end(), layout.original(loaded_end - 1).end()) - extent.position;
-  if (failed != chunks.end() && size < min_bytes) co_return fail(failed->error());
-  const std::pair<Slice, MutableBytes> window = Slice::allocate(size);
-  co_await runtime::run_on(*context_.resources.decoder, [&] {
-    MutableBytes rest = window.second;
-    for (std::size_t number = first; number < loaded_end; ++number) {
-      const Bytes whole = as_bytes(**chunks[number - first]);
-      const Bytes piece = whole.subspan(number == first ? extent.position % layout.chunk_size : 0);
-      const std::size_t copied = std::min(piece.size(), rest.size());
-      std::copy_n(piece.begin(), copied, rest.begin());
-      rest = rest.subspan(copied);
-    }
-    return true;
-  });
-  co_return window.first;
+  std::vector<Bytes> pieces{known};
+  for (std::size_t number = first; number < end; ++number) {
+    const Result<Chunk>& loaded = chunks[number - first];
+    const tiering::Extent whole = layout.original(number);
+    const std::uint64_t from = std::max(whole.position, extent.position);
+    if (!loaded && known.size() + (from - extent.position) < min_bytes) co_return fail(loaded.error());
+    if (!loaded) break;
+    const std::uint64_t to = use == CacheUse::kSkip ? whole.end() : std::min(whole.end(), extent.end());
+    pieces.push_back(as_bytes(**loaded).subspan(from - whole.position, to - from));
+  }
+  co_return co_await concatenate(std::move(pieces));
 }
 
 // Copies and checksums run off the shard: for a MiB, they take longer than several produce requests.
 Task<Result<SegmentDownloads::Window>> SegmentDownloads::read(const SegmentRef& ref, Indexes indexes,
                                                               tiering::BatchWalker& walker, std::uint64_t bytes,
-                                                              const Bookmark* bookmark) {
-  const tiering::Extent extent = walker.wanted(bytes);
+                                                              std::optional<std::uint64_t> spare_bytes) {
+  const Uuid& segment = ref.segment.id;
+  const tiering::Extent wanted = walker.wanted(bytes);
   const std::uint64_t min_bytes = walker.wanted(0).size;
-  const std::string key = context_.stem(ref) + std::string(tiering::kLogObject);
-  const bool skips_cache = bookmark != nullptr && should_skip_cache(ref.segment.id, *indexes, extent);
-  if (extent.end() == ref.segment.size) recent_reads_.erase(ref.segment.id);
-  auto reading = skips_cache ? read_range(key, extent, bookmark)
-                             : read_chunks(ref.segment.id, key, indexes, extent, min_bytes, bookmark != nullptr);
+  const Chunk leftover = spare_bytes ? chunks_.take(leftover_key(segment, wanted.position)) : nullptr;
+  const Bytes known = leftover ? as_bytes(*leftover) : Bytes();
+  const tiering::Extent missing{wanted.position + known.size(),
+                                wanted.size - std::min<std::uint64_t>(known.size(), wanted.size)};
+  CacheUse use = spare_bytes ? CacheUse::kReadAhead : CacheUse::kFill;
+  if (spare_bytes && (missing.size == 0 || should_skip_cache(segment, *indexes, missing, *spare_bytes))) {
+    use = CacheUse::kSkip;
+  }
+  if (missing.end() == ref.segment.size) recent_reads_.erase(segment);
+  auto reading = use == CacheUse::kSkip && (missing.size == 0 || indexes->codec.is_identity())
+                     ? read_range(ref, known, missing)
+                     : read_chunks(ref, indexes, known, missing, min_bytes, use);
   DOHLE_CO_ASSIGN(const Slice all, co_await std::move(reading));
-  if (all.size() < min_bytes) co_return fail(Errc::kCorrupt, fmt::format("{} is truncated", key));
+  if (all.size() < min_bytes) co_return fail(Errc::kCorrupt, fmt::format("{} is truncated", log_key(ref)));
   const Result<Bytes> batches =
       co_await runtime::run_on(*context_.resources.decoder, [&] { return walker.advance(all.bytes()); });
-  if (!batches) co_return fail(Errc::kCorrupt, fmt::format("{}: {}", key, batches.error().message));
+  if (!batches) co_return fail(Errc::kCorrupt, fmt::format("{}: {}", log_key(ref), batches.error().message));
   const auto skipped = static_cast<std::size_t>(batches->data() - all.bytes().data());
-  co_return Window{all.sub(*batches), extent.position + skipped,
-                   skips_cache ? all.sub(all.bytes().subspan(skipped)) : Slice()};
+  Window window{all.sub(*batches), wanted.position + skipped,
+                use == CacheUse::kSkip ? all.sub(all.bytes().subspan(skipped)) : Slice()};
+  if (window.batches.empty()) save_leftover(segment, window, 0);  // the start of a larger batch
+  co_return window;
 }
 
 }  // namespace dohle::broker

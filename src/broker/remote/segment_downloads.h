@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include <base/buffer.h>
 #include <tiering/segment_reader.h>
@@ -25,7 +27,6 @@ class SegmentDownloads {
   struct Bookmark {
     Indexes indexes;  // without the offset and time indexes
     std::uint64_t position = 0;
-    std::string bytes = {};  // from `position` on, as far as they were downloaded past the chunk cache
   };
   // Verified batches, and the bytes that were read after them.
   struct Window {
@@ -39,9 +40,12 @@ class SegmentDownloads {
   // `ref` outlives the calls.
   [[nodiscard]] runtime::Task<Result<Indexes>> indexes(const SegmentRef& ref);
   // Advances `walker` through about `bytes` of the segment; there may be no batch among them. It stops before a chunk
-  // that cannot be read. `bookmark` is null for a search, which does not read ahead.
+  // that cannot be read. A sequential reader has `spare_bytes` of memory for the rest of a compressed or encrypted
+  // chunk. A search has none, and does not read ahead.
   [[nodiscard]] runtime::Task<Result<Window>> read(const SegmentRef& ref, Indexes indexes, tiering::BatchWalker& walker,
-                                                   std::uint64_t bytes, const Bookmark* bookmark);
+                                                   std::uint64_t bytes, std::optional<std::uint64_t> spare_bytes);
+  // The largest compressed or encrypted chunk of the segments that this shard has looked up, once it is decoded.
+  [[nodiscard]] std::uint64_t encoded_chunk_bytes() const { return encoded_chunk_bytes_; }
 
   // For a reader that has received the first `bytes` of `window`, which end at `next`.
   void save_bookmark(const Uuid& segment, Offset next, const Indexes& indexes, const Window& window, std::size_t bytes);
@@ -52,8 +56,9 @@ class SegmentDownloads {
   // The indexes as a Bookmark has them.
   [[nodiscard]] static Indexes without_lookup_tables(const Indexes& indexes);
 
-  // Before a sequential read, so that readers that start together share the cache from their first chunk.
-  void add_reader(const Uuid& segment);
+  // While a sequential read waits for its turn, so that readers that start together share the cache from their first
+  // chunk, and its bookmark does not expire.
+  void add_reader(const Uuid& segment, Offset offset);
 
   // Whether the store has the segment now: its manifest and indexes decode, and its log has the right size. No cache.
   [[nodiscard]] runtime::Task<Result<>> check_objects(const SegmentRef& ref);
@@ -65,27 +70,32 @@ class SegmentDownloads {
 
  private:
   using Chunk = std::shared_ptr<const std::string>;
+  enum class CacheUse : std::uint8_t { kSkip, kFill, kReadAhead };
 
   [[nodiscard]] runtime::Task<Result<std::string>> download(std::string key, tiering::Extent extent);
   [[nodiscard]] runtime::Task<Result<tiering::SegmentIndexes>> load_indexes(const SegmentRef& ref);
   [[nodiscard]] runtime::Task<Result<std::string>> load_chunk(std::string key, Indexes indexes, std::size_t number);
-  [[nodiscard]] runtime::Task<Result<Chunk>> chunk(Uuid segment, std::string key, Indexes indexes, std::size_t number);
+  [[nodiscard]] runtime::Task<Result<Chunk>> chunk(Uuid segment, std::string key, Indexes indexes, std::size_t number,
+                                                   CacheUse use);
   runtime::Task<void> prefetch(Uuid segment, std::string key, Indexes indexes, std::size_t number);
-  [[nodiscard]] runtime::Task<Result<Slice>> read_chunks(Uuid segment, std::string key, Indexes indexes,
-                                                         tiering::Extent extent, std::uint64_t min_bytes,
-                                                         bool reads_ahead);
-  [[nodiscard]] runtime::Task<Result<Slice>> read_range(std::string key, tiering::Extent extent,
-                                                        const Bookmark* bookmark);
+  [[nodiscard]] runtime::Task<Result<Slice>> read_chunks(const SegmentRef& ref, Indexes indexes, Bytes known,
+                                                         tiering::Extent extent, std::uint64_t min_bytes, CacheUse use);
+  [[nodiscard]] runtime::Task<Result<Slice>> read_range(const SegmentRef& ref, Bytes known, tiering::Extent extent);
+  [[nodiscard]] runtime::Task<Slice> concatenate(std::vector<Bytes> pieces);
+  void save_leftover(const Uuid& segment, const Window& window, std::size_t bytes);
+  [[nodiscard]] std::string log_key(const SegmentRef& ref) const;
   [[nodiscard]] bool should_skip_cache(const Uuid& segment, const tiering::SegmentIndexes& indexes,
-                                       tiering::Extent extent);
+                                       tiering::Extent extent, std::uint64_t spare_bytes);
   [[nodiscard]] std::size_t window_chunks(std::uint32_t chunk_size) const;
 
   RemoteContext& context_;
   std::map<Uuid, runtime::MonotonicTime> recent_reads_;  // by segment, until its last chunk
   runtime::MonotonicTime readers_pruned_at_;
+  std::uint64_t encoded_chunk_bytes_ = 0;
   Slots slots_{kMaxDownloads};
   LoadingCache<tiering::SegmentIndexes> indexes_;
-  LoadingCache<std::string> chunks_;
+  LoadingCache<std::string>
+      chunks_;  // and leftovers: what readers that skip the cache have downloaded but not received
   LoadingCache<Bookmark> bookmarks_;  // by offset
 };
 

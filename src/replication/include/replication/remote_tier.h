@@ -35,6 +35,11 @@ class RemoteTier {
     kDownload,  // it returns at once
     kWait,      // for at most max_wait()
   };
+  struct ReadOptions {
+    IfMissing if_missing = IfMissing::kWait;
+    std::uint32_t download_bytes = 0;  // the reader's limit for the partition, however full the response is
+    bool is_provisional = false;       // the caller may discard the records, so they do not count as delivered
+  };
 
   virtual ~RemoteTier() = default;
 
@@ -43,7 +48,7 @@ class RemoteTier {
   // store or the segment metadata is unavailable.
   [[nodiscard]] virtual runtime::Task<Result<PartitionRead>> read(std::shared_ptr<Partition> partition,
                                                                   ReadRequest request, PartitionRead described,
-                                                                  IfMissing if_missing) = 0;
+                                                                  ReadOptions options) = 0;
   // Increases whenever repeating a read() may give a new result.
   [[nodiscard]] virtual std::uint64_t progress() const = 0;
   // Calls `callback` on this shard once progress() exceeds `seen`, unless the broker stops first.
