@@ -129,7 +129,11 @@ void ShardTiering::start_reviews() {
   std::erase_if(progress_, [&](const auto& each) {
     const auto& [id, state] = each;
     const bool has_segments = state.topic_missing_since && !metadata.find(id).topic().empty();
-    return !state.is_uploading && !state.is_deleting && !has_segments && !here.replicas().contains(id);
+    // on_topics_deleted() is called only after the replicas have been removed.
+    const bool awaits_deletion = !state.topic_missing_since && here.image()->topics().find(id.topic) == nullptr &&
+                                 now() - state.reviewed_at < kReviewsBeforeTakeover * interval_;
+    return !state.is_uploading && !state.is_deleting && !has_segments && !awaits_deletion &&
+           !here.replicas().contains(id);
   });
   std::erase_if(context_.object_checks,
                 [&](const auto& each) { return !each.second.is_running && !here.replicas().contains(each.first); });
