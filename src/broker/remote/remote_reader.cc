@@ -270,12 +270,10 @@ std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_or_queue(const Rea
                                                                        replication::ReadRequest request,
                                                                        ReadOptions options) {
   constexpr std::uint64_t kMinConcurrentReads = 3;
-  auto found = find_read(key);
-  if (found && !found->partition) return found;
   if (const auto range = context_.remote_log(*partition).find(request.from)) {
     downloads_.add_reader(range->segment->id, request.from);
   }
-  if (found) return found;
+  if (auto found = find_read(key)) return found;
   if (options.if_missing == IfMissing::kSkip ||
       std::cmp_greater_equal(pending_reads(), context_.settings().get_int("remote.log.reader.max.pending.tasks"))) {
     return nullptr;

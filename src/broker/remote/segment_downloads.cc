@@ -150,7 +150,10 @@ SegmentDownloads::Indexes SegmentDownloads::without_lookup_tables(const Indexes&
 
 void SegmentDownloads::save_bookmark(const Uuid& segment, Offset next, const Indexes& indexes, const Window& window,
                                      std::size_t bytes) {
-  if (window.position + bytes >= indexes->chunks.segment_size) return;
+  if (window.position + bytes >= indexes->chunks.segment_size) {
+    recent_reads_.erase(segment);
+    return;
+  }
   bookmarks_.put({segment, static_cast<std::size_t>(next.value())}, {indexes, window.position + bytes});
   save_leftover(segment, window, bytes);
 }
@@ -244,7 +247,6 @@ Task<Result<SegmentDownloads::Window>> SegmentDownloads::read(const SegmentRef& 
   if (spare_bytes && (missing.size == 0 || should_skip_cache(segment, *indexes, missing, *spare_bytes))) {
     use = CacheUse::kSkip;
   }
-  if (missing.end() == ref.segment.size) recent_reads_.erase(segment);
   auto reading = use == CacheUse::kSkip && (missing.size == 0 || indexes->codec.is_identity())
                      ? read_range(ref, known, missing)
                      : read_chunks(ref, indexes, known, missing, min_bytes, use);

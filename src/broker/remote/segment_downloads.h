@@ -56,8 +56,8 @@ class SegmentDownloads {
   // The indexes as a Bookmark has them.
   [[nodiscard]] static Indexes without_lookup_tables(const Indexes& indexes);
 
-  // While a sequential read waits for its turn, so that readers that start together share the cache from their first
-  // chunk, and its bookmark does not expire.
+  // Whenever a sequential reader asks, even if it must wait: readers that start together then share the cache from
+  // their first chunk, and the bookmark does not expire.
   void add_reader(const Uuid& segment, Offset offset);
 
   // Whether the store has the segment now: its manifest and indexes decode, and its log has the right size. No cache.
@@ -89,7 +89,7 @@ class SegmentDownloads {
   [[nodiscard]] std::size_t window_chunks(std::uint32_t chunk_size) const;
 
   RemoteContext& context_;
-  std::map<Uuid, runtime::MonotonicTime> recent_reads_;  // by segment, until its last chunk
+  std::map<Uuid, runtime::MonotonicTime> recent_reads_;  // by segment, until its end is delivered
   runtime::MonotonicTime readers_pruned_at_;
   std::uint64_t encoded_chunk_bytes_ = 0;
   Slots slots_{kMaxDownloads};
