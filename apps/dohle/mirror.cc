@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include <base/log.h>
@@ -11,6 +12,7 @@
 #include <client/cluster.h>
 #include <connect/connector.h>
 #include <connect/mirror_maker.h>
+#include <connect/mirror_promotion.h>
 #include <connect/plugins.h>
 #include <fmt/format.h>
 #include <mirror/migrating/differences.h>
@@ -19,7 +21,6 @@
 #include "dohle/connect.h"
 #include "dohle/environment.h"
 #include "dohle/mirror_progress.h"
-#include "dohle/mirror_promote.h"
 #include "dohle/server_process.h"
 #include "tools/cli/config_providers.h"
 #include "tools/cli/tool.h"
@@ -54,19 +55,29 @@ PropertyMap with_short_timeout(PropertyMap settings) {
   return settings;
 }
 
-// Fails at once with a wrong address or login, where a worker would wait.
-Checked<client::ClusterMetadata> metadata_of(const PropertyMap& settings, std::string_view option) {
-  client::Answer<client::ClusterMetadata> metadata;
-  const auto ask = [](client::Admin& admin, client::Answer<client::ClusterMetadata>* found) -> runtime::Task<int> {
-    const auto refreshed = co_await admin.refresh_metadata();
-    *found = admin.cluster().metadata();
-    if (!refreshed) *found = std::unexpected(refreshed.error());
-    co_return 0;
-  };
-  DOHLE_TRY(with_admin(with_short_timeout(settings), [&](client::Admin& admin) { return ask(admin, &metadata); }));
-  if (metadata && !metadata->cluster_id.empty()) return std::move(*metadata);
-  return complain(fmt::format("--{} {} cannot be reached: {}", option, settings.at("bootstrap.servers"),
-                              metadata ? "it has no cluster id" : metadata.error().message));
+// The status that it returns applies only if the process has to exit because a connection does not close.
+template <typename Value>
+runtime::Task<int> keep_outcome(runtime::Task<Result<Value>> task, Result<Value>* outcome) {
+  *outcome = co_await std::move(task);
+  co_return kExitFailure;
+}
+
+// Runs the task that `start` returns for an admin with these settings. The task's error becomes a complaint.
+template <typename Value>
+Checked<Value> call_cluster(const PropertyMap& settings, const auto& start) {
+  std::optional<client::Admin> admin;
+  Result<Value> outcome;
+  DOHLE_TRY(with_cluster(
+      settings, [&](Session session) { return keep_outcome(start(admin.emplace(session.cluster)), &outcome); }));
+  if (!outcome) return complain(outcome.error());
+  return std::move(*outcome);
+}
+
+runtime::Task<Result<client::ClusterMetadata>> read_metadata(client::Admin& admin, std::string option) {
+  const auto refreshed = co_await admin.refresh_metadata();
+  if (refreshed && !admin.cluster().metadata().cluster_id.empty()) co_return admin.cluster().metadata();
+  co_return fail(Errc::kClosed, fmt::format("{} cannot be reached: {}", option,
+                                            refreshed ? "it has no cluster id" : refreshed.error().message));
 }
 
 // A mirror keeps its offsets on its target, in a topic that is named after its source.
@@ -88,19 +99,13 @@ runtime::Task<Result<>> reject_second_mirror(runtime::Shard& shard, PropertyMap 
   do {
     if (!outcome) co_await runtime::sleep_for(std::chrono::milliseconds(500));
     outcome = {};
-    for (const auto& [broker, reply] : co_await admin.list_groups({})) {
-      if (!reply) {
-        outcome = fail(Errc::kClosed, "Failed to look for another mirror on --to: " + reply.error().message);
-        continue;
-      }
-      for (const auto& listed : reply->body.groups) {
-        const std::string_view state = listed.group_state.get();
-        if (listed.group_id.get() != group || state == "Empty" || state == "Dead") continue;
-        outcome = fail(Errc::kInvalidConfig,
-                       "Another mirror is running between these clusters. Stop it, and run one whose --topics and "
-                       "--groups select what both are to copy.");
-      }
-    }
+    const mirror::GroupList listed = co_await mirror::list_groups(admin);
+    for (const auto& [broker, error] : listed.errors)
+      outcome = fail(Errc::kClosed, "Failed to look for another mirror on --to: " + error.message);
+    if (listed.groups.contains(group) && listed.groups.at(group).has_members)
+      outcome = fail(Errc::kInvalidConfig,
+                     "Another mirror is running between these clusters. Stop it, and run one whose --topics and "
+                     "--groups select what both are to copy.");
   } while (!outcome && cluster.now().ms() < deadline_ms);
   co_await cluster.close();
   co_return outcome;
@@ -112,11 +117,10 @@ runtime::Task<Result<>> reject_reverse_mirror(runtime::Shard& shard, PropertyMap
   DOHLE_CO_ASSIGN(client::ClientConfig config, client::ClientConfig::from(with_short_timeout(std::move(source))));
   client::Cluster cluster(shard, std::move(config));
   client::Admin admin(cluster);
-  const auto refreshed = co_await admin.refresh_metadata();
-  const bool is_reversed = has_reverse_mirror(cluster.metadata(), target_id);
+  const auto metadata = co_await read_metadata(admin, "--from");
   co_await cluster.close();
-  if (!refreshed) co_return fail(Errc::kClosed, "--from cannot be reached: " + refreshed.error().message);
-  if (!is_reversed) co_return Result<>{};
+  if (!metadata) co_return fail(metadata.error());
+  if (!has_reverse_mirror(*metadata, target_id)) co_return Result<>{};
   co_return fail(Errc::kInvalidConfig,
                  "A mirror in the other direction was started at the same time, so records would be copied in a "
                  "circle. This one has copied nothing. Add --allow-reverse to the one that is to run.");
@@ -212,7 +216,11 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
   client::ClusterMetadata source;
   for (const std::string side : {"from", "to"}) {
     DOHLE_ASSIGN(const PropertyMap settings, cluster_options(options, side));
-    DOHLE_ASSIGN(client::ClusterMetadata metadata, metadata_of(settings, side));
+    // Fails at once with a wrong address or login, where a worker would wait.
+    const auto read = [&](client::Admin& admin) {
+      return read_metadata(admin, "--" + side + " " + options.text(side, ""));
+    };
+    DOHLE_ASSIGN(auto metadata, call_cluster<client::ClusterMetadata>(with_short_timeout(settings), read));
     aliases.push_back(metadata.cluster_id);
     for (const auto& [key, value] : settings) file[aliases.back() + "." + key] = value;
     if (side == "from") source = std::move(metadata);
@@ -237,6 +245,51 @@ connect::MirrorTopicSelection selection_of(const ParsedOptions& options) {
           .source_cluster = std::nullopt};
 }
 
+// A topic that fails does not stop the others.
+runtime::Task<int> promote_selected(client::Admin& admin, connect::MirrorTopicSelection selection, std::int64_t gap) {
+  int status = 0;
+  const auto report = [&status](const std::string& message) { status = exit_with(message); };
+  const auto topics = co_await connect::list_mirror_topics(admin, selection);
+  if (!topics || (topics->mirrored.empty() && topics->promoted.empty())) {
+    report(topics ? "No mirror topic matches. Only copies made with --keep-offsets are promoted."
+                  : topics.error().message);
+    co_return status;
+  }
+  std::vector<std::string> promoted = topics->promoted;
+  for (const std::string& topic : promoted) fmt::print("The topic {} was already promoted.\n", topic);
+  for (const std::string& topic : topics->mirrored) {
+    if (selection.verified && !selection.verified->contains(topic)) {
+      report(
+          fmt::format("The topic {} was not promoted, because the source no longer has it. Delete the copy, or "
+                      "promote it without verification by --fail-over.",
+                      topic));
+      continue;
+    }
+    if (const auto done = co_await connect::promote_mirror_topic(admin, topic, gap); !done) {
+      report(done.error().message);
+      continue;
+    }
+    promoted.push_back(topic);
+    fmt::print("Promoted the topic {}{}.\n", topic,
+               gap > 0 ? fmt::format(", without verification and after a gap of {} offsets", gap) : "");
+  }
+  if (const auto seen = co_await connect::await_promotion(admin, std::move(promoted)); !seen)
+    report(seen.error().message);
+  if (status == 0) fmt::print("Producers can write to these topics now.\n");
+  co_return status;
+}
+
+// Copies with their own offsets only lack some settings.
+runtime::Task<int> promote_ordinary_copies(client::Admin& admin, connect::DeferredSettings settings) {
+  if (const auto applied = co_await connect::apply_deferred_settings(admin, settings); !applied)
+    co_return exit_with(applied.error().message);
+  for (const auto& [topic, changes] : settings) {
+    for (const auto& [key, value] : changes) fmt::print("Set {}={} on the topic {}.\n", key, *value, topic);
+  }
+  fmt::print("The copies are complete: it is safe to switch clients.\n");
+  co_return 0;
+}
+
 Checked<int> fail_over(const ParsedOptions& options) {
   DOHLE_TRY(require(options, {"to", "topics"}));
   const std::int64_t gap = options.number("offset-gap", 1'000'000'000);
@@ -244,11 +297,12 @@ Checked<int> fail_over(const ParsedOptions& options) {
     return complain(fmt::format("--offset-gap is {}, and must be from 0 to {}.", gap, connect::kMaxFailOverGap));
   }
   DOHLE_ASSIGN(const PropertyMap target, cluster_options(options, "to"));
-  return promote_topics(target, selection_of(options), gap);
+  return with_admin(target, [&](client::Admin& admin) { return promote_selected(admin, selection_of(options), gap); });
 }
 
 connect::VerifierOptions verifier_options(const ParsedOptions& options, const connect::WorkerOptions& worker,
-                                          bool keeps_offsets) {
+                                          bool has_links = false) {
+  const bool keeps_offsets = has_links || options.has("keep-offsets");
   connect::VerifierOptions verifier{.flow = worker.connectors.front().second,
                                     .requires_equal_offsets = keeps_offsets,
                                     .allows_extra_records = keeps_offsets && options.has("allow-reverse"),
@@ -271,56 +325,56 @@ int exit_status(const connect::Verification& result) {
   return result.is_complete() ? 0 : kExitUnknown;
 }
 
-Checked<int> plan(const ParsedOptions& options, const connect::WorkerOptions& worker) {
-  auto planned = connect::plan_migration(verifier_options(options, worker, options.has("keep-offsets")));
-  if (!planned) return complain(planned.error());
-  fmt::print("{}", plan_report(*planned));
-  planned->remaining.is_source_unchanged = true;
-  return exit_status(planned->remaining);
+PropertyMap target_settings(const PropertyMap& flow) { return settings_under(flow, "target.cluster."); }
+
+template <typename Value>
+Checked<Value> compare_clusters(runtime::Task<Result<Value>> (*work)(runtime::Shard&, connect::VerifierOptions),
+                                const connect::VerifierOptions& verifier) {
+  return call_cluster<Value>(target_settings(verifier.flow),
+                             [&](client::Admin& admin) { return work(admin.cluster().shard(), verifier); });
 }
 
-Checked<int> verify(const ParsedOptions& options, const connect::WorkerOptions& worker) {
-  const auto result = connect::verify_mirror(verifier_options(options, worker, options.has("keep-offsets")));
-  if (!result) return complain(result.error());
-  fmt::print("{}", verification_report(*result));
-  return result->deferred.empty() ? exit_status(*result) : kExitFailure;
+Checked<int> plan(const connect::VerifierOptions& verifier) {
+  DOHLE_ASSIGN(connect::MigrationPlan planned, compare_clusters(connect::plan_migration, verifier));
+  fmt::print("{}", plan_report(planned));
+  planned.remaining.is_source_unchanged = true;
+  return exit_status(planned.remaining);
+}
+
+Checked<int> verify(const connect::VerifierOptions& verifier) {
+  DOHLE_ASSIGN(const connect::Verification result, compare_clusters(connect::verify_mirror, verifier));
+  fmt::print("{}", verification_report(result));
+  return result.deferred.empty() ? exit_status(result) : kExitFailure;
 }
 
 Checked<int> promote(const ParsedOptions& options, const connect::WorkerOptions& worker) {
   const PropertyMap& flow = worker.connectors.front().second;
-  const PropertyMap target = settings_under(flow, "target.cluster.");
+  const PropertyMap target = target_settings(flow);
   connect::MirrorTopicSelection selection = selection_of(options);
   selection.source_cluster = flow.at("source.cluster.alias");
-  DOHLE_ASSIGN(const bool has_links, has_mirror_topics(target, selection));
-  connect::VerifierOptions verifier = verifier_options(options, worker, has_links || options.has("keep-offsets"));
+  const auto list = [&](client::Admin& admin) { return connect::list_mirror_topics(admin, selection); };
+  DOHLE_ASSIGN(const auto topics, call_cluster<connect::MirrorTopics>(target, list));
+  const bool has_links = !topics.mirrored.empty() || !topics.promoted.empty();
+  connect::VerifierOptions verifier = verifier_options(options, worker, has_links);
   // A producer that is still running would lose what it writes afterwards.
   verifier.min_quiet_ms = 5'000;
   verifier.checkpoints = connect::VerifierOptions::Checkpoints::kContinue;
-  const auto result = connect::verify_mirror(verifier);
-  if (!result) return complain(result.error());
-  fmt::print("Read {} records that the mirror had not verified.\n{}", result->read_records,
-             verification_report(*result));
-  if (!result->is_complete()) return exit_status(*result);
-  if (!verifier.requires_equal_offsets) return promote_ordinary_copies(target, result->deferred_settings);
-  selection.verified = result->topics;
-  return promote_topics(target, selection, 0);
+  DOHLE_ASSIGN(const connect::Verification result, compare_clusters(connect::verify_mirror, verifier));
+  fmt::print("Read {} records that the mirror had not verified.\n{}", result.read_records, verification_report(result));
+  if (!result.is_complete()) return exit_status(result);
+  selection.verified = result.topics;
+  if (verifier.requires_equal_offsets)
+    return with_admin(target, [&](client::Admin& admin) { return promote_selected(admin, selection, 0); });
+  return with_admin(target,
+                    [&](client::Admin& admin) { return promote_ordinary_copies(admin, result.deferred_settings); });
 }
 
-runtime::Task<int> acknowledge_and_print(client::Admin& target, PropertyMap flow) {
-  const auto texts = co_await connect::acknowledge_mirror_warnings(target, std::move(flow));
-  if (!texts) {
-    fmt::print(stderr, "{}\n", texts.error().message);
-    co_return kExitFailure;
-  }
-  for (const std::string& text : *texts) fmt::print("Acknowledged: {}\n", text);
-  if (texts->empty()) fmt::print("There is no warning to acknowledge.\n");
-  co_return 0;
-}
-
-Checked<int> acknowledge(const ParsedOptions& options, const connect::WorkerOptions& worker) {
-  const PropertyMap flow = verifier_options(options, worker, false).flow;
-  return with_admin(settings_under(flow, "target.cluster."),
-                    [&flow](client::Admin& target) { return acknowledge_and_print(target, flow); });
+Checked<int> acknowledge(const PropertyMap& flow) {
+  const auto work = [&](client::Admin& admin) { return connect::acknowledge_mirror_warnings(admin, flow); };
+  DOHLE_ASSIGN(const auto texts, call_cluster<std::vector<std::string>>(target_settings(flow), work));
+  for (const std::string& text : texts) fmt::print("Acknowledged: {}\n", text);
+  if (texts.empty()) fmt::print("There is no warning to acknowledge.\n");
+  return 0;
 }
 
 runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
@@ -366,7 +420,7 @@ int run_migration(const ParsedOptions& options, const PropertyMap& file, connect
   };
   worker.replaced_error = "Another mirror with other options has taken over between these clusters, so this one ends.";
   MirrorProgress progress(options.has("keep-offsets"));
-  connect::VerifierOptions verifier = verifier_options(options, worker, options.has("keep-offsets"));
+  connect::VerifierOptions verifier = verifier_options(options, worker);
   verifier.checkpoints = connect::VerifierOptions::Checkpoints::kStore;
   worker.beside_tasks = [verifier, &progress](runtime::Shard& shard, runtime::StopSource& stopped) {
     return verify_until_stopped(shard, stopped, verifier, progress);
@@ -446,9 +500,9 @@ int run_mirror(const Arguments& arguments) {
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
     auto workers = mirror_workers(file, {});
     if (!workers) return complain(workers.error());
-    if (options.has("acknowledge")) return acknowledge(options, workers->front());
-    if (options.has("plan")) return plan(options, workers->front());
-    if (options.has("verify")) return verify(options, workers->front());
+    if (options.has("acknowledge")) return acknowledge(verifier_options(options, workers->front()).flow);
+    if (options.has("plan")) return plan(verifier_options(options, workers->front()));
+    if (options.has("verify")) return verify(verifier_options(options, workers->front()));
     if (options.has("promote")) return promote(options, workers->front());
     return run_migration(options, file, std::move(workers->front()));
   });

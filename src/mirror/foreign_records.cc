@@ -107,12 +107,10 @@ runtime::Task<client::Answer<ForeignRange>> find_inherited_foreign_records(clien
   if (records.empty()) co_return ForeignRange{};
   const auto [oldest_ms, newest_ms] = records.time_span();
   std::vector<TopicPartition> partitions{original};
-  const auto bounds = co_await list_log_bounds(source, std::move(partitions), isolation);
+  const auto bounds =
+      co_await list_log_bounds(source, std::move(partitions), isolation, std::max<std::int64_t>(oldest_ms, 0));
   DOHLE_CO_ASSIGN(const LogBounds log, bounds.at(original));
-  std::map<TopicPartition, std::int64_t> wanted{{original, std::max<std::int64_t>(oldest_ms, 0)}};
-  const auto firsts = co_await source.list_offsets(std::move(wanted));
-  DOHLE_CO_ASSIGN(const client::ListedOffset first, firsts.at(original));
-  RecordReader reader(source.cluster(), original, first.offset < 0 ? log.end : first.offset, log.end, isolation);
+  RecordReader reader(source.cluster(), original, log.start, log.end, isolation);
   DOHLE_CO_TRY(co_await read_originals(reader, records, kSlackRecords, newest_ms));
   co_return records.range(true);
 }

@@ -6,6 +6,27 @@
 #include <protocol/messages/offset_for_leader_epoch_response.h>
 
 namespace dohle::mirror {
+namespace {
+
+// Sets one field of each partition that has not failed.
+runtime::Task<void> list_bound(client::Admin& admin, client::PerPartition<LogBounds>& logs,
+                               std::int64_t LogBounds::* field, std::int64_t timestamp,
+                               client::IsolationLevel isolation) {
+  std::map<TopicPartition, std::int64_t> wanted;
+  for (const auto& [key, log] : logs) {
+    if (log) wanted[key] = timestamp;
+  }
+  if (wanted.empty()) co_return;
+  for (const auto& [key, listed] : co_await admin.list_offsets(std::move(wanted), isolation)) {
+    client::Answer<LogBounds>& log = logs[key];
+    if (!listed) log = std::unexpected(listed.error());
+    if (!log) continue;
+    (*log).*field = listed->offset;
+    log->leader_epoch = listed->leader_epoch;
+  }
+}
+
+}  // namespace
 
 runtime::Task<client::PerPartition<client::ListedOffset>> find_epoch_ends(
     client::Admin& admin, std::map<TopicPartition, std::int32_t> epochs) {
@@ -42,23 +63,31 @@ runtime::Task<client::PerPartition<client::ListedOffset>> find_epoch_ends(
   co_return ends;
 }
 
+std::vector<TopicPartition> partitions_of(const client::Cluster& cluster, const std::vector<std::string>& topics) {
+  std::vector<TopicPartition> keys;
+  for (const std::string& name : topics) {
+    const client::TopicInfo* topic = cluster.metadata().topic(name);
+    if (topic == nullptr) continue;
+    for (const client::PartitionInfo& partition : topic->partitions) keys.push_back({name, partition.index});
+  }
+  return keys;
+}
+
 runtime::Task<client::PerPartition<LogBounds>> list_log_bounds(client::Admin& admin,
                                                                std::vector<TopicPartition> partitions,
-                                                               client::IsolationLevel isolation) {
-  client::PerPartition<LogBounds> bounds;
-  if (partitions.empty()) co_return bounds;
-  std::map<TopicPartition, std::int64_t> wanted;
-  for (TopicPartition& key : partitions) wanted[std::move(key)] = client::kEarliestTimestamp;
-  const auto starts = co_await admin.list_offsets(std::exchange(wanted, {}));
-  for (const auto& [key, start] : starts) {
-    if (start) wanted[key] = client::kLatestTimestamp;
-    if (!start) bounds[key] = std::unexpected(start.error());
+                                                               client::IsolationLevel isolation, std::int64_t from_ms) {
+  using enum client::IsolationLevel;
+  client::PerPartition<LogBounds> logs;
+  for (TopicPartition& key : partitions) logs.try_emplace(std::move(key));
+  co_await list_bound(admin, logs, &LogBounds::start, from_ms, kReadUncommitted);
+  if (isolation == kReadCommitted)
+    co_await list_bound(admin, logs, &LogBounds::end, client::kLatestTimestamp, isolation);
+  co_await list_bound(admin, logs, &LogBounds::high_watermark, client::kLatestTimestamp, kReadUncommitted);
+  for (auto& [key, log] : logs) {
+    if (log && isolation == kReadUncommitted) log->end = log->high_watermark;
+    if (log && log->start < 0) log->start = log->end;
   }
-  for (const auto& [key, end] : co_await admin.list_offsets(std::move(wanted), isolation)) {
-    if (end) bounds[key] = LogBounds{starts.at(key)->offset, end->offset};
-    if (!end) bounds[key] = std::unexpected(end.error());
-  }
-  co_return bounds;
+  co_return logs;
 }
 
 }  // namespace dohle::mirror

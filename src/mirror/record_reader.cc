@@ -12,6 +12,8 @@
 namespace dohle::mirror {
 namespace {
 
+constexpr std::int64_t kFetchRetryMs = 5'000;
+
 std::uint64_t hash_field(std::uint64_t before, const std::optional<Bytes>& field) {
   return mix_hash(before * 3 + (field ? fixed_hash(as_text(*field)) : 1));
 }
@@ -28,10 +30,12 @@ Fingerprint fingerprint_of(const client::ConsumerRecord& record) {
 }
 
 runtime::Task<client::Answer<FetchedLog>> fetch_once(client::Cluster& cluster, TopicPartition partition,
-                                                     std::int64_t offset, client::IsolationLevel isolation) {
+                                                     std::int64_t offset, client::IsolationLevel isolation,
+                                                     std::int32_t max_bytes, bool is_retry) {
   constexpr std::int16_t kLastVersionByName = 12;
-  constexpr std::int32_t kFetchBytes = 1 << 20;
-  const client::PartitionInfo* info = cluster.metadata().partition(partition.topic, partition.partition);
+  if (is_retry) DOHLE_CO_TRY(co_await cluster.refresh_metadata(std::vector{partition.topic}));
+  DOHLE_CO_ASSIGN(const client::TopicInfo* known, co_await cluster.topic(partition.topic, kFetchRetryMs));
+  const client::PartitionInfo* info = known->partition(partition.partition);
   if (info == nullptr || info->leader == client::kNoNode)
     co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
   protocol::FetchRequest request;
@@ -44,7 +48,7 @@ runtime::Task<client::Answer<FetchedLog>> fetch_once(client::Cluster& cluster, T
   asked.partition = partition.partition;
   asked.current_leader_epoch = info->leader_epoch;
   asked.fetch_offset = offset;
-  asked.partition_max_bytes = request.max_bytes = kFetchBytes;
+  asked.partition_max_bytes = request.max_bytes = max_bytes;
   const auto reply = co_await cluster.send(info->leader, std::move(request), {.max_version = kLastVersionByName});
   if (!reply) co_return std::unexpected(reply.error());
   if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
@@ -65,8 +69,13 @@ runtime::Task<client::Answer<FetchedLog>> fetch_once(client::Cluster& cluster, T
 }  // namespace
 
 runtime::Task<client::Answer<FetchedLog>> fetch_log(client::Cluster& cluster, TopicPartition partition,
-                                                    std::int64_t offset, client::IsolationLevel isolation) {
-  co_return co_await cluster.retry(5'000, [&] { return fetch_once(cluster, partition, offset, isolation); });
+                                                    std::int64_t offset, client::IsolationLevel isolation,
+                                                    std::int32_t max_bytes) {
+  bool is_retry = false;
+  const auto attempt = [&] {
+    return fetch_once(cluster, partition, offset, isolation, max_bytes, std::exchange(is_retry, true));
+  };
+  co_return co_await cluster.retry(kFetchRetryMs, attempt);
 }
 
 runtime::Task<std::int64_t> sample_marker_lead(client::Admin& admin, std::string topic, std::int32_t partitions) {
@@ -81,13 +90,13 @@ runtime::Task<std::int64_t> sample_marker_lead(client::Admin& admin, std::string
     MarkerLead lead;
     LogBounds unread = bounds.value_or(LogBounds{});
     for (int fetches = 0; fetches < kMaxFetches && unread.start < unread.end; ++fetches) {
-      const auto log = co_await fetch_once(admin.cluster(), key, unread.start, kIsolation);
+      const auto log = co_await fetch_log(admin.cluster(), key, unread.start, kIsolation);
       records::BatchCursor cursor(log ? log->batches : Bytes{});
       while (const auto batch = cursor.next().value_or(std::nullopt)) {
         lead.add(*batch);
         unread.start = batch->next_offset().value();
       }
-      if (!lead.awaits_marker || lead.ms > 0) break;
+      if (!log || !lead.awaits_marker || lead.ms > 0) break;
     }
     lead_ms = std::max(lead_ms, lead.ms);
   }
@@ -114,7 +123,7 @@ runtime::Task<client::Answer<>> RecordReader::fill() {
   while (needs_fill()) {
     const bool fetches = !fetched_ || fetched_->exhausted();
     if (fetches) {
-      DOHLE_CO_ASSIGN(FetchedLog log, co_await fetch_log(cluster_, partition_, position_, isolation_));
+      DOHLE_CO_ASSIGN(FetchedLog log, co_await fetch_log(cluster_, partition_, position_, isolation_, fetch_bytes_));
       read_headers(log.batches);
       fetched_ = std::make_unique<client::FetchedRecords>(partition_, log.frame, log.batches, position_,
                                                           std::move(log.aborted), isolation_, true);
@@ -145,6 +154,32 @@ runtime::Task<client::Answer<std::vector<Fingerprint>>> RecordReader::take(std::
     records.push_back(*front());
   }
   co_return records;
+}
+
+runtime::Task<client::Answer<>> RecordReader::refill() {
+  taken_ = records_.size();
+  return fill();
+}
+
+runtime::Task<client::Answer<>> LogFollower::read_new(client::Admin& admin, std::vector<TopicPartition> partitions,
+                                                      RecordVisitor visit) {
+  for (const auto& [key, log] :
+       co_await list_log_bounds(admin, std::move(partitions), client::IsolationLevel::kReadCommitted)) {
+    if (!log) co_return std::unexpected(log.error());
+    const client::TopicInfo* topic = admin.cluster().metadata().topic(key.topic);
+    std::int64_t& position = positions_[{topic == nullptr ? Uuid{} : topic->id, key}];
+    RecordReader reader(admin.cluster(), key, position > log->end ? log->start : std::max(position, log->start),
+                        log->end);
+    reader.on_record([&](const client::ConsumerRecord& record) {
+      position = record.offset + 1;
+      visit(record);
+    });
+    do {
+      DOHLE_CO_TRY(co_await reader.refill());
+    } while (reader.front() != nullptr);
+    position = log->end;
+  }
+  co_return client::Answer<>{};
 }
 
 }  // namespace dohle::mirror

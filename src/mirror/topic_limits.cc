@@ -34,7 +34,8 @@ std::string Shortfall::describe() const {
   if (effect == Effect::kRejects) harm = "rejects records that its source accepts";
   if (effect == Effect::kRejectsOld) harm = "rejects older records";
   if (effect == Effect::kChangesTimestamps) harm = "replaces the timestamps of records";
-  return fmt::format("{}={}, so it {} (it needs {})", key, present, harm, needed);
+  return fmt::format("{}={}, so it {} (it needs {}{})", key, present, harm, needed,
+                     cause.empty() ? "" : ", because " + cause);
 }
 
 bool is_topic_limit(std::string_view key) {
@@ -75,14 +76,14 @@ std::vector<Shortfall> find_shortfalls(const PropertyMap& copy, const PropertyMa
   return shortfalls;
 }
 
-std::optional<std::int64_t> retention_without_markers(const PropertyMap& copy, const PropertyMap& source,
-                                                      std::int64_t lead_ms) {
-  constexpr std::int64_t kMinToleranceMs = 60'000;
+std::optional<Shortfall> find_early_expiry(const PropertyMap& copy, const PropertyMap& source, std::int64_t lead_ms) {
   const std::int64_t retention_ms = limit_in(source, "retention.ms");
   const std::int64_t surplus_ms = std::max<std::int64_t>(limit_in(copy, "retention.ms") - retention_ms, 0);
-  if (!has_cleanup(copy, "delete") || lead_ms - surplus_ms <= std::max(kMinToleranceMs, retention_ms / 10))
+  if (!has_cleanup(copy, "delete") || lead_ms - surplus_ms <= std::max(kToleratedLeadMs, retention_ms / 10))
     return std::nullopt;
-  return retention_ms + lead_ms;
+  return Shortfall{"retention.ms", std::string(setting_text(copy, "retention.ms")),
+                   std::to_string(retention_ms + lead_ms), Shortfall::Effect::kDeletes,
+                   fmt::format("its transactional records are up to {} ms older than their commits", lead_ms)};
 }
 
 }  // namespace dohle::mirror

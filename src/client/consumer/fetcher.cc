@@ -324,6 +324,7 @@ void Fetcher::take_answer(const Asked& asked, const Slice& frame,
   const Bytes bytes = answer.records ? answer.records->bytes() : Bytes{};
   if (bytes.empty()) return;
   state.brought_some = true;
+  if (observer_) observer_(asked.partition, bytes);
   std::vector<AbortedTransaction> aborted;
   if (answer.aborted_transactions) {
     for (const auto& one : *answer.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});

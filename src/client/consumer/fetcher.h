@@ -70,6 +70,8 @@ class Fetcher {
   [[nodiscard]] Answer<> take(std::size_t max_records, ConsumerRecords& out);
   // The same in whole batches.
   [[nodiscard]] Answer<> take_batches(std::vector<FetchedBatches>& out);
+  // `observer` gets the bytes of each response for a partition, before they can be taken.
+  void on_fetch(std::function<void(const TopicPartition&, Bytes)> observer) { observer_ = std::move(observer); }
   // What the caller must decide; each once.
   [[nodiscard]] std::optional<KafkaError> take_error() { return std::exchange(error_, std::nullopt); }
 
@@ -170,6 +172,7 @@ class Fetcher {
   const ConsumerConfig& config_;
   Admin admin_;
   std::function<void()> wake_;
+  std::function<void(const TopicPartition&, Bytes)> observer_;
   Counts counts_;
   std::map<TopicPartition, State> states_;
   std::uint64_t changes_ = 0;

@@ -87,6 +87,10 @@ runtime::Task<Answer<std::vector<FetchedBatches>>> PartitionReader::poll_batches
       timeout_ms, [this](std::vector<FetchedBatches>& out) { return impl_->fetcher.take_batches(out); });
 }
 
+void PartitionReader::on_fetch(std::function<void(const TopicPartition&, Bytes)> observer) {
+  impl_->fetcher.on_fetch(std::move(observer));
+}
+
 void PartitionReader::wakeup() {
   impl_->is_woken = true;
   impl_->alarm.ring();

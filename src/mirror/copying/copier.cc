@@ -154,16 +154,12 @@ Task<void> Copier::inspect(bool has_transactions) {
   copies.reserve(keys.size());
   for (const TopicPartition& key : keys) copies.push_back(partitions_.at(key).target());
   const auto written = co_await list_log_bounds(options_.target, copies, client::IsolationLevel::kReadCommitted);
-  auto unstable = written;
-  if (has_transactions)
-    unstable = co_await list_log_bounds(options_.target, copies, client::IsolationLevel::kReadUncommitted);
   const auto originals = co_await list_log_bounds(options_.source, keys, options_.consumer.isolation_level);
   for (const TopicPartition& key : keys) {
     PartitionCopy& partition = partitions_.at(key);
     const auto& copy = written.at(partition.target());
-    const auto& all = unstable.at(partition.target());
     const auto& original = originals.at(key);
-    if (copy && all && all->end > copy->end && partition.may_delay_inspection()) continue;
+    if (has_transactions && copy && copy->high_watermark > copy->end && partition.may_delay_inspection()) continue;
     client::Answer<ForeignRange> foreign;
     if (!copy || !original) foreign = std::unexpected(copy ? original.error() : copy.error());
     if (foreign) foreign = co_await find_foreign(partition, *original, *copy);

@@ -37,10 +37,10 @@ SettingOrigin origin_of(std::int8_t config_source) {
   return config_source == kDefault ? SettingOrigin::kDefault : SettingOrigin::kCluster;
 }
 
-EffectiveSettings settings_in(const auto& configs, bool is_broker = false) {
+EffectiveSettings settings_in(const auto& configs, bool keeps_all = false) {
   EffectiveSettings settings;
   for (const auto& config : configs) {
-    if (config.value ? config.read_only && !is_broker : !(is_broker && config.is_sensitive)) continue;
+    if (config.value ? config.read_only && !keeps_all : !(keeps_all && config.is_sensitive)) continue;
     settings.values[config.name.str()] = config.value ? config.value->str() : std::string(kHiddenValue);
     settings.origins[config.name.str()] = origin_of(config.config_source);
   }
@@ -50,19 +50,23 @@ EffectiveSettings settings_in(const auto& configs, bool is_broker = false) {
 }  // namespace
 
 Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResource resource,
-                                               std::vector<std::string> names, std::optional<std::int32_t> broker) {
+                                               std::vector<std::string> names, std::optional<std::int32_t> broker,
+                                               std::vector<Text> keys) {
   SettingsByName described;
   if (names.empty()) co_return described;
   protocol::DescribeConfigsRequest request;
   for (std::string& name : names)
-    request.resources.push_back({std::to_underlying(resource), std::move(name), std::nullopt});
+    request.resources.push_back(
+        {std::to_underlying(resource), std::move(name), keys.empty() ? std::nullopt : std::optional(keys)});
   DOHLE_CO_ASSIGN(const auto reply, co_await (broker ? admin.call_node(*broker, request) : admin.call(request)));
   const ErrorCode absent =
       resource == ConfigResource::kTopic ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidRequest;
   for (const auto& result : reply->results) {
     if (result.error_code == protocol::number(absent) && resource != ConfigResource::kBroker) continue;
-    DOHLE_CO_TRY(error_in(result));
-    described[result.resource_name.str()] = settings_in(result.configs, resource == ConfigResource::kBroker);
+    const std::string name = result.resource_name.str();
+    if (const Answer<> outcome = error_in(result); !outcome)
+      co_return client::failure(outcome.error().code, outcome.error().message + " (" + name + ")");
+    described[name] = settings_in(result.configs, resource == ConfigResource::kBroker || !keys.empty());
   }
   co_return described;
 }
@@ -151,6 +155,21 @@ Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Ad
     }
   }
   co_return sizes;
+}
+
+Task<GroupList> list_groups(client::Admin& admin) {
+  GroupList list;
+  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
+    if (!reply || reply->body.error_code != 0) {
+      list.errors[broker] = reply ? client::failure(reply->body.error_code).error() : reply.error();
+      continue;
+    }
+    for (const auto& group : reply->body.groups) {
+      const std::string_view state = group.group_state.get();
+      list.groups[group.group_id.str()] = {group.group_type.get() == "share", state != "Empty" && state != "Dead"};
+    }
+  }
+  co_return list;
 }
 
 Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {

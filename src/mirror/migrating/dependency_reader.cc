@@ -11,16 +11,6 @@ namespace {
 using client::Answer;
 using runtime::Task;
 
-Task<Answer<std::set<std::string>>> list_group_names(client::Admin& admin) {
-  std::set<std::string> names;
-  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
-    if (!reply) co_return std::unexpected(reply.error());
-    if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
-    for (const auto& group : reply->body.groups) names.insert(group.group_id.str());
-  }
-  co_return names;
-}
-
 Task<Answer<SettingsByName>> describe_brokers(client::Admin& admin) {
   SettingsByName settings;
   DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
@@ -46,8 +36,12 @@ Task<Answer<>> complete_scope(client::Admin& source, client::Admin& target, cons
     if (!scope.topics.copied.contains(name) && !topic.partitions.empty()) scope.topics.others.insert(name);
   }
   // The target first, so that a group that is copied meanwhile is not taken for its own.
-  DOHLE_CO_ASSIGN(scope.groups.others, co_await list_group_names(target));
-  DOHLE_CO_ASSIGN(scope.groups.copied, co_await list_group_names(source));
+  for (const auto& [admin, names] :
+       {std::pair(&target, &scope.groups.others), std::pair(&source, &scope.groups.copied)}) {
+    const GroupList listed = co_await list_groups(*admin);
+    if (!listed.errors.empty()) co_return std::unexpected(listed.errors.begin()->second);
+    for (const auto& [name, group] : listed.groups) names->insert(name);
+  }
   std::erase_if(scope.groups.copied, [&scope](const std::string& name) { return !scope.groups.selects(name); });
   for (const std::string& name : scope.groups.copied) scope.groups.others.erase(name);
   co_return Answer<>{};

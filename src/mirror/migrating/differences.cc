@@ -152,19 +152,17 @@ struct Comparison {
   // Returns whether the source's retention.ms is too short for the copy. Either value is then a difference.
   bool compare_expiry(const std::string& topic, const PropertyMap& original, const PropertyMap& copy) {
     const auto lead = source.marker_leads_ms.find(topic);
-    if (scope.keeps_offsets || lead == source.marker_leads_ms.end() ||
-        !retention_without_markers(original, original, lead->second))
-      return false;
-    const std::string cause =
-        fmt::format("its transactional records are up to {} ms older than their commits", lead->second);
-    if (const auto needed = retention_without_markers(copy, original, lead->second)) {
-      add("expiry:" + topic, cause + ", so the copy expires that much earlier",
-          set_command("topics", topic, "retention.ms", std::to_string(*needed)));
+    if (scope.keeps_offsets || lead == source.marker_leads_ms.end()) return false;
+    const auto early = find_early_expiry(original, original, lead->second);
+    if (!early) return false;
+    if (find_early_expiry(copy, original, lead->second)) {
+      add("expiry:" + topic, early->cause + ", so the copy expires that much earlier",
+          set_command("topics", topic, early->key, early->needed));
     } else {
       add("setting:retention.ms:" + topic,
           fmt::format(
               "the source has {0} and the target {1}, because {2}. Accept it, and lower it {0} ms after the switch",
-              setting_text(original, "retention.ms"), setting_text(copy, "retention.ms"), cause));
+              setting_text(original, "retention.ms"), setting_text(copy, "retention.ms"), early->cause));
     }
     return true;
   }

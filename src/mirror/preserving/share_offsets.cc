@@ -7,6 +7,7 @@
 
 #include <client/share_admin.h>
 #include <fmt/format.h>
+#include <mirror/describing/cluster_admin.h>
 
 namespace dohle::mirror {
 namespace {
@@ -49,16 +50,12 @@ runtime::Task<client::Answer<>> copy_share_offsets(client::Admin& source, client
   const auto note = [&outcome](std::string_view what, const client::KafkaError& error) {
     if (outcome) outcome = client::failure(error.code, fmt::format("Failed to copy {}: {}", what, error.message));
   };
-  for (const auto& [broker, listed] : co_await source.list_groups({})) {
-    if (!listed) {
-      note("the offsets of share groups", listed.error());
-      continue;
-    }
-    for (const auto& group : listed->body.groups) {
-      if (group.protocol_type.get() != "share" || !copies_group(group.group_id.get())) continue;
-      const auto copied = co_await copy_share_group(source, target, group.group_id.str(), copies_topic);
-      if (!copied) note("the offsets of the share group " + group.group_id.str(), copied.error());
-    }
+  const GroupList listed = co_await list_groups(source);
+  for (const auto& [broker, error] : listed.errors) note("the offsets of share groups", error);
+  for (const auto& [name, group] : listed.groups) {
+    if (!group.is_share_group || !copies_group(name)) continue;
+    const auto copied = co_await copy_share_group(source, target, name, copies_topic);
+    if (!copied) note("the offsets of the share group " + name, copied.error());
   }
   co_return outcome;
 }

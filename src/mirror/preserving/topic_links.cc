@@ -4,24 +4,22 @@
 #include <utility>
 
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
+#include <mirror/log_bounds.h>
 #include <protocol/mirror_produce.h>
 
 namespace dohle::mirror {
 namespace {
 
-constexpr std::int8_t kTopicConfigResource = 2;
 constexpr std::string_view kCleanupPolicyConfig = "cleanup.policy";
 
 runtime::Task<client::Answer<bool>> has_offsets(client::Admin& admin, std::string name) {
-  std::map<TopicPartition, std::int64_t> wanted;
-  if (const client::TopicInfo* topic = admin.cluster().metadata().topic(name)) {
-    for (const auto& partition : topic->partitions) wanted[{name, partition.index}] = client::kLatestTimestamp;
-  }
-  for (const auto& [partition, end] : co_await admin.list_offsets(std::move(wanted))) {
-    if (!end) co_return std::unexpected(end.error());
-    if (end->offset > 0) co_return true;
+  const auto keys = partitions_of(admin.cluster(), {name});
+  for (const auto& [key, log] : co_await list_log_bounds(admin, keys, client::IsolationLevel::kReadUncommitted)) {
+    if (!log) co_return std::unexpected(log.error());
+    if (log->end > 0) co_return true;
   }
   co_return false;
 }
@@ -46,31 +44,25 @@ runtime::Task<client::Answer<LinkDecision>> link_topic(client::Admin& admin, std
 runtime::Task<client::Answer<LinkedTopics>> describe_links(client::Admin& admin, std::vector<std::string> names,
                                                            std::optional<std::int32_t> broker) {
   LinkedTopics topics;
-  if (names.empty()) co_return topics;
   const std::vector<Text> keys{Text(protocol::kMirrorSourceConfig), Text(protocol::kMirrorPromotedFromConfig),
                                Text(kCleanupPolicyConfig)};
-  protocol::DescribeConfigsRequest request;
-  for (std::string& name : names) request.resources.push_back({kTopicConfigResource, std::move(name), keys});
-  DOHLE_CO_ASSIGN(const auto reply, co_await (broker ? admin.call_node(*broker, request) : admin.call(request)));
+  DOHLE_CO_ASSIGN(const auto described,
+                  co_await describe_settings(admin, ConfigResource::kTopic, std::move(names), broker, keys));
   const client::ClusterMetadata& metadata = admin.cluster().metadata();
-  for (const auto& result : reply->results) {
-    const client::TopicInfo* known = metadata.topic(result.resource_name.get());
-    if (known == nullptr || result.error_code == number(protocol::ErrorCode::kUnknownTopicOrPartition)) continue;
-    if (result.error_code != 0) {
-      co_return client::failure(
-          result.error_code,
-          fmt::format("{} (topic {})", protocol::message(protocol::error_code_from(result.error_code)), known->name));
-    }
-    LinkedTopic& topic = topics[known->name];
-    topic.identity = topic_identity(metadata.cluster_id, known->id);
-    for (const auto& config : result.configs) {
-      const std::string value = config.value ? config.value->str() : "";
-      if (config.name.get() == protocol::kMirrorSourceConfig) topic.mirror_source = value;
-      if (config.name.get() == protocol::kMirrorPromotedFromConfig) topic.promoted_from = value;
-      if (config.name.get() == kCleanupPolicyConfig) topic.is_compacted = value.contains("compact");
-    }
+  for (const auto& [name, settings] : described) {
+    const client::TopicInfo* known = metadata.topic(name);
+    if (known == nullptr) continue;
+    topics[name] = {topic_identity(metadata.cluster_id, known->id),
+                    std::string(setting_text(settings.values, protocol::kMirrorSourceConfig)),
+                    std::string(setting_text(settings.values, protocol::kMirrorPromotedFromConfig)),
+                    setting_text(settings.values, kCleanupPolicyConfig).contains("compact")};
   }
   co_return topics;
+}
+
+bool is_mirror_of(const LinkedTopic& copy, const client::ClusterMetadata& source, std::string_view name) {
+  const client::TopicInfo* original = source.topic(name);
+  return original != nullptr && names_topic(copy.mirror_source, topic_identity(source.cluster_id, original->id));
 }
 
 runtime::Task<client::Answer<>> set_link(client::Admin& admin, std::string name, std::string mirror_source,
@@ -88,11 +80,8 @@ runtime::Task<client::Answer<Links>> link_topics(client::Admin& source, client::
   DOHLE_CO_ASSIGN(LinkedTopics unlinked, co_await describe_links(target, names));
   std::vector<std::string> unlinked_names;
   for (const std::string& name : names) {
-    const client::ClusterMetadata& metadata = source.cluster().metadata();
-    const client::TopicInfo* original = metadata.topic(name);
     const auto copy = unlinked.find(name);
-    if (original != nullptr && copy != unlinked.end() &&
-        names_topic(copy->second.mirror_source, topic_identity(metadata.cluster_id, original->id))) {
+    if (copy != unlinked.end() && is_mirror_of(copy->second, source.cluster().metadata(), name)) {
       links.copied.insert(unlinked.extract(copy));
     } else {
       unlinked_names.push_back(name);

@@ -11,6 +11,7 @@ import re
 import socket
 import subprocess
 import time
+import urllib.request
 
 import dohle
 import pytest
@@ -20,6 +21,7 @@ from fixtures.kafka import ONE_REPLICA, QUICK_GROUPS
 from fixtures.migration import fix_differences
 
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
+HOUR_MS = 3_600_000
 PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 ORDERS, CLICKS, STOCK, STATE, INPUT, OUTPUT = 'shop.orders', 'shop.clicks', 'shop.stock', '__shop_state', 'streams-plaintext-input', 'streams-wordcount-output'
 # For each broker setting: the topic's name for it, and the values to draw from.
@@ -234,9 +236,11 @@ def test_stricter_brokers_users_without_acls_and_a_freeze_are_differences(sandbo
     sandbox.run([*command, '--plan', '--topics', ORDERS, *(f'--accept={name}' for name in expected)])
 
 
-def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
-    source, target, command = start_pair(sandbox, {}, {})
-    hour_ms = 3_600_000
+def start_replay(sandbox, topics):
+    """Also returns a function that commits a record of a given age. The target deletes expired records at once."""
+    source, target, command = start_pair(sandbox, {'log.retention.check.interval.ms': HOUR_MS, 'log.initial.task.delay.ms': HOUR_MS}, {'log.retention.check.interval.ms': 20})
+    for topic in topics:
+        source.run('topics', '--create', '--topic', topic, '--partitions', '1', f'--config=retention.ms={HOUR_MS}')
     producer = Producer({'bootstrap.servers': source.address, 'transactional.id': 'replay'})
     producer.init_transactions(WAIT_S)
 
@@ -245,23 +249,66 @@ def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
         producer.produce(topic, 'x', timestamp=int(time.time() * 1000) - age_ms)
         producer.commit_transaction(WAIT_S)
 
-    for topic in ('early', 'late', 'recent'):
-        source.run('topics', '--create', '--topic', topic, '--partitions', '1', f'--config=retention.ms={hour_ms}')
-    commit('early', hour_ms // 2)
+    return source, target, command, commit
+
+
+def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
+    _, target, command, commit = start_replay(sandbox, ('early', 'late', 'recent'))
+    commit('early', HOUR_MS // 2)
     commit('recent', 1000)
     names, plan = report(command, '--plan')
     assert names == {'setting:retention.ms:early'}, plan
     command.append('--accept=setting:retention.ms')
     mirror = sandbox.spawn('mirror', command)
     eventually(lambda: 'late' in target.run('topics', '--list'))
+    commit('late', 2 * HOUR_MS)
+    mirror.wait_until(lambda: re.search('Verified 3 records .* it is safe', mirror.log))
+    assert mirror.stop() == 0 and len(target.read('late')) == 1
+    assert [int(target.settings(topic)['retention.ms']) // (HOUR_MS // 2) for topic in ('early', 'late', 'recent')] == [3, 6, 2]
     # The copy has this record for now, but would delete it half an hour before the source.
-    commit('late', hour_ms // 2)
-    mirror.wait_until(lambda: 'check this before you switch clients: expiry:late' in mirror.log)
-    assert mirror.stop() == 0 and 'it is safe' not in mirror.log.partition('expiry:late')[2]
+    target.run('configs', '--alter', '--topic', 'early', '--add-config', f'retention.ms={HOUR_MS}')
     names, text = report(command, '--promote')
-    assert names == {'expiry:late'} and 'Read 0 records' in text, text
-    assert fix_differences(command) == {'expiry:late'}
+    assert names == {'expiry:early'} and 'Read 0 records' in text, text
+    assert fix_differences(command) == {'expiry:early'}
     assert 'it is safe to switch' in sandbox.run([*command, '--promote'])
-    for topic in ('early', 'late'):
-        assert int(target.settings(topic)['retention.ms']) >= hour_ms * 3 // 2
-    assert int(target.settings('recent')['retention.ms']) == hour_ms
+
+
+@pytest.mark.parametrize('forwards_batches', ['true', 'false'])
+def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_batches):
+    source, target, command, commit = start_replay(sandbox, ('old', 'expired', 'recent'))
+    rest = f'http://127.0.0.1:{sandbox.reserve_port()}'
+    factors = ('', 'checkpoints.topic.', 'offset-syncs.topic.', 'offset.storage.', 'status.storage.', 'config.storage.')
+
+    def start(name, **more):
+        file = sandbox.directory / f'{name}.properties'
+        file.write_text(''.join(f'{key}={value}\n' for key, value in {
+            'clusters': 'a,b', 'a.bootstrap.servers': source.address, 'b.bootstrap.servers': target.address, 'a->b.enabled': 'true', 'a->b.listeners': rest,
+            'emit.heartbeats.enabled': 'false', 'a.consumer.isolation.level': 'read_committed', 'batch.forwarding.enabled': forwards_batches,
+            'sync.topic.configs.interval.seconds': 1, 'offset.storage.partitions': 1, 'status.storage.partitions': 1,
+            **{f'{topic}replication.factor': 1 for topic in factors}, **more}.items()))
+        return sandbox.spawn(name, [dohle.binary(), 'connect-mirror-maker', file])
+
+    def has_warning():
+        with urllib.request.urlopen(f'{rest}/connectors/MirrorSourceConnector/status', timeout=WAIT_S) as response:
+            return re.findall(r'The copy (\S+) may delete old transactional records', response.read().decode())
+
+    commit('recent', 1000)
+    mirror = start('default')
+    eventually(lambda: 'a.old' in target.run('topics', '--list'))
+    commit('old', HOUR_MS // 2)
+    eventually(lambda: target.read('a.old') and target.read('a.recent'))
+    assert set(eventually(has_warning)) == {'a.old'} and re.search(r'a\.old has retention.ms=3600000, .*it needs 54\d{5},', mirror.log)
+    assert mirror.stop() == 0 and int(target.settings('a.old')['retention.ms']) == HOUR_MS
+    _, text = report(command, '--verify', '--source-alias', 'a')
+    assert re.search(r'DIFFERENT: old: .*it needs 54\d{5}, because', text), text
+
+    commit('expired', 2 * HOUR_MS)
+    mirror = start('keeping', **{'keep.source.retention.enabled': 'true'})
+    eventually(lambda: target.read('a.expired'))
+    assert int(target.settings('a.expired')['retention.ms']) >= 3 * HOUR_MS
+    # The earlier warning outlasts the restart.
+    assert set(eventually(has_warning)) == {'a.old'}
+    # The copy keeps its surplus when the source's retention changes.
+    source.run('configs', '--alter', '--topic', 'expired', '--add-config', f'retention.ms={4 * HOUR_MS}')
+    eventually(lambda: int(target.settings('a.expired')['retention.ms']) >= 6 * HOUR_MS)
+    assert int(target.settings('a.recent')['retention.ms']) == HOUR_MS and len(target.read('a.expired')) == 1

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -45,6 +46,10 @@ class PartitionReader {
 
   // All that has been fetched for the partitions that are not paused. Waits and fails like poll().
   [[nodiscard]] runtime::Task<Answer<std::vector<FetchedBatches>>> poll_batches(std::int64_t timeout_ms);
+
+  // `observer` gets a partition's fetched bytes before a poll does: with markers and aborted batches, unchecked, and
+  // possibly repeated. It must not call the reader.
+  void on_fetch(std::function<void(const TopicPartition&, Bytes)> observer);
 
   // Must be awaited before destruction, when no poll is running.
   [[nodiscard]] runtime::Task<void> close();

@@ -4,8 +4,9 @@
 #include <set>
 
 #include <base/log.h>
-#include <client/consumer.h>
 #include <fmt/format.h>
+#include <mirror/log_bounds.h>
+#include <mirror/record_reader.h>
 
 #include "connectors/mirror/mirror_clients.h"
 
@@ -15,101 +16,55 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
-// Bounds of the comparison of one topic. A poll has up to 500 records.
+// Bounds of the comparison of one topic. A chunk has at most the records of one fetch.
 constexpr std::size_t kMaxComparedPartitions = 3;
-constexpr int kMaxComparedPolls = 20;
+constexpr int kMaxComparedChunks = 20;
+constexpr auto kAllRecords = client::IsolationLevel::kReadUncommitted;
 
-struct OffsetRange {
-  std::int64_t start = 0;
-  std::int64_t end = 0;
-};
+// Receives the next records, and returns whether to read more.
+using ChunkVisitor = std::function<bool(std::vector<RecordContent>)>;
 
-// From the first record at or after a timestamp to the end of each partition. Empty ranges have `start >= end`.
-Task<client::PerPartition<OffsetRange>> list_ranges(client::Admin& admin,
-                                                    std::map<TopicPartition, std::int64_t> timestamps) {
-  client::PerPartition<OffsetRange> ranges;
-  if (timestamps.empty()) co_return ranges;
-  const auto starts = co_await admin.list_offsets(timestamps);
-  for (auto& [partition, timestamp] : timestamps) timestamp = client::kLatestTimestamp;
-  for (const auto& [partition, end] : co_await admin.list_offsets(std::move(timestamps))) {
-    const auto& start = starts.at(partition);
-    if (start && end) {
-      ranges.emplace(partition, OffsetRange{start->offset < 0 ? end->offset : start->offset, end->offset});
-    } else {
-      ranges.emplace(partition, std::unexpected(start ? end.error() : start.error()));
-    }
-  }
-  co_return ranges;
-}
-
-Task<client::Answer<OffsetRange>> list_range(client::Admin& admin, TopicPartition partition, std::int64_t timestamp) {
-  std::map<TopicPartition, std::int64_t> timestamps{{partition, timestamp}};
-  const auto ranges = co_await list_ranges(admin, std::move(timestamps));
-  co_return ranges.at(partition);
-}
-
-// Receives the records of a poll, and returns whether to read more.
-using PollVisitor = std::function<bool(std::vector<RecordContent>)>;
-
-Task<client::Answer<>> visit_polls(client::Consumer& consumer, const TopicPartition& partition, std::int64_t end,
-                                   const PollVisitor& visit) {
-  constexpr int kMaxEmptyPolls = 50;
+Task<client::Answer<>> read_from_timestamp(DuplicateCheck::Side side, TopicPartition partition, std::int64_t timestamp,
+                                           const ChunkVisitor& visit) {
   const auto text = [](const std::optional<Bytes>& bytes) {
     return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
   };
-  for (int empty_polls = 0; empty_polls < kMaxEmptyPolls;) {
-    DOHLE_CO_ASSIGN(const auto position, co_await consumer.position(partition, 10'000));
-    if (position >= end) co_return client::Answer<>{};
-    DOHLE_CO_ASSIGN(const auto polled, co_await consumer.poll(200));
-    std::vector<RecordContent> records;
-    for (const auto& record : polled) records.push_back({record.timestamp_ms, text(record.key), text(record.value)});
-    empty_polls = records.empty() ? empty_polls + 1 : 0;
-    if (!records.empty() && !visit(std::move(records))) co_return client::Answer<>{};
-  }
-  co_return client::failure(ErrorCode::kRequestTimedOut);
-}
-
-Task<client::Answer<>> read_from_timestamp(DuplicateCheck::Side side, TopicPartition partition, std::int64_t timestamp,
-                                           const PollVisitor& visit) {
-  DOHLE_CO_ASSIGN(const auto range, co_await list_range(side.admin, partition, timestamp));
-  if (range.start >= range.end) co_return client::Answer<>{};
-  client::ConsumerConfig config;
-  config.auto_offset_reset = client::OffsetReset::kEarliest;
-  config.enable_auto_commit = config.allow_auto_create_topics = false;
-  config.fetch_max_wait_ms = 10;
-  client::Consumer consumer(side.reader, std::move(config));
-  consumer.assign({partition});
-  consumer.seek(partition, range.start);
-  const auto outcome = co_await visit_polls(consumer, partition, range.end, visit);
-  co_await consumer.close();
-  co_return outcome;
+  const auto logs = co_await mirror::list_log_bounds(side.admin, std::vector{partition}, kAllRecords, timestamp);
+  DOHLE_CO_ASSIGN(const mirror::LogBounds log, logs.at(partition));
+  mirror::RecordReader reader(side.reader, partition, log.start, log.end, kAllRecords);
+  std::vector<RecordContent> records;
+  reader.on_record([&](const client::ConsumerRecord& record) {
+    records.push_back({record.timestamp_ms, text(record.key), text(record.value)});
+  });
+  do {
+    DOHLE_CO_TRY(co_await reader.refill());
+  } while (!records.empty() && visit(std::exchange(records, {})));
+  co_return client::Answer<>{};
 }
 
 // Looks up the oldest records of one partition in another, by their timestamps.
 Task<client::Answer<bool>> is_start_found(DuplicateCheck::Side side, TopicPartition partition,
                                           DuplicateCheck::Side other_side, TopicPartition other_partition) {
   std::vector<RecordContent> oldest;
-  const PollVisitor take = [&oldest](std::vector<RecordContent> records) {
+  const ChunkVisitor take = [&oldest](std::vector<RecordContent> records) {
     oldest = std::move(records);
     return false;
   };
-  auto outcome = co_await read_from_timestamp(side, std::move(partition), client::kEarliestTimestamp, take);
-  if (!outcome) co_return std::unexpected(outcome.error());
+  DOHLE_CO_TRY(co_await read_from_timestamp(side, std::move(partition), client::kEarliestTimestamp, take));
   if (oldest.empty()) co_return false;
   const std::int64_t first_ms = std::max<std::int64_t>(oldest.front().timestamp_ms, 0);
   const std::int64_t last_ms = std::ranges::max_element(oldest, {}, &RecordContent::timestamp_ms)->timestamp_ms;
   bool is_found = false;
-  int polls = 0;
-  const PollVisitor compare = [&](const std::vector<RecordContent>& records) {
+  int chunks = 0;
+  const ChunkVisitor compare = [&](const std::vector<RecordContent>& records) {
     is_found = share_a_record(oldest, records);
-    return !is_found && records.back().timestamp_ms <= last_ms && ++polls < kMaxComparedPolls;
+    return !is_found && records.back().timestamp_ms <= last_ms && ++chunks < kMaxComparedChunks;
   };
-  outcome = co_await read_from_timestamp(other_side, std::move(other_partition), first_ms, compare);
-  if (!outcome) co_return std::unexpected(outcome.error());
+  DOHLE_CO_TRY(co_await read_from_timestamp(other_side, std::move(other_partition), first_ms, compare));
   co_return is_found;
 }
 
-client::Answer<std::vector<std::int32_t>> partitions_with_records(const client::PerPartition<OffsetRange>& ranges,
+client::Answer<std::vector<std::int32_t>> partitions_with_records(const client::PerPartition<mirror::LogBounds>& ranges,
                                                                   const std::string& topic, std::int32_t count) {
   std::vector<std::int32_t> partitions;
   for (std::int32_t index = 0; index < count; ++index) {
@@ -137,16 +92,14 @@ Task<Result<>> DuplicateCheck::refresh_flows() {
   const auto is_config_topic = [](const auto& entry) { return entry.first.starts_with("mm2-configs."); };
   std::set<std::string> running;
   if (std::ranges::any_of(source.cluster().metadata().topics, is_config_topic)) {
-    for (const auto& [broker, reply] : co_await source.list_groups({})) {
-      if (!reply) co_return failed_to("list the groups of " + policy_.source(), reply.error());
-      for (const auto& group : reply->body.groups) {
-        constexpr std::string_view kSuffix = "-mm2";
-        const std::string_view id = group.group_id.get();
-        const std::string_view state = group.group_state.get();
-        if (!id.ends_with(kSuffix) || state == "Empty" || state == "Dead") continue;
-        std::string topic = fmt::format("mm2-configs.{}.internal", id.substr(0, id.size() - kSuffix.size()));
-        if (source.cluster().metadata().partition(topic, 0) != nullptr) running.insert(std::move(topic));
-      }
+    const mirror::GroupList listed = co_await mirror::list_groups(source);
+    if (!listed.errors.empty())
+      co_return failed_to("list the groups of " + policy_.source(), listed.errors.begin()->second);
+    for (const auto& [id, group] : listed.groups) {
+      constexpr std::string_view kSuffix = "-mm2";
+      if (!id.ends_with(kSuffix) || !group.has_members) continue;
+      std::string topic = fmt::format("mm2-configs.{}.internal", id.substr(0, id.size() - kSuffix.size()));
+      if (source.cluster().metadata().partition(topic, 0) != nullptr) running.insert(std::move(topic));
     }
   }
   std::erase_if(flows_, [&running](const auto& entry) { return !running.contains(entry.first); });
@@ -157,11 +110,12 @@ Task<Result<>> DuplicateCheck::refresh_flows() {
 Task<Result<>> DuplicateCheck::read_flow(const std::string& config_topic, KnownFlow& known) {
   const TopicPartition partition{config_topic, 0};
   const std::string action = fmt::format("read {} on {}", config_topic, policy_.source());
-  const auto range = co_await list_range(options_.source.admin, partition, client::kEarliestTimestamp);
+  const auto range =
+      (co_await mirror::list_log_bounds(options_.source.admin, std::vector{partition}, kAllRecords)).at(partition);
   if (!range) co_return failed_to(action, range.error());
   if (range->end == known.end_offset) co_return Result<>{};
   std::string latest;
-  const PollVisitor take = [&latest](const std::vector<RecordContent>& records) {
+  const ChunkVisitor take = [&latest](const std::vector<RecordContent>& records) {
     for (const RecordContent& record : records) {
       if (record.key == kFlowConfigKey) latest = record.value.value_or("");
     }
@@ -203,7 +157,7 @@ DuplicateCheck::Verdict DuplicateCheck::remove_looping(TopicSync::Topics& topics
 
 Task<void> DuplicateCheck::remove_duplicated(TopicSync::Topics& topics, Verdict& verdict) {
   TopicSync::Topics unchecked;
-  std::map<TopicPartition, std::int64_t> timestamps;
+  std::vector<TopicPartition> keys;
   for (const auto& [name, topic] : topics) {
     if (const auto found = passed_.find(name); found != passed_.end() && found->second == topic.id) continue;
     if (options_.history(name, topic) == History::kCopied) {
@@ -211,9 +165,9 @@ Task<void> DuplicateCheck::remove_duplicated(TopicSync::Topics& topics, Verdict&
       continue;
     }
     unchecked[name] = topic;
-    for (std::int32_t at = 0; at < topic.partitions; ++at) timestamps[{name, at}] = client::kEarliestTimestamp;
+    for (std::int32_t at = 0; at < topic.partitions; ++at) keys.push_back({name, at});
   }
-  const auto ranges = co_await list_ranges(options_.source.admin, std::move(timestamps));
+  const auto ranges = co_await mirror::list_log_bounds(options_.source.admin, std::move(keys), kAllRecords);
   std::vector<std::string> duplicated;
   for (const auto& [name, topic] : unchecked) {
     const auto filled = partitions_with_records(ranges, name, topic.partitions);
@@ -256,12 +210,13 @@ Task<client::Answer<bool>> DuplicateCheck::is_on_target(const std::string& name,
   if (copy == nullptr) co_return false;
   const std::pair ids(topic.id, copy->id);
   if (const auto found = duplicated_.find(name); found != duplicated_.end() && found->second == ids) co_return true;
-  std::map<TopicPartition, std::int64_t> timestamps;
+  std::vector<TopicPartition> keys;
   for (const std::int32_t index : partitions) {
-    if (copy->partition(index) != nullptr) timestamps[{remote, index}] = client::kEarliestTimestamp;
+    if (copy->partition(index) != nullptr) keys.push_back({remote, index});
   }
   std::size_t compared = 0;
-  for (const auto& [there, range] : co_await list_ranges(options_.target.admin, std::move(timestamps))) {
+  for (const auto& [there, range] :
+       co_await mirror::list_log_bounds(options_.target.admin, std::move(keys), kAllRecords)) {
     if (!range) co_return std::unexpected(range.error());
     if (range->start >= range->end) continue;
     // Retention may have deleted the oldest records on either side.

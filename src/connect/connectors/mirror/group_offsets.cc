@@ -8,6 +8,7 @@
 
 #include <client/share_admin.h>
 #include <fmt/format.h>
+#include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/acl_probes.h>
 #include <protocol/messages/describe_groups_request.h>
 #include <protocol/messages/describe_groups_response.h>
@@ -151,20 +152,15 @@ runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const Rep
     listing.problems.push_back(fmt::format(
         "A group coordinator of {} may be down; the mirror needs Describe on {} to tell", cluster, kGroupOffsetsTopic));
   }
-  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
-    if (!reply || reply->body.error_code != 0) {
-      const client::KafkaError error = reply ? client::failure(reply->body.error_code).error() : reply.error();
-      listing.problems.push_back(
-          fmt::format("Failed to list the groups of broker {} of {}: {}", broker, cluster, error.message));
-      continue;
-    }
-    for (const auto& group : reply->body.groups) {
-      const Result<bool> is_selected = policy.selects_group(group.group_id.get());
-      if (!is_selected) listing.problems.push_back(is_selected.error().message);
-      if (!is_selected.value_or(false)) continue;
-      const bool is_share_group = group.group_type.get() == "share";
-      listing.groups[group.group_id.str()] = is_share_group ? GroupKind::kShare : GroupKind::kConsumer;
-    }
+  const mirror::GroupList listed = co_await mirror::list_groups(admin);
+  for (const auto& [broker, error] : listed.errors)
+    listing.problems.push_back(
+        fmt::format("Failed to list the groups of broker {} of {}: {}", broker, cluster, error.message));
+  for (const auto& [name, group] : listed.groups) {
+    const Result<bool> is_selected = policy.selects_group(name);
+    if (!is_selected) listing.problems.push_back(is_selected.error().message);
+    if (is_selected.value_or(false))
+      listing.groups[name] = group.is_share_group ? GroupKind::kShare : GroupKind::kConsumer;
   }
   co_return listing;
 }

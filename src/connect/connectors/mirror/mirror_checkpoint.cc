@@ -14,11 +14,11 @@
 #include <base/bytes.h>
 #include <base/log.h>
 #include <base/prometheus.h>
-#include <client/consumer.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>
 #include <mirror/log_bounds.h>
 #include <mirror/preserving/topic_links.h>
+#include <mirror/record_reader.h>
 
 #include "api/sensors.h"
 #include "connectors/mirror/copy_evidence.h"
@@ -40,22 +40,15 @@ std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
   return bytes ? as_text(*bytes) : std::string_view();
 }
 
-std::string bytes_of_id(const Uuid& id) {
-  std::vector<std::uint8_t> bytes;
-  append_be(bytes, static_cast<std::int64_t>(id.high));
-  append_be(bytes, static_cast<std::int64_t>(id.low));
-  return std::string(as_text(bytes));
-}
-
 // Dohle's Streams commits its input's topic ID in Base64, and reads a topic with another ID from its beginning.
 std::string translate_metadata(const std::string& metadata, const client::TopicInfo* original, const Uuid& copy_id) {
   const auto decoded = base64_decode(metadata);
   if (!decoded || original == nullptr || original->id.is_zero()) return metadata;
   std::string bytes(as_text(*decoded));
-  const std::string id = bytes_of_id(original->id);
-  const std::size_t at = bytes.find(id);
+  const auto id = original->id.bytes();
+  const std::size_t at = bytes.find(as_text(id));
   if (at == std::string::npos) return metadata;
-  return base64_encode(as_bytes(bytes.replace(at, id.size(), bytes_of_id(copy_id))));
+  return base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(copy_id.bytes()))));
 }
 
 // The state of one partition according to its offset syncs.
@@ -74,55 +67,10 @@ struct SyncedPartition {
   }
 };
 
-// Reads the one partition of an internal topic from its beginning, and later what has been added.
-class TopicReader {
- public:
-  TopicReader(client::Cluster& cluster, std::string topic)
-      : admin_(cluster), partition_{std::move(topic), 0}, consumer_(cluster, reader_config()) {
-    consumer_.assign({partition_});
-  }
-  Task<Result<>> read_to_end(std::function<void(const client::ConsumerRecord&)> take) {
-    const std::string action = "read " + partition_.topic;
-    const auto end =
-        (co_await admin_.list_offsets({{partition_, client::kLatestTimestamp}}, client::IsolationLevel::kReadCommitted))
-            .at(partition_);
-    if (!end) co_return failed_to(action, end.error());
-    constexpr int kMaxEmptyPolls = 20;
-    for (int empty_polls = 0; empty_polls < kMaxEmptyPolls;) {
-      const auto position = co_await consumer_.position(partition_, 10'000);
-      if (!position) co_return failed_to(action, position.error());
-      if (*position >= end->offset) co_return Result<>{};
-      const auto records = co_await consumer_.poll(500);
-      if (!records) co_return failed_to(action, records.error());
-      std::ranges::for_each(*records, take);
-      empty_polls = records->empty() ? empty_polls + 1 : 0;
-    }
-    co_return failed_to(action, client::failure(ErrorCode::kRequestTimedOut).error());
-  }
-  Task<void> close() { return consumer_.close(); }
-  [[nodiscard]] const std::string& topic() const { return partition_.topic; }
-
- private:
-  static client::ConsumerConfig reader_config() {
-    return {.auto_offset_reset = client::OffsetReset::kEarliest,
-            .enable_auto_commit = false,
-            .isolation_level = client::IsolationLevel::kReadCommitted,
-            .allow_auto_create_topics = false};
-  }
-  client::Admin admin_;
-  TopicPartition partition_;
-  client::Consumer consumer_;
-};
-
 class MirrorCheckpointTask final : public SourceTask {
  public:
   MirrorCheckpointTask(TaskContext context, ReplicationPolicy policy)
       : context_(std::move(context)), policy_(std::move(policy)), clients_(context_) {}
-  MirrorCheckpointTask(const MirrorCheckpointTask&) = delete;
-  MirrorCheckpointTask& operator=(const MirrorCheckpointTask&) = delete;
-  ~MirrorCheckpointTask() override {
-    clients_.run([this] { return close(); });
-  }
 
   Result<> open() {
     Result<> opened;
@@ -148,7 +96,7 @@ class MirrorCheckpointTask final : public SourceTask {
 
  private:
   Result<> connect();
-  Task<runtime::Unit> close();
+  Task<Result<>> read_new(client::Admin& admin, std::string topic, mirror::RecordVisitor visit);
   Task<Result<std::vector<SourceRecord>>> work();
   Task<Result<>> load_checkpoints();
   Task<void> list_groups();
@@ -179,8 +127,11 @@ class MirrorCheckpointTask final : public SourceTask {
   MirrorClients clients_;
   std::optional<client::Admin> source_;
   std::optional<client::Admin> target_;
-  std::optional<TopicReader> syncs_;
-  std::optional<TopicReader> earlier_checkpoints_;  // until they are loaded
+  // These two have the settings of the consumers.
+  std::optional<client::Admin> syncs_cluster_;
+  std::optional<client::Admin> earlier_checkpoints_cluster_;  // until they are loaded
+  mirror::LogFollower follower_;
+  const bool has_syncs_on_target_ = context_.config.is("offset-syncs.topic.location", "target");
   Schedule group_refresh_{interval_ms(context_.config, "refresh.groups"), true};
   Schedule emission_{interval_ms(context_.config, "emit.checkpoints")};
   Schedule group_sync_{interval_ms(context_.config, "sync.group.offsets")};
@@ -207,25 +158,23 @@ class MirrorCheckpointTask final : public SourceTask {
 };
 
 Result<> MirrorCheckpointTask::connect() {
-  const bool is_on_target = context_.config.is("offset-syncs.topic.location", "target");
   DOHLE_ASSIGN(client::Cluster* const source, clients_.connect("source", "admin"));
   DOHLE_ASSIGN(client::Cluster* const target, clients_.connect("target", "admin"));
-  DOHLE_ASSIGN(client::Cluster* const of_syncs, clients_.connect(is_on_target ? "target" : "source", "consumer"));
+  DOHLE_ASSIGN(client::Cluster* const of_syncs,
+               clients_.connect(has_syncs_on_target_ ? "target" : "source", "consumer"));
   DOHLE_ASSIGN(client::Cluster* const of_checkpoints, clients_.connect("target", "consumer"));
   source_.emplace(*source);
   target_.emplace(*target);
-  syncs_.emplace(*of_syncs, policy_.offset_syncs_topic(is_on_target));
-  earlier_checkpoints_.emplace(*of_checkpoints, policy_.checkpoints_topic());
+  syncs_cluster_.emplace(*of_syncs);
+  earlier_checkpoints_cluster_.emplace(*of_checkpoints);
   return {};
 }
 
-Task<runtime::Unit> MirrorCheckpointTask::close() {
-  clients_.cut();
-  for (std::optional<TopicReader>* reader : {&syncs_, &earlier_checkpoints_}) {
-    if (*reader) co_await (*reader)->close();
-    reader->reset();
-  }
-  co_return runtime::Unit{};
+// Of an internal topic, which has one partition.
+Task<Result<>> MirrorCheckpointTask::read_new(client::Admin& admin, std::string topic, mirror::RecordVisitor visit) {
+  const auto read = co_await follower_.read_new(admin, std::vector{TopicPartition{topic, 0}}, std::move(visit));
+  if (!read) co_return failed_to("read " + topic, read.error());
+  co_return Result<>{};
 }
 
 // They may be better than what the offset syncs that survive compaction give.
@@ -236,9 +185,8 @@ Task<Result<>> MirrorCheckpointTask::load_checkpoints() {
     const auto checkpoint = decode_checkpoint(text_or_empty(record.key), text_or_empty(record.value));
     if (checkpoint) emitted_[checkpoint->group][checkpoint->partition] = *checkpoint;
   };
-  DOHLE_CO_TRY(co_await earlier_checkpoints_->read_to_end(take));
-  co_await earlier_checkpoints_->close();
-  earlier_checkpoints_.reset();
+  DOHLE_CO_TRY(co_await read_new(*earlier_checkpoints_cluster_, policy_.checkpoints_topic(), take));
+  earlier_checkpoints_cluster_.reset();
   co_return Result<>{};
 }
 
@@ -316,12 +264,8 @@ Task<std::set<std::string>> MirrorCheckpointTask::find_unlinked_topics(std::set<
     read_problems_.push_back(failed_to("read the settings of mirror topics", links.error()).error().message);
     co_return topics;
   }
-  const client::ClusterMetadata& source = source_->cluster().metadata();
   for (const auto& [name, link] : *links) {
-    const client::TopicInfo* original = source.topic(name);
-    if (original != nullptr &&
-        mirror::names_topic(link.mirror_source, mirror::topic_identity(source.cluster_id, original->id)))
-      topics.erase(name);
+    if (mirror::is_mirror_of(link, source_->cluster().metadata(), name)) topics.erase(name);
   }
   co_return topics;
 }
@@ -335,12 +279,9 @@ Task<std::set<std::string>> MirrorCheckpointTask::find_uncopied_topics(std::set<
     const auto name_of = [&](const std::string& topic) {
       return admin == &*source_ ? topic : policy_.remote_topic(topic);
     };
-    std::vector<TopicPartition> partitions;
-    for (const std::string& topic : topics) {
-      const client::TopicInfo* info = admin->cluster().metadata().topic(name_of(topic));
-      if (info == nullptr) continue;
-      for (const auto& partition : info->partitions) partitions.push_back({info->name, partition.index});
-    }
+    std::vector<std::string> names;
+    std::ranges::transform(topics, std::back_inserter(names), name_of);
+    std::vector<TopicPartition> partitions = mirror::partitions_of(admin->cluster(), names);
     std::set<std::string> used;
     const auto isolation = client::IsolationLevel::kReadUncommitted;
     for (const auto& [key, bounds] : co_await mirror::list_log_bounds(*admin, std::move(partitions), isolation)) {
@@ -422,13 +363,13 @@ Task<void> MirrorCheckpointTask::start_at_log_starts(std::map<std::string, Check
 }
 
 Task<Result<>> MirrorCheckpointTask::translate_all() {
-  if (earlier_checkpoints_) DOHLE_CO_TRY(co_await load_checkpoints());
+  if (earlier_checkpoints_cluster_) DOHLE_CO_TRY(co_await load_checkpoints());
   if (const auto listed = co_await source_->refresh_metadata(); !listed)
     co_return failed_to("reach the cluster " + policy_.source(), listed.error());
   if (group_refresh_.is_due(clients_.now_ms())) co_await list_groups();
   GroupOffsets source = co_await read_group_offsets(*source_, groups_, false);
   const auto take = [this](const client::ConsumerRecord& record) { take_sync(record); };
-  DOHLE_CO_TRY(co_await syncs_->read_to_end(take));
+  DOHLE_CO_TRY(co_await read_new(*syncs_cluster_, policy_.offset_syncs_topic(has_syncs_on_target_), take));
   if (const auto listed = co_await target_->refresh_metadata(); !listed)
     co_return failed_to("reach the cluster " + policy_.target(), listed.error());
   // After the syncs, so that its leader epochs show every truncation that they follow.

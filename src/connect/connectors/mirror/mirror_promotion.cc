@@ -12,7 +12,7 @@
 
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
-#include "connectors/mirror/replication_policy.h"
+#include "connectors/mirror/topic_sync.h"
 
 namespace dohle::connect {
 namespace {
@@ -61,31 +61,23 @@ runtime::Task<client::Answer<>> promote_link(client::Admin& admin, std::string n
   co_return co_await mirror::set_link(admin, name, "", source);
 }
 
-runtime::Task<client::Answer<>> check_promoted(client::Admin& admin, const std::vector<std::string>& topics) {
-  DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
-  DOHLE_CO_TRY(co_await admin.refresh_metadata(topics));
-  for (const std::int32_t broker : brokers) {
-    DOHLE_CO_ASSIGN(const mirror::LinkedTopics links, co_await mirror::describe_links(admin, topics, broker));
-    for (const auto& [name, link] : links) {
-      if (link.mirror_source.empty()) continue;
-      co_return client::failure(protocol::ErrorCode::kRequestTimedOut,
-                                fmt::format("Broker {} still takes {} for a mirror topic", broker, name));
-    }
-  }
-  co_return client::Answer<>{};
-}
-
 runtime::Task<client::Answer<>> check_settings(client::Admin& admin, const DeferredSettings& settings) {
   std::vector<std::string> topics;
-  for (const auto& [topic, changes] : settings) topics.push_back(topic);
+  std::vector<Text> keys;
+  for (const auto& [topic, changes] : settings) {
+    topics.push_back(topic);
+    for (const auto& [key, value] : changes) {
+      if (std::ranges::count(keys, key, &Text::get) == 0) keys.emplace_back(key);
+    }
+  }
   DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
   for (const std::int32_t broker : brokers) {
     DOHLE_CO_ASSIGN(auto described,
-                    co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics, broker));
+                    co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics, broker, keys));
     for (const auto& [topic, changes] : settings) {
       PropertyMap& values = described[topic].values;
-      if (std::ranges::all_of(changes, [&values](const auto& change) { return values[change.first] == change.second; }))
-        continue;
+      const auto is_set = [&values](const auto& change) { return values[change.first] == change.second.value_or(""); };
+      if (std::ranges::all_of(changes, is_set)) continue;
       co_return client::failure(protocol::ErrorCode::kRequestTimedOut,
                                 fmt::format("Broker {} still has the old settings of {}", broker, topic));
     }
@@ -93,15 +85,19 @@ runtime::Task<client::Answer<>> check_settings(client::Admin& admin, const Defer
   co_return client::Answer<>{};
 }
 
+runtime::Task<Result<>> await_settings(client::Admin& target, DeferredSettings settings) {
+  const auto seen = co_await target.cluster().retry(target.cluster().config().default_api_timeout_ms,
+                                                    [&] { return check_settings(target, settings); });
+  if (!seen) co_return mm2::failed_to("confirm the promotion", seen.error());
+  co_return Result<>{};
+}
+
 }  // namespace
 
 runtime::Task<Result<>> apply_deferred_settings(client::Admin& target, DeferredSettings settings) {
-  client::Answer<> outcome = co_await mirror::alter_settings(target, mirror::ConfigResource::kTopic, settings);
-  if (outcome)
-    outcome = co_await target.cluster().retry(target.cluster().config().default_api_timeout_ms,
-                                              [&] { return check_settings(target, settings); });
-  if (!outcome) co_return mm2::failed_to("change the settings of the copies", outcome.error());
-  co_return Result<>{};
+  if (const auto altered = co_await mirror::alter_settings(target, mirror::ConfigResource::kTopic, settings); !altered)
+    co_return mm2::failed_to("change the settings of the copies", altered.error());
+  co_return co_await await_settings(target, std::move(settings));
 }
 
 runtime::Task<Result<MirrorTopics>> list_mirror_topics(client::Admin& target, MirrorTopicSelection selection) {
@@ -111,13 +107,7 @@ runtime::Task<Result<MirrorTopics>> list_mirror_topics(client::Admin& target, Mi
                             {"heartbeats.replication.enabled", "false"},
                             {"migration.enabled", "true"}});
   DOHLE_CO_ASSIGN(const auto policy, mm2::ReplicationPolicy::from(Config(mm2::mirror_keys(), selection.filters)));
-  if (const auto listed = co_await target.refresh_metadata(); !listed) {
-    co_return mm2::failed_to("list the topics", listed.error());
-  }
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : target.cluster().metadata().topics) {
-    if (policy.copies_topic(name)) names.push_back(name);
-  }
+  DOHLE_CO_ASSIGN(auto names, co_await mm2::list_selected_topics(target, policy, "the target"));
   const auto links = co_await mirror::describe_links(target, std::move(names));
   if (!links) co_return mm2::failed_to("read the settings of the topics", links.error());
   const auto is_selected = [&selection](const std::string& link) {
@@ -137,11 +127,10 @@ runtime::Task<Result<>> promote_mirror_topic(client::Admin& target, std::string 
   co_return Result<>{};
 }
 
-runtime::Task<Result<>> await_promotion(client::Admin& target, std::vector<std::string> topics) {
-  const auto seen = co_await target.cluster().retry(target.cluster().config().default_api_timeout_ms,
-                                                    [&] { return check_promoted(target, topics); });
-  if (!seen) co_return mm2::failed_to("confirm the promotion", seen.error());
-  co_return Result<>{};
+runtime::Task<Result<>> await_promotion(client::Admin& target, const std::vector<std::string>& topics) {
+  DeferredSettings unlinked;
+  for (const std::string& topic : topics) unlinked[topic].emplace(protocol::kMirrorSourceConfig, std::nullopt);
+  return await_settings(target, std::move(unlinked));
 }
 
 }  // namespace dohle::connect

@@ -90,7 +90,7 @@ ConfigKeys topic_keys() {
       {.name = "keep.source.retention.enabled",
        .type = kBoolean,
        .otherwise = "false",
-       .about = "Whether a copy gets the source's retention and cleanup policy if the target's defaults keep less."},
+       .about = "Whether a copy's retention and cleanup policy are changed if it would keep less than its source."},
       {.name = "migration.enabled",
        .type = kBoolean,
        .otherwise = "false",

@@ -82,6 +82,7 @@ Result<> MirrorSourceTask::connect() {
     options.rules.tracks_foreign_records = !keeps_offsets_ && !has_router_;
   }
   forwarder_ = copier_.emplace(std::move(options)).forwarder();
+  if (!keeps_offsets_) copier_->on_fetch(std::bind_front(&MirrorSourceTask::measure_lead, this));
   topic_sync_.emplace(config, policy_, *source_, *target_);
   // No topic is written to by its own clients while it is a mirror topic, so there can be no loop.
   if (config.flag("duplicate.check.enabled") && !keeps_offsets_) DOHLE_TRY(connect_duplicate_check());
@@ -138,6 +139,36 @@ Task<std::vector<SourceRecord>> MirrorSourceTask::store_marks() {
     in_flight_.push_back({.records = std::vector<PolledRecord>(records.size()), .sent_ms = now_ms()});
   }
   co_return records;
+}
+
+void MirrorSourceTask::measure_lead(const TopicPartition& key, Bytes batches) {
+  CopiedPartition& partition = partitions_.at(key);
+  records::BatchCursor cursor(batches);
+  while (const auto batch = cursor.next().value_or(std::nullopt)) partition.lead.add(*batch);
+  if (partition.has_unchecked_lead()) expiry_check_.schedule.make_due();
+}
+
+// Before fetched records are sent, since the target may delete them at once. It is repeated because settings change.
+Task<void> MirrorSourceTask::check_expiry() {
+  std::map<std::string, std::int64_t> leads_ms;
+  for (auto& [key, partition] : partitions_) {
+    partition.checked_lead_ms = partition.lead.ms;
+    if (partition.copy->is_assigned() && partition.lead.ms > mirror::kToleratedLeadMs)
+      leads_ms[key.topic] = std::max(leads_ms[key.topic], partition.lead.ms);
+  }
+  const auto uncorrected = co_await topic_sync_->prevent_early_expiry(std::move(leads_ms));
+  finish(expiry_check_, uncorrected ? Result<>()
+                                    : fail(Errc::kWouldBlock, "Copies of old transactional records may expire early. " +
+                                                                  uncorrected.error().message));
+  if (std::ranges::any_of(partitions_ | std::views::values, &CopiedPartition::has_unchecked_lead))
+    expiry_check_.schedule.make_due();
+  // The verifier of a migration reports them.
+  if (!uncorrected || is_migration_) co_return;
+  for (const std::string& topic : *uncorrected) {
+    warn(topic, fmt::format("The copy {} may delete old transactional records earlier than {} does. Give it the "
+                            "retention.ms that the log names, or set keep.source.retention.enabled=true",
+                            policy_.remote_topic(topic), policy_.source()));
+  }
 }
 
 void MirrorSourceTask::log_active_topics() {
@@ -259,8 +290,8 @@ Task<Result<>> MirrorSourceTask::discover() {
   for (const std::string& name : verdict.deferred) readable.erase(name);
   assign(readable);
   if (topics != topics_) {
-    config_sync_.make_due_if_enabled();
-    acl_sync_.make_due_if_enabled();
+    config_sync_.schedule.make_due_if_enabled();
+    acl_sync_.schedule.make_due_if_enabled();
   }
   topics_ = std::move(topics);
   const auto unmatched = policy_.unmatched_topic_pattern(names);
@@ -288,18 +319,17 @@ void MirrorSourceTask::note_omitted_topics() {
 }
 
 // A failure is logged, and holds up nothing.
+void MirrorSourceTask::finish(PeriodicWork& work, const Result<>& outcome) {
+  if (stop_.stopped()) return;
+  if (!outcome && outcome.error().message != work.warning) log::warn("mirror", "{}", outcome.error().message);
+  work.warning = outcome ? "" : outcome.error().message;
+  work.schedule.done(now_ms());
+}
+
 Task<void> MirrorSourceTask::copy_metadata() {
-  for (Schedule* schedule : {&config_sync_, &acl_sync_}) {
-    if (!schedule->is_due(clients_.now_ms())) continue;
-    const auto copied =
-        co_await (schedule == &config_sync_ ? topic_sync_->copy_configs(topics_) : topic_sync_->copy_access(topics_));
-    if (stop_.stopped()) co_return;
-    std::string& warning = schedule == &config_sync_ ? config_warning_ : acl_warning_;
-    if (!copied && copied.error().message != warning) log::warn("mirror", "{}", copied.error().message);
-    warning = copied ? "" : copied.error().message;
-    schedule->done(clients_.now_ms());
-  }
-  if (share_sync_.is_due(clients_.now_ms())) co_await copy_share_groups();
+  if (config_sync_.schedule.is_due(now_ms())) finish(config_sync_, co_await topic_sync_->copy_configs(topics_));
+  if (acl_sync_.schedule.is_due(now_ms())) finish(acl_sync_, co_await topic_sync_->copy_access(topics_));
+  if (share_sync_.schedule.is_due(now_ms())) finish(share_sync_, co_await copy_share_groups());
 }
 
 void MirrorSourceTask::assign(const TopicSync::Topics& topics) {
@@ -404,8 +434,9 @@ SourceHealth MirrorSourceTask::health() const {
   if (warnings_.size() > kMaxShownWarnings) add(fmt::format("{} more warnings", warnings_.size() - kMaxShownWarnings));
   if (!warnings_.empty()) health.incomplete_because = "Not acknowledged: " + warnings_.begin()->text;
   // The verifier of a migration reports what could not be copied, and the operator may accept it.
-  for (const auto* text : {&config_warning_, &acl_warning_}) add(is_migration_ ? "" : *text);
-  for (const auto* text : {&topic_warning_, &omission_warning_, &share_warning_}) add(*text);
+  for (const auto* text : {&config_sync_.warning, &acl_sync_.warning, &expiry_check_.warning})
+    add(is_migration_ ? "" : *text);
+  for (const auto* text : {&topic_warning_, &omission_warning_, &share_sync_.warning}) add(*text);
   if (health.trouble.empty() && awaits_acknowledgements()) {
     health.trouble = fmt::format("{} has not acknowledged the records that were sent to it", policy_.target());
     if (forwarder_ != nullptr) health.trouble += ": " + forwarder_->stall(kStallMs).value_or("");

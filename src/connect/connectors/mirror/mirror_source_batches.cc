@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/log.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/preserving/share_offsets.h>
@@ -50,6 +49,7 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read_batches(
         co_await copier_->fetch_batches(copier_->changed().empty() && forwarder_->is_idle() ? 200 : 20);
     if (!fetched) DOHLE_CO_TRY(check_read(fetched.error()));
   }
+  while (!stop_.stopped() && expiry_check_.schedule.is_due(now_ms())) co_await check_expiry();
   if (has_unstored_marks()) co_return co_await store_marks();
   for (const client::FetchedBatches& fetched : copier_->batches()) {
     if (fetched.batches.empty()) continue;
@@ -114,14 +114,12 @@ runtime::Task<Result<>> MirrorSourceTask::link(TopicSync::Topics& topics) {
   co_return fail(Errc::kWouldBlock, first_of(links->problems, "topics"));
 }
 
-runtime::Task<void> MirrorSourceTask::copy_share_groups() {
+runtime::Task<Result<>> MirrorSourceTask::copy_share_groups() {
   const auto copied = co_await mirror::copy_share_offsets(
       *source_, *target_, [this](std::string_view group) { return policy_.copies_group(group); },
       [this](std::string_view topic) { return topics_.contains(topic); });
-  if (stop_.stopped()) co_return;
-  if (!copied && copied.error().message != share_warning_) log::warn("mirror", "{}", copied.error().message);
-  share_warning_ = copied ? "" : copied.error().message;
-  share_sync_.done(clients_.now_ms());
+  if (!copied) co_return fail(Errc::kWouldBlock, copied.error().message);
+  co_return Result<>{};
 }
 
 }  // namespace dohle::connect::mm2

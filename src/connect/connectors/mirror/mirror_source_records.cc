@@ -66,6 +66,7 @@ runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
     co_return records;
   }
   DOHLE_CO_TRY(co_await fetch(in_flight_.empty() ? 200 : 10));
+  while (!stop_.stopped() && expiry_check_.schedule.is_due(now_ms())) co_await check_expiry();
   if (has_unstored_marks()) co_return co_await store_marks();
   PollInFlight poll{.records = {}, .sent_ms = now_ms()};
   // Before the records, whose offsets are later.

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <mirror/copying/copier.h>
+#include <mirror/expired_prefix.h>
 #include <mirror/preserving/topic_links.h>
 
 #include "api/rewinding_source.h"
@@ -38,6 +39,10 @@ struct CopiedPartition {
   std::int64_t measured_end = INT64_MAX;
   std::int64_t progressed_ms = 0;  // when it last advanced, or had no lag
   std::string metric_labels = {};  // set on first use
+  mirror::MarkerLead lead = {};
+  std::int64_t checked_lead_ms = 0;
+
+  [[nodiscard]] bool has_unchecked_lead() const { return lead.ms - checked_lead_ms > mirror::kToleratedLeadMs; }
 };
 
 struct PolledRecord {
@@ -52,6 +57,11 @@ struct PollInFlight {
   std::vector<PolledRecord> records;
   std::size_t bytes = 0;
   std::int64_t sent_ms = 0;
+};
+
+struct PeriodicWork {
+  Schedule schedule;
+  std::string warning = {};  // why the last run failed
 };
 
 class MirrorSourceTask final : public RewindingSource {
@@ -84,6 +94,7 @@ class MirrorSourceTask final : public RewindingSource {
   // After this time, a missing response or acknowledgement is reported.
   static constexpr std::int64_t kStallMs = 4'000;
   static constexpr std::int64_t kActivityWindowMs = 3'000;
+  static constexpr std::int64_t kExpiryCheckMs = 5'000;
   static constexpr std::size_t kMaxPollsInFlight = 256;
 
   Result<> connect();
@@ -91,11 +102,17 @@ class MirrorSourceTask final : public RewindingSource {
   [[nodiscard]] DuplicateCheck::History history_of(const std::string& name, const TopicSync::Topic& topic) const;
   runtime::Task<std::vector<SourceRecord>> store_marks();
   [[nodiscard]] bool has_unstored_marks() const { return !unmarked_.empty() || !unstored_warnings_.empty(); }
+  void measure_lead(const TopicPartition& key, Bytes batches);
+  runtime::Task<void> check_expiry();
   void log_active_topics();
   runtime::Task<runtime::Unit> close();
   runtime::Task<void> maintain(runtime::Gate::Pass pass);
   runtime::Task<Result<>> discover();
   runtime::Task<void> copy_metadata();
+  void finish(PeriodicWork& work, const Result<>& outcome);
+  [[nodiscard]] Schedule first_task_schedule(std::string_view name, bool is_needed = true) const {
+    return Schedule(context_.task == 0 && is_needed ? interval_ms(context_.config, name) : -1);
+  }
   void assign(const TopicSync::Topics& topics);
   void on_assigned(mirror::PartitionCopy& copy);
   void note_omitted_topics();
@@ -141,7 +158,7 @@ class MirrorSourceTask final : public RewindingSource {
   void on_forwarded(mirror::PartitionCopy& copy, const mirror::OutgoingBatch& batch);
   [[nodiscard]] std::vector<SourceRecord> take_forwarded();
   runtime::Task<Result<>> link(TopicSync::Topics& topics);
-  runtime::Task<void> copy_share_groups();
+  runtime::Task<Result<>> copy_share_groups();
 
   TaskContext context_;
   ReplicationPolicy policy_;
@@ -160,11 +177,11 @@ class MirrorSourceTask final : public RewindingSource {
   std::optional<DuplicateCheck> duplicate_check_;
   std::optional<SyncWriter> syncs_;
   Schedule discovery_{interval_ms(context_.config, "refresh.topics"), true};
+  PeriodicWork expiry_check_{Schedule(keeps_offsets_ ? -1 : kExpiryCheckMs)};
   // One task does these for all.
-  Schedule config_sync_{context_.task == 0 ? interval_ms(context_.config, "sync.topic.configs") : -1};
-  Schedule acl_sync_{
-      context_.task == 0 ? interval_ms(context_.config, is_migration_ ? "sync.topic.configs" : "sync.topic.acls") : -1};
-  Schedule share_sync_{context_.task == 0 && keeps_offsets_ ? interval_ms(context_.config, "sync.group.offsets") : -1};
+  PeriodicWork config_sync_{first_task_schedule("sync.topic.configs")};
+  PeriodicWork acl_sync_{first_task_schedule(is_migration_ ? "sync.topic.configs" : "sync.topic.acls")};
+  PeriodicWork share_sync_{first_task_schedule("sync.group.offsets", keeps_offsets_)};
 
   // Set if the task writes batches to the target itself. Its polls then have only offsets.
   mirror::BatchForwarder* forwarder_ = nullptr;
@@ -194,11 +211,8 @@ class MirrorSourceTask final : public RewindingSource {
   std::string last_warning_;
   std::set<std::string> logged_omissions_;
   // These last as long as their cause.
-  std::string config_warning_;
-  std::string acl_warning_;
   std::string topic_warning_;
   std::string omission_warning_;
-  std::string share_warning_;
   runtime::StopSource stop_;
   runtime::Gate gate_;
 };

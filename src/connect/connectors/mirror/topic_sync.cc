@@ -8,7 +8,6 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <mirror/record_reader.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
 
@@ -47,13 +46,24 @@ Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std
   co_return co_await create_if_missing(admin, std::move(topic));
 }
 
+Task<Result<std::vector<std::string>>> list_selected_topics(client::Admin& admin, const ReplicationPolicy& policy,
+                                                            std::string cluster) {
+  if (const auto listed = co_await admin.refresh_metadata(); !listed)
+    co_return failed_to("reach " + cluster, listed.error());
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : admin.cluster().metadata().topics) {
+    if (policy.copies_topic(name)) names.push_back(name);
+  }
+  co_return names;
+}
+
 Task<Result<TopicSync::Topics>> TopicSync::list_source_topics() {
-  if (const auto listed = co_await source_.refresh_metadata(); !listed)
-    co_return failed_to("reach the cluster " + policy_.source(), listed.error());
+  DOHLE_CO_ASSIGN(const auto names, co_await list_selected_topics(source_, policy_, "the cluster " + policy_.source()));
   Topics topics;
-  for (const auto& [name, topic] : source_.cluster().metadata().topics) {
-    if (!topic.partitions.empty() && policy_.copies_topic(name))
-      topics[name] = {topic.id, static_cast<std::int32_t>(topic.partitions.size())};
+  for (const std::string& name : names) {
+    const client::TopicInfo* topic = source_.cluster().metadata().topic(name);
+    if (topic != nullptr && !topic->partitions.empty())
+      topics[name] = {topic->id, static_cast<std::int32_t>(topic->partitions.size())};
   }
   co_return topics;
 }
@@ -100,11 +110,6 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
   for (const auto& [key, value] : mirror::settings_to_copy(original, plan.result.settings, nullptr, setting_rules()))
     plan.request.settings[key] = *value;
   if (!is_migration_) co_return plan;
-  if (!config_.flag("offsets.preserved") && policy_.copies_config("retention.ms")) {
-    const std::int64_t lead_ms = co_await mirror::sample_marker_lead(source_, name, partitions);
-    if (const auto needed = mirror::retention_without_markers(original.values, original.values, lead_ms))
-      plan.request.settings["retention.ms"] = std::to_string(*needed);
-  }
   auto validated = co_await mirror::create_topic(target_, plan.request, true);
   if (!validated &&
       (validated.error().code == ErrorCode::kInvalidConfig || validated.error().code == ErrorCode::kPolicyViolation)) {
@@ -214,7 +219,7 @@ Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(const Topics& t
 }
 
 bool TopicSync::may_correct(const mirror::Shortfall& shortfall, const mirror::EffectiveSettings& copy) const {
-  const bool keeps_all = config_.flag("keep.source.retention.enabled");
+  const bool keeps_all = config_.flag("keep.source.retention.enabled") && config_.flag("sync.topic.configs.enabled");
   switch (shortfall.effect) {
     case mirror::Shortfall::Effect::kRejects:
       return policy_.copies_config(shortfall.key);
@@ -252,6 +257,23 @@ Task<Result<>> TopicSync::widen_copies(const Comparisons& comparisons) {
     co_return failed_to("raise the retention or the limits of topics on " + policy_.target(), altered.error());
   if (remaining.empty()) co_return Result<>{};
   co_return fail(Errc::kWouldBlock, first_of(remaining, "settings"));
+}
+
+Task<Result<std::vector<std::string>>> TopicSync::prevent_early_expiry(std::map<std::string, std::int64_t> leads_ms) {
+  Topics topics;
+  for (const auto& [name, lead_ms] : leads_ms) topics[name] = {};
+  DOHLE_CO_ASSIGN(const Comparisons comparisons, co_await compare_settings(topics));
+  std::vector<std::string> remaining;
+  for (const auto& [name, comparison] : comparisons) {
+    const auto early = mirror::find_early_expiry(comparison.copy.values, comparison.source.values, leads_ms.at(name));
+    if (!early) continue;
+    const Comparisons one{{name, {comparison.source, comparison.copy, {*early}}}};
+    const Result<> raised = co_await widen_copies(one);
+    if (raised || !logged_exclusions_.emplace(name, raised.error().message).second) continue;
+    log::warn("mirror", "{}", raised.error().message);
+    remaining.push_back(name);
+  }
+  co_return remaining;
 }
 
 Task<Result<>> TopicSync::copy_configs(const Topics& topics) {

@@ -24,6 +24,11 @@ namespace dohle::connect::mm2 {
 [[nodiscard]] runtime::Task<Result<>> create_internal_topic(client::Admin& admin, std::string name,
                                                             std::int64_t replication_factor, PropertyMap configs = {});
 
+// Refreshes the metadata of all topics, and returns those that the policy copies. `cluster` is for messages.
+[[nodiscard]] runtime::Task<Result<std::vector<std::string>>> list_selected_topics(client::Admin& admin,
+                                                                                   const ReplicationPolicy& policy,
+                                                                                   std::string cluster);
+
 // The filters, and these topics as the copied ones.
 [[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics);
 
@@ -48,6 +53,11 @@ class TopicSync {
   [[nodiscard]] runtime::Task<Result<>> copy_configs(const Topics& topics);
   // ACLs, and in a migration also quotas and the settings of groups.
   [[nodiscard]] runtime::Task<Result<>> copy_access(const Topics& topics);
+
+  // Raises retention.ms of the copies that would expire early with these MarkerLeads, if the settings allow it. Returns
+  // the topics that it has not corrected; each is logged, and returned again only when its finding has changed.
+  [[nodiscard]] runtime::Task<Result<std::vector<std::string>>> prevent_early_expiry(
+      std::map<std::string, std::int64_t> leads_ms);
 
   // These two write nothing.
   struct PlannedTopic {

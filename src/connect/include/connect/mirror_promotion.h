@@ -34,7 +34,7 @@ struct MirrorTopics {
 // after a failure.
 [[nodiscard]] runtime::Task<Result<>> promote_mirror_topic(client::Admin& target, std::string topic, std::int64_t gap);
 // Until no broker takes any of them for a mirror topic, for at most default.api.timeout.ms.
-[[nodiscard]] runtime::Task<Result<>> await_promotion(client::Admin& target, std::vector<std::string> topics);
+[[nodiscard]] runtime::Task<Result<>> await_promotion(client::Admin& target, const std::vector<std::string>& topics);
 
 // Sets Verification::deferred_settings on ordinary copies, and waits until every broker has them.
 using DeferredSettings = std::map<std::string, std::map<std::string, std::optional<std::string>>>;

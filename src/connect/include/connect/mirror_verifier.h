@@ -76,8 +76,8 @@ class MirrorVerifier {
   [[nodiscard]] virtual runtime::Task<void> close() = 0;
 };
 
-// One comparison, on the calling thread, which must not be a shard. Fails with kInvalidConfig.
-[[nodiscard]] Result<Verification> verify_mirror(VerifierOptions options);
+// One comparison, with connections of its own. Fails with kInvalidConfig.
+[[nodiscard]] runtime::Task<Result<Verification>> verify_mirror(runtime::Shard& shard, VerifierOptions options);
 
 // What a migration would do. `remaining` has the differences that it would leave.
 struct MigrationPlan {
@@ -85,8 +85,8 @@ struct MigrationPlan {
   std::optional<std::int64_t> bytes;  // that the selected topics have on their leaders' disks; nothing if unknown
   Verification remaining;
 };
-// Writes nothing. On the calling thread, which must not be a shard.
-[[nodiscard]] Result<MigrationPlan> plan_migration(VerifierOptions options);
+// Writes nothing.
+[[nodiscard]] runtime::Task<Result<MigrationPlan>> plan_migration(runtime::Shard& shard, VerifierOptions options);
 
 // Deletes the stored warnings about the topics that `flow` selects, and returns them. `flow` is as in VerifierOptions.
 [[nodiscard]] runtime::Task<Result<std::vector<std::string>>> acknowledge_mirror_warnings(client::Admin& target,

@@ -18,6 +18,7 @@ struct Shortfall {
   std::string present;
   std::string needed;
   Effect effect = Effect::kRejects;
+  std::string cause = {};  // if the settings alone do not explain it
 
   // "retention.ms=1, so it deletes records that its source keeps (it needs -1)"
   [[nodiscard]] std::string describe() const;
@@ -27,9 +28,11 @@ struct Shortfall {
 [[nodiscard]] bool is_topic_limit(std::string_view key);
 // A missing or malformed number counts as no limit.
 [[nodiscard]] std::vector<Shortfall> find_shortfalls(const PropertyMap& copy, const PropertyMap& source);
+// A MarkerLead up to this is always tolerated, since every transaction takes some time.
+inline constexpr std::int64_t kToleratedLeadMs = 60'000;
 // The retention.ms that a copy without transaction markers needs, if its source has this MarkerLead. Nothing if the
-// copy's is short of it by at most a minute or a tenth of the source's, since every transaction takes some time.
-[[nodiscard]] std::optional<std::int64_t> retention_without_markers(const PropertyMap& copy, const PropertyMap& source,
-                                                                    std::int64_t lead_ms);
+// copy's is short of it by at most kToleratedLeadMs or a tenth of the source's.
+[[nodiscard]] std::optional<Shortfall> find_early_expiry(const PropertyMap& copy, const PropertyMap& source,
+                                                         std::int64_t lead_ms);
 
 }  // namespace dohle::mirror

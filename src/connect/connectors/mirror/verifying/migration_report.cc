@@ -65,6 +65,9 @@ Task<Result<>> plan_topics(TopicSync& sync, mirror::MigrationState& state, std::
       state.target.partitions[name] = partitions;
       if (state.target.replicas) (*state.target.replicas)[name] = plan.result.replicas;
     }
+    const auto early = mirror::find_early_expiry(state.target.topics[name].values, original.values,
+                                                 state.source.marker_leads_ms[name]);
+    if (early && sync.setting_rules().copies(early->key)) changes[early->key] = early->needed;
     for (const auto& [key, value] : changes) {
       step += fmt::format(", {}={}", key, *value);
       state.target.topics[name].values[key] = *value;

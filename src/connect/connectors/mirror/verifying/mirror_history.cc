@@ -1,42 +1,42 @@
 #include "connectors/mirror/verifying/mirror_history.h"
 
-#include <algorithm>
 #include <vector>
 
 #include <client/producer.h>
 #include <connect/json_text.h>
 #include <connect/mirror_verifier.h>
 #include <mirror/log_bounds.h>
-#include <mirror/record_reader.h>
 
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
 #include "connectors/mirror/topic_sync.h"
 
 namespace dohle::connect::mm2 {
+namespace {
 
-runtime::Task<client::Answer<>> MirrorHistory::read_new(std::string topic, Visitor visit) {
-  constexpr std::size_t kChunkRecords = 4'096;
-  const client::TopicInfo* info = target_.cluster().metadata().topic(topic);
-  if (info == nullptr) co_return client::Answer<>{};
-  const Uuid topic_id = info->id;
-  std::vector<TopicPartition> partitions;
-  partitions.reserve(info->partitions.size());
-  for (const client::PartitionInfo& partition : info->partitions) partitions.push_back({topic, partition.index});
-  const auto isolation = client::IsolationLevel::kReadCommitted;
-  for (const auto& [key, bounds] : co_await mirror::list_log_bounds(target_, std::move(partitions), isolation)) {
-    if (!bounds) co_return std::unexpected(bounds.error());
-    std::int64_t& read_end = read_ends_[{topic_id, key}];
-    mirror::RecordReader reader(target_.cluster(), key, std::max(read_end, bounds->start), bounds->end);
-    reader.on_record(visit);
-    for (bool has_more = true; has_more;) {
-      DOHLE_CO_ASSIGN(const auto records, co_await reader.take(kChunkRecords));
-      has_more = !records.empty();
-    }
-    read_end = bounds->end;
+// An empty value is a tombstone.
+using StateRecords = std::vector<std::pair<MirrorHistory::Location, std::string>>;
+
+runtime::Task<client::Answer<>> write_state(client::Cluster& cluster, StateRecords records) {
+  client::Producer producer(cluster, client::ProducerConfig{});
+  client::Answer<> outcome;
+  const auto on_done = [&outcome](const client::Answer<client::RecordMetadata>& sent) {
+    if (!sent) outcome = std::unexpected(sent.error());
+  };
+  for (const auto& [location, value] : records) {
+    client::ProducerRecord record;
+    record.topic = location.partition.topic;
+    record.partition = location.partition.partition;
+    record.key = as_bytes(location.key);
+    if (!value.empty()) record.value = as_bytes(value);
+    if (const auto sent = co_await producer.send(record, on_done); !sent) outcome = sent;
+    if (!outcome) break;
   }
-  co_return client::Answer<>{};
+  co_await producer.close(cluster.config().default_api_timeout_ms);
+  co_return outcome;
 }
+
+}  // namespace
 
 // The key is [connector, source partition].
 void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
@@ -60,7 +60,8 @@ void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
 
 runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
   const auto take_position = [this](const client::ConsumerRecord& record) { take_offset(record); };
-  DOHLE_CO_TRY(co_await read_new(policy_.offsets_topic(), take_position));
+  DOHLE_CO_TRY(co_await follower_.read_new(target_, mirror::partitions_of(target_.cluster(), {policy_.offsets_topic()}),
+                                           take_position));
   // A MirrorMaker that keeps the names of topics may have any alias.
   std::vector<std::string> topics;
   for (const auto& [name, topic] : target_.cluster().metadata().topics) {
@@ -73,8 +74,7 @@ runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
         decode_checkpoint(as_text(record.key.value_or(Bytes{})), as_text(record.value.value_or(Bytes{})));
     if (checkpoint) copied_groups_.emplace(checkpoint->group, checkpoint->partition);
   };
-  for (const std::string& topic : topics) DOHLE_CO_TRY(co_await read_new(topic, take_checkpoint));
-  co_return client::Answer<>{};
+  co_return co_await follower_.read_new(target_, mirror::partitions_of(target_.cluster(), topics), take_checkpoint);
 }
 
 runtime::Task<client::Answer<std::map<std::string, mirror::ComparisonCheckpoint>>> MirrorHistory::read_verified() {
@@ -85,39 +85,27 @@ runtime::Task<client::Answer<std::map<std::string, mirror::ComparisonCheckpoint>
     if (const auto checkpoint = mirror::ComparisonCheckpoint::decode(as_text(record.value.value_or(Bytes{}))))
       checkpoints[key] = *checkpoint;
   };
-  DOHLE_CO_TRY(co_await read_new(policy_.verified_topic(), take));
+  DOHLE_CO_TRY(
+      co_await follower_.read_new(target_, mirror::partitions_of(target_.cluster(), {policy_.verified_topic()}), take));
   co_return checkpoints;
 }
 
 runtime::Task<Result<>> MirrorHistory::store_verified(std::map<std::string, std::string> checkpoints,
                                                       std::int64_t replication_factor) {
-  std::erase_if(checkpoints, [this](const auto& entry) {
-    const auto stored = stored_verified_.find(entry.first);
-    return stored != stored_verified_.end() && stored->second == entry.second;
-  });
-  if (checkpoints.empty()) co_return Result<>{};
   const std::string topic = policy_.verified_topic();
+  StateRecords changes;
+  for (const auto& [key, value] : checkpoints) {
+    if (!stored_verified_.contains(key) || stored_verified_.at(key) != value)
+      changes.push_back({{{topic, 0}, key}, value});
+  }
+  if (changes.empty()) co_return Result<>{};
   // --promote reads all that has not been compacted.
   const PropertyMap configs{{"segment.ms", "600000"}};
   DOHLE_CO_TRY(co_await create_internal_topic(target_, topic, replication_factor, configs));
-  client::Producer producer(target_.cluster(), client::ProducerConfig{});
-  client::Answer<> outcome;
-  for (const auto& entry : checkpoints) {
-    client::ProducerRecord record;
-    record.topic = topic;
-    record.partition = 0;
-    record.key = as_bytes(entry.first);
-    if (!entry.second.empty()) record.value = as_bytes(entry.second);
-    stored_verified_.erase(entry.first);
-    client::Producer::Callback on_done = [this, &entry, &outcome](const client::Answer<client::RecordMetadata>& sent) {
-      if (sent) stored_verified_.insert(entry);
-      if (!sent) outcome = std::unexpected(sent.error());
-    };
-    if (const auto sent = co_await producer.send(record, std::move(on_done)); !sent) outcome = sent;
-    if (!outcome) break;
-  }
-  co_await producer.close(target_.cluster().config().default_api_timeout_ms);
-  if (!outcome) co_return failed_to("write to " + topic, outcome.error());
+  stored_verified_.clear();
+  if (const auto written = co_await write_state(target_.cluster(), std::move(changes)); !written)
+    co_return failed_to("write to " + topic, written.error());
+  stored_verified_ = std::move(checkpoints);
   co_return Result<>{};
 }
 
@@ -132,20 +120,13 @@ runtime::Task<Result<std::vector<std::string>>> acknowledge_mirror_warnings(clie
   client::Answer<> outcome = co_await target.refresh_metadata();
   if (outcome) outcome = co_await history.catch_up();
   if (!outcome) co_return mm2::failed_to("read the mirror's warnings", outcome.error());
-  client::Producer producer(target.cluster(), client::ProducerConfig{});
+  mm2::StateRecords tombstones;
   std::vector<std::string> texts;
   for (const auto& [warning, location] : history.warnings()) {
-    client::ProducerRecord tombstone;
-    tombstone.topic = location.partition.topic;
-    tombstone.partition = location.partition.partition;
-    tombstone.key = as_bytes(location.key);
-    if (const auto sent = co_await producer.send_and_wait(tombstone); !sent) {
-      outcome = std::unexpected(sent.error());
-      break;
-    }
+    tombstones.emplace_back(location, "");
     texts.push_back(warning.text);
   }
-  co_await producer.close();
+  outcome = co_await mm2::write_state(target.cluster(), std::move(tombstones));
   if (!outcome) co_return mm2::failed_to("acknowledge the mirror's warnings", outcome.error());
   co_return texts;
 }

@@ -2,15 +2,14 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
 
 #include <client/admin.h>
-#include <client/fetched_records.h>
 #include <mirror/comparison_checkpoint.h>
+#include <mirror/record_reader.h>
 
 #include "connectors/mirror/mirror_records.h"
 #include "connectors/mirror/replication_policy.h"
@@ -19,7 +18,7 @@ namespace dohle::connect::mm2 {
 
 class MirrorHistory {
  public:
-  // Where a warning is stored.
+  // Where a record is stored.
   struct Location {
     TopicPartition partition;
     std::string key;
@@ -45,13 +44,11 @@ class MirrorHistory {
   [[nodiscard]] const std::set<std::pair<std::string, TopicPartition>>& copied_groups() const { return copied_groups_; }
 
  private:
-  using Visitor = std::function<void(const client::ConsumerRecord&)>;
-  [[nodiscard]] runtime::Task<client::Answer<>> read_new(std::string topic, Visitor visit);
   void take_offset(const client::ConsumerRecord& record);
 
   client::Admin& target_;
   const ReplicationPolicy& policy_;
-  std::map<std::pair<Uuid, TopicPartition>, std::int64_t> read_ends_;
+  mirror::LogFollower follower_;
   std::map<std::string, std::string> stored_verified_;
   std::map<StoredWarning, Location> warnings_;
   std::map<TopicPartition, SourcePosition> positions_;

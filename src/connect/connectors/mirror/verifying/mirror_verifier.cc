@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,7 +13,6 @@
 #include <mirror/log_bounds.h>
 #include <mirror/partition_comparison.h>
 #include <mirror/preserving/acl_probes.h>
-#include <runtime/live/guest_shard.h>
 #include <runtime/start_all.h>
 #include <runtime/sync.h>
 
@@ -70,11 +68,11 @@ class ClusterVerifier final : public MirrorVerifier {
 
  private:
   Task<Result<>> compare_clusters();
-  Task<Result<std::vector<std::string>>> list_topics();
   Task<void> read_groups(client::Admin& admin, ClusterState& state);
   Task<Result<>> read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state);
   void note_omitted_topics();
   Task<client::Answer<>> look_for_hidden_names();
+  [[nodiscard]] std::map<std::string, std::int64_t> marker_leads_ms() const;
   void compare_settings();
   void compare_partition_counts();
   Task<void> prepare_comparisons();
@@ -116,16 +114,6 @@ class ClusterVerifier final : public MirrorVerifier {
   std::set<TopicPartition> equal_partitions_;
   Verification result_;
 };
-
-Task<Result<std::vector<std::string>>> ClusterVerifier::list_topics() {
-  if (const auto listed = co_await source_admin_.refresh_metadata(); !listed)
-    co_return failed_to("reach the source", listed.error());
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : source_cluster_.metadata().topics) {
-    if (policy_.copies_topic(name)) names.push_back(name);
-  }
-  co_return names;
-}
 
 void ClusterVerifier::note_omitted_topics() {
   const auto is_on_target = [this](std::string_view name) { return target_cluster_.metadata().topic(name) != nullptr; };
@@ -178,7 +166,7 @@ Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& stat
 }
 
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
-  std::map<TopicPartition, std::int64_t> wanted;
+  std::vector<TopicPartition> keys;
   std::erase_if(topics,
                 [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
   if (topics.empty()) co_return Result<>{};
@@ -195,7 +183,7 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
       return values["cleanup.policy"].contains("delete") ? parse_number<std::int64_t>(values[key]).value_or(-1) : -1;
     };
     for (const client::PartitionInfo& partition : topic->partitions) {
-      wanted[{name, partition.index}] = client::kEarliestTimestamp;
+      keys.push_back({name, partition.index});
       state.logs[{name, partition.index}] = {.topic_id = topic->id,
                                              .leader_epoch = partition.leader_epoch,
                                              .is_compacted = values["cleanup.policy"].contains("compact"),
@@ -203,18 +191,13 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
                                              .retention_bytes = limit("retention.bytes")};
     }
   }
-  const auto starts = co_await admin.list_offsets(wanted);
-  for (auto& [key, timestamp] : wanted) timestamp = client::kLatestTimestamp;
-  const auto ends = co_await admin.list_offsets(wanted, client::IsolationLevel::kReadCommitted);
-  for (const auto& [key, high_watermark] : co_await admin.list_offsets(wanted)) {
-    for (const auto* offset : {&starts.at(key), &ends.at(key), &high_watermark}) {
-      if (!*offset)
-        co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), offset->error());
-    }
+  for (const auto& [key, bounds] :
+       co_await mirror::list_log_bounds(admin, std::move(keys), client::IsolationLevel::kReadCommitted)) {
+    if (!bounds) co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), bounds.error());
     mirror::LogState& log = state.logs.at(key);
-    log.start = starts.at(key)->offset;
-    log.end = ends.at(key)->offset;
-    if (log.end < high_watermark->offset) {
+    log.start = bounds->start;
+    log.end = bounds->end;
+    if (log.end < bounds->high_watermark) {
       state.unknowns.push_back(fmt::format("{} on {} has an open transaction or new records at offset {}",
                                            partition_name(key), side_of(admin), log.end));
     }
@@ -222,12 +205,26 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
   co_return Result<>{};
 }
 
+// By topic, after the logs have been compared. A copy that keeps offsets has the times of the markers.
+std::map<std::string, std::int64_t> ClusterVerifier::marker_leads_ms() const {
+  std::map<std::string, std::int64_t> leads_ms;
+  for (const auto& [key, comparison] : comparisons_) {
+    if (!options_.requires_equal_offsets)
+      leads_ms[key.topic] = std::max(leads_ms[key.topic], comparison.marker_lead_ms());
+  }
+  return leads_ms;
+}
+
 // For the copies of a MirrorMaker file, which are not meant to have the same settings.
 void ClusterVerifier::compare_settings() {
+  auto leads_ms = marker_leads_ms();
   for (const auto& [name, source] : source_.settings) {
     const auto copy = target_.settings.find(policy_.remote_topic(name));
     if (copy == target_.settings.end()) continue;
-    for (const mirror::Shortfall& shortfall : mirror::find_shortfalls(copy->second.values, source.values)) {
+    std::vector<mirror::Shortfall> shortfalls = mirror::find_shortfalls(copy->second.values, source.values);
+    if (auto early = mirror::find_early_expiry(copy->second.values, source.values, leads_ms[name]))
+      shortfalls.push_back(std::move(*early));
+    for (const mirror::Shortfall& shortfall : shortfalls) {
       // The other effects show in the records.
       auto& texts = shortfall.effect == mirror::Shortfall::Effect::kDeletes ? result_.differences : result_.notes;
       texts.push_back(fmt::format("{}: the target has {}", name, shortfall.describe()));
@@ -492,7 +489,7 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_target(std::vector<std::stri
 
 Task<Result<>> ClusterVerifier::look_for_changes_on_source() {
   ClusterState source;
-  DOHLE_CO_ASSIGN(std::vector<std::string> topics, co_await list_topics());
+  DOHLE_CO_ASSIGN(std::vector<std::string> topics, co_await list_selected_topics(source_admin_, policy_, "the source"));
   co_await read_groups(source_admin_, source);
   DOHLE_CO_TRY(co_await read_logs(source_admin_, std::move(topics), source));
   // Retention takes nothing from the copy.
@@ -509,7 +506,8 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_source() {
 
 // The target is read first, so that it has nothing that is newer than what is read of the source.
 Task<Result<>> ClusterVerifier::compare_clusters() {
-  DOHLE_CO_ASSIGN(const std::vector<std::string> topics, co_await list_topics());
+  DOHLE_CO_ASSIGN(const std::vector<std::string> topics,
+                  co_await list_selected_topics(source_admin_, policy_, "the source"));
   if (const auto pattern = policy_.unmatched_topic_pattern(topics); pattern || topics.empty())
     result_.unknowns.push_back(pattern.value_or("The empty filter") + " matches no topic of the source");
   if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
@@ -524,7 +522,6 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   DOHLE_CO_TRY(co_await read_logs(target_admin_, copies, target_));
   DOHLE_CO_TRY(co_await read_logs(source_admin_, topics, source_));
   const std::int64_t quiet_until_ms = clock_.now().ms() + options_.min_quiet_ms;
-  if (!is_migration_) compare_settings();
   compare_partition_counts();
 
   co_await prepare_comparisons();
@@ -532,6 +529,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   partitions.reserve(source_.logs.size());
   for (const auto& [key, log] : source_.logs) partitions.push_back(key);
   co_await compare_logs(std::move(partitions));
+  if (!is_migration_) compare_settings();
   if (options_.checkpoints == VerifierOptions::Checkpoints::kStore) co_await store_checkpoints();
 
   if (const auto read = co_await history_.catch_up(); !read)
@@ -547,10 +545,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   if (!is_migration_) co_return Result<>{};
   const MigrationReport migration = report();
   DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await migration.read(result_.topics));
-  for (const auto& [key, comparison] : comparisons_) {
-    std::int64_t& lead_ms = state.source.marker_leads_ms[key.topic];
-    lead_ms = std::max(lead_ms, comparison.marker_lead_ms());
-  }
+  state.source.marker_leads_ms = marker_leads_ms();
   migration.add_differences(state, source_.all_offsets, result_);
   co_return Result<>{};
 }
@@ -575,39 +570,6 @@ Task<Verification> ClusterVerifier::verify() {
   co_return std::move(result_);
 }
 
-template <typename Value>
-using VerifierWork = std::function<Task<Result<Value>>(ClusterVerifier&)>;
-
-template <typename Value>
-Task<void> use_verifier(runtime::Shard& shard, VerifierOptions options, VerifierWork<Value> work,
-                        std::optional<Result<Value>>* result) {
-  auto verifier = MirrorVerifier::open(shard, std::move(options));
-  if (!verifier) {
-    result->emplace(fail(verifier.error()));
-    co_return;
-  }
-  Result<Value> value = co_await work(static_cast<ClusterVerifier&>(**verifier));
-  co_await (*verifier)->close();
-  verifier->reset();
-  result->emplace(std::move(value));
-}
-
-template <typename Value>
-Result<Value> with_verifier(VerifierOptions options, const VerifierWork<Value>& work) {
-  runtime::GuestShard guest(runtime::GuestShard::Drive::kByCaller);
-  std::optional<Result<Value>> result;
-  guest.run([&] { runtime::spawn(use_verifier<Value>(guest.shard(), std::move(options), work, &result)); });
-  guest.work_until([&result] { return result.has_value(); }, std::nullopt);
-  return std::move(*result);
-}
-
-Task<Result<Verification>> verify_once(ClusterVerifier& verifier) { co_return co_await verifier.verify(); }
-
-Task<Result<MigrationPlan>> plan_once(ClusterVerifier& verifier) {
-  const MigrationReport report = verifier.report();
-  co_return co_await report.plan();
-}
-
 }  // namespace
 }  // namespace dohle::connect::mm2
 
@@ -619,8 +581,6 @@ Result<std::unique_ptr<MirrorVerifier>> MirrorVerifier::open(runtime::Shard& sha
   const auto client_config = [&config](std::string_view side) {
     PropertyMap properties = mm2::client_properties(config, side, "consumer");
     properties.try_emplace("default.api.timeout.ms", "10000");
-    // With a rack, a leader may redirect a fetch to a follower.
-    properties.erase("client.rack");
     return client::ClientConfig::from(properties);
   };
   DOHLE_ASSIGN(client::ClientConfig source, client_config("source"));
@@ -629,12 +589,19 @@ Result<std::unique_ptr<MirrorVerifier>> MirrorVerifier::open(runtime::Shard& sha
                                                 std::move(target));
 }
 
-Result<Verification> verify_mirror(VerifierOptions options) {
-  return mm2::with_verifier<Verification>(std::move(options), mm2::verify_once);
+runtime::Task<Result<Verification>> verify_mirror(runtime::Shard& shard, VerifierOptions options) {
+  DOHLE_CO_ASSIGN(const auto verifier, MirrorVerifier::open(shard, std::move(options)));
+  Verification result = co_await verifier->verify();
+  co_await verifier->close();
+  co_return result;
 }
 
-Result<MigrationPlan> plan_migration(VerifierOptions options) {
-  return mm2::with_verifier<MigrationPlan>(std::move(options), mm2::plan_once);
+runtime::Task<Result<MigrationPlan>> plan_migration(runtime::Shard& shard, VerifierOptions options) {
+  DOHLE_CO_ASSIGN(const auto verifier, MirrorVerifier::open(shard, std::move(options)));
+  const mm2::MigrationReport report = static_cast<mm2::ClusterVerifier&>(*verifier).report();
+  Result<MigrationPlan> plan = co_await report.plan();
+  co_await verifier->close();
+  co_return plan;
 }
 
 }  // namespace dohle::connect

@@ -48,6 +48,7 @@ class Copier {
   // The partitions whose positions have changed and have to be stored. The owner removes them.
   [[nodiscard]] std::set<TopicPartition>& changed() { return changed_; }
   [[nodiscard]] client::Offsets read_positions() const { return reader_.positions(); }
+  void on_fetch(std::function<void(const TopicPartition&, Bytes)> observer) { reader_.on_fetch(std::move(observer)); }
   // Follows the reader where it has moved without a record: over markers, to the log start offset, or back after a
   // truncation. All that has been fetched must have been taken.
   void follow_reader();

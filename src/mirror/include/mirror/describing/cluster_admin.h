@@ -37,11 +37,13 @@ struct EffectiveSettings {
 using SettingsByName = std::map<std::string, EffectiveSettings, std::less<>>;
 using SettingChanges = std::map<std::string, std::optional<std::string>>;  // no value: delete the setting
 
-// Leaves out unknown topics, and all groups before Kafka 4.0. Asks any broker, unless one is given.
+// Leaves out unknown topics, and all groups before Kafka 4.0. Asks any broker, unless one is given. With `keys`, it
+// returns only those settings, even if they are read-only.
 [[nodiscard]] runtime::Task<client::Answer<SettingsByName>> describe_settings(client::Admin& admin,
                                                                               ConfigResource resource,
                                                                               std::vector<std::string> names,
-                                                                              std::optional<std::int32_t> broker = {});
+                                                                              std::optional<std::int32_t> broker = {},
+                                                                              std::vector<Text> keys = {});
 // By the name of the topic or group. One that fails does not stop the others; the first is the error.
 [[nodiscard]] runtime::Task<client::Answer<>> alter_settings(client::Admin& admin, ConfigResource resource,
                                                              std::map<std::string, SettingChanges> changes);
@@ -67,6 +69,16 @@ using ReplicationFactors = std::map<std::string, std::int32_t>;
     client::Admin& admin, std::vector<std::string> topics);
 // In bytes, on the leaders' disks. Partitions whose leaders do not list them are left out.
 [[nodiscard]] runtime::Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Admin& admin);
+
+struct ListedGroup {
+  bool is_share_group = false;
+  bool has_members = false;  // also if the broker does not return states
+};
+struct GroupList {
+  std::map<std::string, ListedGroup> groups;
+  std::map<std::int32_t, client::KafkaError> errors;  // of the brokers whose groups are missing
+};
+[[nodiscard]] runtime::Task<GroupList> list_groups(client::Admin& admin);
 
 // Fails with kSecurityDisabled if the cluster has no authorizer.
 [[nodiscard]] runtime::Task<client::Answer<std::set<security::Acl>>> list_acls(client::Admin& admin);

@@ -18,6 +18,8 @@ using LinkedTopics = std::map<std::string, LinkedTopic, std::less<>>;
 [[nodiscard]] runtime::Task<client::Answer<LinkedTopics>> describe_links(client::Admin& admin,
                                                                          std::vector<std::string> names,
                                                                          std::optional<std::int32_t> broker = {});
+// Whether `copy` is a mirror of the topic that has this name on the source now.
+[[nodiscard]] bool is_mirror_of(const LinkedTopic& copy, const client::ClusterMetadata& source, std::string_view name);
 // Sets both settings in one step. An empty value removes the setting.
 [[nodiscard]] runtime::Task<client::Answer<>> set_link(client::Admin& admin, std::string name,
                                                        std::string mirror_source, std::string promoted_from);
