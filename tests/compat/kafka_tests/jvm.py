@@ -24,8 +24,9 @@ JAVA = ['java', *CHEAP, '-ea', '-Xmx768m', '-Xmn64m', '-Xss4m', '-XX:+UnlockDiag
 # The harness imports these by their names in Kafka 4.4.
 NAMES_IN_4_3 = {'org.apache.kafka.storage.internals.log.LogManager': 'kafka.log.LogManager',
                 'org.apache.kafka.server.quota.QuotaFactory': 'kafka.server.QuotaFactory'}
-# Mockito's default would load an agent into every JVM.
-RESOURCES = {'harness/META-INF/services/org.junit.jupiter.api.extension.Extension': 'harness.Job$Extension',
+# Mockito's default would load an agent into every JVM. Some tests read the client's log, which is otherwise written nowhere.
+RESOURCES = {'harness/log4j2-test.properties': 'rootLogger.level=INFO',
+             'harness/META-INF/services/org.junit.jupiter.api.extension.Extension': 'harness.Job$Extension',
              'stand_ins/mockito-extensions/org.mockito.plugins.MockMaker': 'mock-maker-subclass',
              'stand_ins/mockito-extensions/org.mockito.plugins.MemberAccessor': 'member-accessor-reflection'}
 
