@@ -40,10 +40,12 @@ paths:
         default: { $ref: '#/components/responses/Failed' }
   /rights:
     get:
-      summary: List what the user's role and the cluster's ACLs allow, in general or for one topic or group.
+      summary: List what the user's role and the cluster's ACLs allow, in general or for one resource.
       parameters:
         - { name: topic, in: query, schema: { type: string } }
         - { name: group, in: query, schema: { type: string } }
+        - { name: subject, in: query, schema: { type: string } }
+        - { name: connector, in: query, schema: { type: string } }
       responses:
         '200':
           description: Success
@@ -760,7 +762,8 @@ components:
       properties:
         name: { type: string }
         login: { type: string, enum: [none, password, kafka, oidc] }
-        role: { type: [string, 'null'], enum: [viewer, operator, administrator, null] }
+        role: { type: [string, 'null'], enum: [viewer, operator, administrator, null], description: The highest for any resource. }
+        limited: { type: boolean, description: The user has roles only for some names. }
         user: { type: [string, 'null'] }
         readOnly: { type: boolean }
         hasRegistry: { type: boolean }
@@ -1054,6 +1057,7 @@ components:
         endTime: { $ref: '#/components/schemas/Int64', description: Only records with an earlier timestamp. }
         columns: { type: array, items: { type: string }, description: The paths of up to 20 fields. }
         plain: { type: boolean, description: 'The form that the page shows: Avro unions without wrappers, JSON escapes as characters, and text with a few invalid bytes as text.' }
+        export: { type: boolean, description: Marks the search as an export in the audit log. }
         searchIn: { type: array, items: { type: string, enum: [key, value, headers] } }
         uncommitted: { type: boolean }
         keyFormat: { $ref: '#/components/schemas/FieldFormat' }

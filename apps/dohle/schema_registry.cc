@@ -68,7 +68,7 @@ runtime::Task<int> serve_schema_registry(runtime::Shards& shards, registry::Regi
                                          runtime::StopSource& stopped,
                                          std::function<void(const std::vector<std::uint16_t>& ports)> on_ready) {
   for (const std::string& warning : config.warnings) log::warn("config", "{}", warning);
-  const auto audit_log = client::open_audit_log(shards, "schema-registry", config.settings);
+  const auto audit_log = client::open_audit_log(shards, "schema-registry", config.settings, config.group_id);
   if (!audit_log) {
     std::fprintf(stderr, "dohle: %s\n", audit_log.error().message.c_str());
     co_return kExitFailure;

@@ -36,7 +36,9 @@ void check_settings(std::string_view text) {
   const bool has_login = config->oidc || !config->password_file.empty();
   for (const ClusterConfig& cluster : config->clusters) {
     DOHLE_CHECK(!has_login || cluster.login != LoginKind::kNone);
-    DOHLE_CHECK((cluster.login == LoginKind::kOidc) == !cluster.roles.empty());
+    DOHLE_CHECK(cluster.login == LoginKind::kOidc ? !cluster.roles.empty() || !cluster.grants.empty()
+                                                  : cluster.roles.empty());
+    DOHLE_CHECK(cluster.grants.empty() || cluster.login != LoginKind::kNone);
   }
 }
 

@@ -46,8 +46,8 @@ runtime::Task<Result<>> serve(runtime::Shards& shards, ConsoleConfig config, run
   add_reassignment_routes(api, *planner);
   add_page_routes(routes, config);
   http::ServerOptions options = config.server;
-  options.guard.reset();                                                                    // each route applies it
-  options.security.observer = security::rest_audit(audit_log, {.records_changes = false});  // Api knows the users
+  options.guard.reset();  // each route applies it
+  options.security.observer = security::rest_audit(audit_log);
   http::Server server(shard, std::move(routes), std::move(options));
 
   Result<> outcome = sessions.start();

@@ -18,7 +18,8 @@ namespace {
 constexpr std::string_view kAllContexts = ":*:";
 
 bool is_wanted(const SchemaVersion& version, const ListOptions& options) {
-  return options.deleted_only ? version.deleted : options.deleted || !version.deleted;
+  return (options.deleted_only ? version.deleted : options.deleted || !version.deleted) &&
+         options.may_see(version.subject);
 }
 
 // The part of a list that is asked for.
@@ -57,7 +58,7 @@ Json list_subjects(const Catalog& catalog, std::string_view context, const ListO
   for (const auto& [name, versions] : catalog.subjects()) {
     const bool alive = catalog.latest(name) != nullptr;
     const bool wanted = options.deleted_only ? !alive : options.deleted || alive;
-    if (wanted && has_prefix(name, context, options)) out.emplace_back(name);
+    if (wanted && has_prefix(name, context, options) && options.may_see(name)) out.emplace_back(name);
   }
   return page(std::move(out), options);
 }
@@ -66,7 +67,7 @@ Json list_schemas(const Catalog& catalog, std::string_view context, const ListOp
   std::map<std::string, std::vector<Json>> aliases;  // by the subject that they stand for
   for (const auto& [name, config] : catalog.configs()) {
     if (!options.aliases || config.text_of("alias").empty() || !has_prefix(name, context, options)) continue;
-    aliases[resolve_alias(catalog, Subject::parse(name)).qualified()].emplace_back(name);
+    if (options.may_see(name)) aliases[resolve_alias(catalog, Subject::parse(name)).qualified()].emplace_back(name);
   }
   std::vector<Json> out;
   for (const auto& [name, versions] : catalog.subjects()) {
@@ -128,9 +129,14 @@ Checked<const SchemaVersion*> find_with_metadata(const Catalog& catalog, const S
 }
 
 Json list_contexts(const Catalog& catalog, const ListOptions& options) {
+  std::set<std::string> visible{std::string(kDefaultContext)};
+  for (const auto& [name, versions] : catalog.subjects()) {
+    if (options.may_see(name)) visible.insert(context_of_stored(name));
+  }
   std::vector<Json> out;
   for (const std::string& context : catalog.contexts()) {
-    if (context.starts_with(options.prefix)) out.emplace_back(context);
+    const bool is_visible = visible.contains(context) || options.may_see(Subject{context, ""}.qualified());
+    if (is_visible && context.starts_with(options.prefix)) out.emplace_back(context);
   }
   return page(std::move(out), options);
 }
@@ -171,9 +177,10 @@ Checked<const SchemaVersion*> find_guid(const Catalog& catalog, std::string_view
   return catalog.first_with_id(ids.front().first, ids.front().second);
 }
 
-Checked<Json> list_ids(const Catalog& catalog, std::string_view guid) {
+Checked<Json> list_ids(const Catalog& catalog, std::string_view guid, const ListOptions& options) {
   Json out = Json::array();
   for (const auto& [context, id] : catalog.with_guid(std::string(guid))) {
+    if (std::ranges::none_of(catalog.with_id({context, ""}, id), options.may_see, &SchemaVersion::subject)) continue;
     out.add(Json::object().add("context", context).add("id", std::int64_t{id}));
   }
   return out;

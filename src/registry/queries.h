@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@ struct ListOptions {
   bool deleted_as_negative = false;  // list deleted versions with a minus sign
   bool aliases = false;              // list the aliases of each schema's subject
   std::string rule_type = {};        // only schemas that have a rule of this type
+  std::function<bool(std::string_view)> may_see = [](std::string_view /*subject*/) { return true; };
 };
 
 // How a schema is shown.
@@ -53,7 +55,7 @@ struct ViewOptions {
                                         bool subjects_only, const ListOptions& options);
 [[nodiscard]] Checked<const SchemaVersion*> find_guid(const Catalog& catalog, std::string_view guid);
 // [{"context": ..., "id": ...}]
-[[nodiscard]] Checked<Json> list_ids(const Catalog& catalog, std::string_view guid);
+[[nodiscard]] Checked<Json> list_ids(const Catalog& catalog, std::string_view guid, const ListOptions& options);
 
 // subject, version, id, guid and the schema, as `options` ask.
 [[nodiscard]] Checked<Json> view_of(const Catalog& catalog, const SchemaVersion& version, const ViewOptions& options);

@@ -59,7 +59,7 @@ Result<client::ClientConfig> read_client(const PropertyMap& properties) {
 void warn_of(const PropertyMap& properties, const ConfigKeys& keys, std::vector<std::string>& warnings) {
   for (const auto& [key, value] : properties) {
     if (http::is_rest_setting(key) || key.starts_with("ssl.") || key.starts_with("authentication.")) continue;
-    if (key.starts_with("audit.log.")) continue;
+    if (key.starts_with("audit.log.") || key.starts_with("authorization.")) continue;
     if (key.starts_with(kStore) || defines_key(keys, key) || key == "listeners" || key == "debug") continue;
     warnings.push_back(fmt::format("{} has no effect here", key));
   }

@@ -26,6 +26,7 @@ using Checked = std::expected<T, Refusal>;
 }
 
 inline constexpr int kIncompatible = 409;
+inline constexpr int kForbidden = 40301;
 inline constexpr int kSubjectNotFound = 40401;
 inline constexpr int kVersionNotFound = 40402;
 inline constexpr int kSchemaNotFound = 40403;

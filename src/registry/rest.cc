@@ -19,11 +19,13 @@
 #include "registration.h"
 #include "schema_lookup.h"
 #include "settings_of_scope.h"
+#include "subject_access.h"
 #include "subject_requests.h"
 
 namespace dohle::registry {
 
 using runtime::Task;
+using security::Role;
 
 namespace {
 
@@ -36,6 +38,7 @@ struct Call {
   const http::Request* request = nullptr;
   Json body = Json::object();
   Defaults defaults;
+  SubjectAccess* access = nullptr;
 
   [[nodiscard]] std::string parameter(const std::string& name) const {
     const auto found = request->parameters.find(name);
@@ -85,7 +88,8 @@ struct Call {
             .limit = number("limit", SIZE_MAX),
             .deleted_as_negative = flag("deletedAsNegative"),
             .aliases = flag("aliases"),
-            .rule_type = text("ruleType")};
+            .rule_type = text("ruleType"),
+            .may_see = [this](std::string_view subject) { return access->may_see(subject); }};
   }
   [[nodiscard]] ViewOptions view() const {
     return {text("format"), text("referenceFormat") == "qualified", texts("findTags")};
@@ -138,35 +142,74 @@ Checked<Json> read_body(const http::Request& request) {
   return std::move(*body);
 }
 
-Task<http::Response> answer(Service* service, const http::Request* request, Read read, bool has_body, bool settled) {
-  Call call{request, Json::object(), defaults_of(service->config())};
-  if (has_body) {
-    auto body = read_body(*request);
-    if (!body) co_return respond(*request, std::unexpected(body.error()));
-    call.body = std::move(*body);
-  }
-  // With a subject, the response depends on aliases and on other contexts, which may have changed.
-  settled = settled && call.text("subject").empty();
-  co_return respond(*request,
-                    co_await service->ask([&](const Catalog& catalog) { return read(catalog, call); }, settled));
+// Exactly one of `read` and `write` is set.
+struct Route {
+  Read read = nullptr;
+  Write write = nullptr;
+  Role role = Role::kViewer;
+  bool settled = false;  // see Service::ask
+};
+
+// Checks what the path and the body name. Lists filter themselves, and a lookup checks the version that it finds.
+Checked<> authorize(const Catalog& catalog, const Call& call, const Route& route) {
+  SubjectAccess& access = *call.access;
+  access.uses.clear();  // a request may be decided several times
+  const Subject named = call.subject();
+  if (route.read != nullptr && call.parameter("subject").empty()) return access.require_any_role();
+  const bool follows_alias = call.request->route.contains("/subjects/");
+  const Subject subject = follows_alias ? call.subject(catalog) : named;
+  // `force` skips the compatibility check, as a change of the level would.
+  const Role role = route.write != nullptr && call.flag("force") ? Role::kAdministrator : route.role;
+  if (subject.qualified() != named.qualified()) DOHLE_TRY(access.require(role, named));
+  DOHLE_TRY(access.require(role, subject, change_details(call.body)));
+  // Clients with more rights, such as the console, follow an alias too.
+  if (const std::string alias = call.body.text_of("alias"); route.write != nullptr && !alias.empty())
+    DOHLE_TRY(access.require(role, Subject::parse(alias, subject.context)));
+  // An import chooses ids, which belong to the whole context.
+  if (route.write != nullptr && ascii_upper(call.body.text_of("mode")) == "IMPORT")
+    DOHLE_TRY(access.require(role, {subject.context, ""}));
+  return access.require_references(catalog, read_references(call.body).value_or(std::vector<SchemaReference>()),
+                                   subject.context);
 }
 
-Task<http::Response> change(Service* service, const http::Request* request, Write write, bool has_body) {
-  Call call{request, Json::object(), defaults_of(service->config())};
-  if (has_body) {
-    auto body = read_body(*request);
-    if (!body) co_return respond(*request, std::unexpected(body.error()));
-    call.body = std::move(*body);
+// Sets `has_records` if the request tried to write.
+Task<Checked<std::string>> apply(Service* service, const Call& call, const Route& route, bool& has_records) {
+  co_return co_await service->change([&](const Catalog& catalog) -> Checked<Decision> {
+    DOHLE_TRY(authorize(catalog, call, route));
+    DOHLE_ASSIGN(Decision decision, route.write(catalog, call));
+    has_records |= !decision.records.empty();
+    call.access->note_answer(decision.answer);
+    return decision;
+  });
+}
+
+Task<http::Response> serve(Service* service, const security::RestAccess* rest, const http::Request* request,
+                           Route route) {
+  SubjectAccess access{rest->rights_of(*request)};
+  Call call{request, Json::object(), defaults_of(service->config()), &access};
+  auto body = request->method == "POST" || request->method == "PUT" ? read_body(*request) : Json::object();
+  if (body) call.body = std::move(*body);
+  Checked<std::string> done;
+  bool has_records = false;
+  if (!body) {
+    done = std::unexpected(body.error());
+  } else if (route.write != nullptr) {
+    done = co_await apply(service, call, route, has_records);
+  } else {
+    const auto question = [&](const Catalog& catalog) -> Checked<std::string> {
+      DOHLE_TRY(authorize(catalog, call, route));
+      return route.read(catalog, call);
+    };
+    // With a subject, the response depends on aliases and on other contexts, which may have changed.
+    done = co_await service->ask(question, route.settled && call.text("subject").empty());
   }
-  const auto done = co_await service->change([&](const Catalog& catalog) { return write(catalog, call); });
-  if (!done && done.error().status() >= 500) {
+  const int status = done ? 200 : done.error().status();
+  // Producers register their schemas at each start, which changes nothing.
+  if (has_records || !done) rest->record(*request, route.write != nullptr, status, access.uses);
+  if (route.write != nullptr && status >= 500) {
     log::warn("registry", "{} {}: {}", request->method, request->path.substr(0, 200), done.error().message);
   }
-  if (done && *done == "null") {
-    http::Response nothing;
-    nothing.status = 204;
-    co_return nothing;
-  }
+  if (route.write != nullptr && done && *done == "null") co_return http::Response{.status = 204};
   co_return respond(*request, done);
 }
 
@@ -182,31 +225,41 @@ Task<http::Response> counted(Service* service, Task<http::Response> pending) {
   co_return response;
 }
 
-// Adds each path twice: alone, and below a context.
+// Adds each path but those of the contexts twice: alone, and below a context.
 class Table {
  public:
-  Table(Service& service, http::Routes& routes) : service_(&service), routes_(routes) {}
+  Table(Service& service, const security::RestAccess& access, http::Routes& routes)
+      : service_(&service), access_(&access), routes_(routes) {}
 
-  // `settled`: see Service::ask.
   void reads(const std::string& method, const std::string& path, Read read, bool settled = false) {
-    add(method, path, [service = service_, read, has_body = method == "POST", settled](const http::Request& request) {
-      return counted(service, answer(service, &request, read, has_body, settled));
-    });
+    add(method, path, {.read = read, .settled = settled});
   }
-  void writes(const std::string& method, const std::string& path, Write write) {
-    add(method, path, [service = service_, write, has_body = method != "DELETE"](const http::Request& request) {
-      return counted(service, change(service, &request, write, has_body));
-    });
+  void writes(const std::string& method, const std::string& path, Write write, Role role = Role::kAdministrator) {
+    add(method, path, {.write = write, .role = role});
   }
 
  private:
-  void add(const std::string& method, const std::string& path, const http::Handler& handler) {
+  void add(const std::string& method, const std::string& path, Route route) {
+    const auto handler = [service = service_, access = access_, route](const http::Request& request) {
+      return counted(service, serve(service, access, &request, route));
+    };
     routes_.add(method, path, handler);
-    routes_.add(method, "/contexts/{context}" + path, handler);
+    if (!path.starts_with("/contexts")) routes_.add(method, "/contexts/{context}" + path, handler);
   }
   Service* service_;
+  const security::RestAccess* access_;
   http::Routes& routes_;
 };
+
+// A lookup may end in another context than the one that the request names.
+Checked<Json> checked_view(const Catalog& catalog, const Call& call, const SchemaVersion& found) {
+  const Subject subject = Subject::parse(found.subject);
+  if (!call.access->may_see(found.subject)) DOHLE_TRY(call.access->require(Role::kViewer, subject));
+  const ViewOptions view = call.view();
+  if (!view.format.empty() || !view.tags_to_find.empty())
+    DOHLE_TRY(call.access->require_references(catalog, found.content.references, subject.context));
+  return view_of(catalog, found, view);
+}
 
 void add_subjects(Table& table) {
   table.reads("GET", "/subjects", [](const Catalog& catalog, const Call& call) -> Checked<std::string> {
@@ -218,7 +271,7 @@ void add_subjects(Table& table) {
     DOHLE_ASSIGN(const SchemaVersion* found,
                  look_up_schema(catalog, call.subject(catalog), call.body, call.flag("normalize"), call.flag("deleted"),
                                 call.defaults));
-    return text_of(view_of(catalog, *found, call.view()));
+    return text_of(checked_view(catalog, call, *found));
   });
   table.writes("DELETE", "/subjects/{subject}", [](const Catalog& catalog, const Call& call) {
     return delete_subject(catalog, call.subject(catalog), call.flag("permanent"));
@@ -229,7 +282,7 @@ void add_subjects(Table& table) {
   table.writes("POST", "/subjects/{subject}/versions", [](const Catalog& catalog, const Call& call) {
     return register_schema(catalog, call.subject(catalog), call.body, {call.flag("normalize"), call.flag("force")},
                            call.defaults);
-  });
+  }, Role::kOperator);
   table.reads("GET", "/subjects/{subject}/metadata",
               [](const Catalog& catalog, const Call& call) -> Checked<std::string> {
                 const std::vector<std::string> keys = call.texts("key");
@@ -239,14 +292,14 @@ void add_subjects(Table& table) {
                   properties.emplace_back(keys[at], values[at]);
                 DOHLE_ASSIGN(const SchemaVersion* found,
                              find_with_metadata(catalog, call.subject(catalog), properties, call.flag("deleted")));
-                return text_of(view_of(catalog, *found, call.view()));
+                return text_of(checked_view(catalog, call, *found));
               });
 }
 
 Checked<Json> view_by_version(const Catalog& catalog, const Call& call) {
   DOHLE_ASSIGN(const SchemaVersion* found, find_version_in_contexts(catalog, call.subject(catalog),
                                                                     call.parameter("version"), call.flag("deleted")));
-  return view_of(catalog, *found, call.view());
+  return checked_view(catalog, call, *found);
 }
 
 // By id or GUID. A subject and a version are shown only where the request names a subject.
@@ -255,7 +308,8 @@ Checked<Json> view_by_id(const Catalog& catalog, const Call& call) {
   const std::string guid = call.parameter("guid");
   DOHLE_ASSIGN(const SchemaVersion* found,
                guid.empty() ? find_id(catalog, scope, call.parameter("id")) : find_guid(catalog, guid));
-  DOHLE_ASSIGN(const Json view, view_of(catalog, *found, call.view()));
+  DOHLE_ASSIGN(found, call.access->readable_version(catalog, *found, !guid.empty()));
+  DOHLE_ASSIGN(const Json view, checked_view(catalog, call, *found));
   Json out = Json::object();
   for (const auto& [name, value] : view.members()) {
     const bool is_place = name == "subject" || name == "version";
@@ -280,8 +334,16 @@ void add_versions(Table& table) {
     return text_of(list_referring(catalog, call.subject(catalog), call.parameter("version"), call.list()));
   });
   table.writes("POST", fmt::format("{}/tags", kVersion), [](const Catalog& catalog, const Call& call) {
-    return modify_tags(catalog, call.subject(catalog), call.parameter("version"), call.body, call.defaults);
-  });
+    // The version may be found in another context, which is then the one that changes.
+    const Subject named = call.subject(catalog);
+    const auto found = find_version_in_contexts(catalog, named, call.parameter("version"));
+    if (found && (*found)->subject != named.qualified()) {
+      call.access->uses.clear();
+      const auto allowed = call.access->require(Role::kOperator, Subject::parse((*found)->subject), change_details(call.body));
+      if (!allowed) return Checked<Decision>(std::unexpected(allowed.error()));
+    }
+    return modify_tags(catalog, named, call.parameter("version"), call.body, call.defaults);
+  }, Role::kOperator);
   table.writes("DELETE", kVersion, [](const Catalog& catalog, const Call& call) {
     return delete_version(catalog, call.subject(catalog), call.parameter("version"), call.flag("permanent"));
   });
@@ -318,7 +380,7 @@ void add_schemas(Table& table) {
     return text_of(list_places(catalog, call.scope(catalog), call.parameter("id"), false, call.list()));
   });
   table.reads("GET", "/schemas/guids/{guid}/ids", [](const Catalog& catalog, const Call& call) {
-    return text_of(list_ids(catalog, call.parameter("guid")));
+    return text_of(list_ids(catalog, call.parameter("guid"), call.list()));
   });
 }
 
@@ -369,7 +431,7 @@ void add_about(Service& service, http::Routes& routes, const std::string& versio
 
 }  // namespace
 
-http::Routes make_routes(Service& service, std::string version) {
+http::Routes make_routes(Service& service, const security::RestAccess& access, std::string version) {
   http::Routes routes;
   routes.refuse = [](int status, std::string_view why) {
     http::Response out;
@@ -378,26 +440,18 @@ http::Routes make_routes(Service& service, std::string version) {
     out.body.push_back(Slice::copy_of(as_bytes(error_body(status, why))));
     return out;
   };
-  Table table(service, routes);
+  Table table(service, access, routes);
   add_subjects(table);
   add_versions(table);
   add_schemas(table);
   add_settings(table);
-  routes.add("GET", "/contexts", [&service](const http::Request& request) {
-    return answer(
-        &service, &request,
-        [](const Catalog& catalog, const Call& call) -> Checked<std::string> {
-          ListOptions options = call.list();
-          options.prefix = call.text("contextPrefix");
-          return list_contexts(catalog, options).dump();
-        },
-        false, false);
+  table.reads("GET", "/contexts", [](const Catalog& catalog, const Call& call) -> Checked<std::string> {
+    ListOptions options = call.list();
+    options.prefix = call.text("contextPrefix");
+    return list_contexts(catalog, options).dump();
   });
-  routes.add("DELETE", "/contexts/{context}", [&service](const http::Request& request) {
-    return change(
-        &service, &request,
-        [](const Catalog& catalog, const Call& call) { return delete_context(catalog, call.context()); }, false);
-  });
+  table.writes("DELETE", "/contexts/{context}",
+               [](const Catalog& catalog, const Call& call) { return delete_context(catalog, call.context()); });
   add_about(service, routes, version);
   add_monitoring_routes(service, routes);
   return routes;

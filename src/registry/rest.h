@@ -2,12 +2,13 @@
 #pragma once
 
 #include <http/server.h>
+#include <security/rest_audit.h>
 
 #include "service.h"
 
 namespace dohle::registry {
 
-// `service` outlives the routes.
-[[nodiscard]] http::Routes make_routes(Service& service, std::string version);
+// `service` and `access` outlive the routes.
+[[nodiscard]] http::Routes make_routes(Service& service, const security::RestAccess& access, std::string version);
 
 }  // namespace dohle::registry

@@ -31,6 +31,7 @@ struct Server::Impl {
   std::string version;
   client::Cluster cluster;
   std::unique_ptr<Service> service;
+  security::RestAccess access;
   std::vector<std::unique_ptr<http::Server>> listeners;
   std::vector<std::uint16_t> ports;
 };
@@ -53,12 +54,13 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
                              std::function<void()> on_bound) {
   http::ServerOptions options = impl_->config.rest;
   const bool has_https = std::ranges::any_of(impl_->config.listeners, &http::Url::is_https);
+  const PropertyMap& settings = impl_->config.settings;
+  security::RestAccess& access = impl_->access;
+  access.audit_log = audit_log;
+  DOHLE_CO_ASSIGN(access.grants, security::read_grants(settings, {&security::kSubjectType, 1}));
   DOHLE_CO_ASSIGN(options.security,
-                  security::registry_rest_security({impl_->config.settings, has_https, impl_->shard.files()}));
-  options.security.observer = security::rest_audit(
-      audit_log, {.query_routes = {"/subjects/{subject}", "/compatibility/subjects/{subject}/versions",
-                                   "/compatibility/subjects/{subject}/versions/{version}"},
-                  .body_members = {"schemaType", "compatibility", "mode"}});
+                  security::registry_rest_security({settings, has_https, impl_->shard.files(), !access.grants.empty()}));
+  options.security.observer = security::rest_audit(audit_log);
   // The listeners open only after the topic has been read, but a port that is in use is reported at once.
   for (const http::Url& url : impl_->config.listeners) {
     const auto probe = impl_->shard.network().listen(url.endpoint(), 0);
@@ -94,7 +96,8 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
   stopped.remove(cutting);  // from here on, who has asked gets an answer first
   for (const http::Url& url : impl_->config.listeners) {
     const runtime::Endpoint endpoint = url.endpoint();
-    auto listener = std::make_unique<http::Server>(impl_->shard, make_routes(*impl_->service, impl_->version), options);
+    auto listener =
+        std::make_unique<http::Server>(impl_->shard, make_routes(*impl_->service, access, impl_->version), options);
     const auto port = listener->listen(endpoint, url.is_https);
     if (!port) co_return cannot_listen(endpoint, port.error());
     impl_->ports.push_back(*port);

@@ -40,7 +40,7 @@ Task<void> Service::refresh() {
 Task<Checked<std::string>> Service::ask(Question question, bool settled) {
   if (settled) {
     auto answer = question(catalog_);
-    if (answer || answer.error().status() != 404) co_return answer;
+    if (answer || (answer.error().status() != 404 && answer.error().code != kForbidden)) co_return answer;
   }
   co_await refresh();
   co_return question(catalog_);

@@ -12,6 +12,7 @@
 #   libs.sh testcontainers  the Kafka module of Testcontainers: DOHLE_TESTCONTAINERS, or build/java/testcontainers
 #   libs.sh opensearch  a node of OpenSearch 2.19: DOHLE_OPENSEARCH, or build/java/opensearch
 #   libs.sh elasticsearch  the zip file of Elasticsearch 8.17: DOHLE_ELASTICSEARCH, or build/java/elasticsearch
+#   libs.sh keycloak  the archive of Keycloak 26.4: DOHLE_KEYCLOAK, or build/java/keycloak
 #   libs.sh server-tests  Kafka 4.4.0's tests of its server and tools: in a folder of that name below DOHLE_KAFKA_TESTS, or build/java/server-tests
 #   libs.sh client-tests  Kafka 4.3.1's tests of its clients and Streams, likewise
 #   libs.sh 3.9.1    the broker of that release: in a folder of that name below DOHLE_KAFKA_RELEASES, or build/java/3.9.1
@@ -31,6 +32,7 @@ case ${1:-libs} in
   testcontainers) variable=DOHLE_TESTCONTAINERS given=${DOHLE_TESTCONTAINERS:-} pom=$here/testcontainers.pom.xml ;;
   opensearch) variable=DOHLE_OPENSEARCH given=${DOHLE_OPENSEARCH:-} pom=$here/opensearch.pom.xml ;;
   elasticsearch) variable=DOHLE_ELASTICSEARCH given=${DOHLE_ELASTICSEARCH:-} pom=$here/elasticsearch.pom.xml ;;
+  keycloak) variable=DOHLE_KEYCLOAK given=${DOHLE_KEYCLOAK:-} pom=$here/keycloak.pom.xml ;;
   server-tests | client-tests) variable=DOHLE_KAFKA_TESTS given=${DOHLE_KAFKA_TESTS:+$DOHLE_KAFKA_TESTS/$1} pom=$here/kafka_tests.pom.xml ;;
   *) variable=DOHLE_KAFKA_RELEASES given=${DOHLE_KAFKA_RELEASES:+$DOHLE_KAFKA_RELEASES/$1} pom=$here/release.pom.xml ;;
 esac

@@ -23,6 +23,7 @@ LONG = {
     'compat/connect_elasticsearch': 'compat/connect_search',
     'compat/console_kafka': 'console/browser',
     'compat/kafka_python': 'compat/python',
+    'compat/keycloak': 'compat/fail_closed',
     'compat/librdkafka': 'compat/librdkafka-c',
     'compat/takeover_releases': 'compat/takeover',
     'node/package': 'node/tarball',

@@ -263,8 +263,11 @@ void describe(const Events& events, const protocol::CreatePartitionsRequest& req
   }
 }
 
-void describe(const Events& events, const protocol::DeleteRecordsRequest& request,
+void describe(Events events, const protocol::DeleteRecordsRequest& request,
               const protocol::DeleteRecordsResponse& response) {
+  // Kafka Streams purges what it has processed, as often as it commits.
+  const auto is_repartition = [](const auto& topic) { return topic.name.get().ends_with("-repartition"); };
+  if (std::ranges::all_of(request.topics, is_repartition)) events.category = AuditCategory::kOffset;
   PartitionResults results;
   for (const auto& topic : response.topics) {
     for (const auto& row : topic.partitions) results.add({topic.name.str(), row.partition_index}, row.error_code);

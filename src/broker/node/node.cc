@@ -459,7 +459,8 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
   DOHLE_CO_TRY(open_directories());
   DOHLE_CO_ASSIGN(audit_log_, security::AuditLog::open(config_.originals(),
                                                        {shards_, config_.is_broker() ? "broker" : "controller",
-                                                        std::to_string(config_.node_id()), options_.open_audit_topic}));
+                                                        std::to_string(config_.node_id()), options_.open_audit_topic,
+                                                        cluster_id_}));
   const Uuid incarnation = shards_.at(0).random().uuid();
   std::vector<runtime::Task<Result<>>> at_once;
   at_once.push_back(logs_->scan());

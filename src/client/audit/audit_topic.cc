@@ -65,6 +65,7 @@ class AuditTopicOutput final : public security::AuditOutput {
       topic.replication_factor = -1;
       topic.configs.push_back({.name = "cleanup.policy", .value = Text("delete")});
       topic.configs.push_back({.name = "retention.ms", .value = Text(kAuditRetentionMs)});
+      topic.configs.push_back({.name = "retention.bytes", .value = Text("-1")});  // or logins could displace changes
       DOHLE_CO_ASSIGN(const auto created, co_await admin.call(std::move(request)));
       if (created->topics.empty()) co_return failure(protocol::ErrorCode::kUnknownServerError);
       error = protocol::error_code_from(created->topics.front().error_code);
@@ -142,9 +143,9 @@ Result<std::unique_ptr<security::AuditOutput>> open_audit_topic(runtime::Shard& 
 }
 
 Result<std::unique_ptr<security::AuditLog>> open_audit_log(runtime::Shards& shards, std::string service,
-                                                           const PropertyMap& settings) {
-  return security::AuditLog::open(
-      settings, {shards, std::move(service), shards.at(0).network().canonical_host_name(), open_audit_topic});
+                                                           const PropertyMap& settings, std::string cluster) {
+  return security::AuditLog::open(settings, {shards, std::move(service), shards.at(0).network().canonical_host_name(),
+                                             open_audit_topic, std::move(cluster)});
 }
 
 }  // namespace dohle::client

@@ -85,7 +85,7 @@ std::vector<std::string> worker_settings_without_effect(const PropertyMap& setti
   std::ranges::copy(worker_keys(false), std::back_inserter(known));
   std::vector<std::string> out;
   for (const auto& [key, value] : settings) {
-    if (key.starts_with("audit.log.")) continue;
+    if (key.starts_with("audit.log.") || key.starts_with("authorization.")) continue;
     if (key.starts_with("offset.flush.") && settings.contains("plugin.path")) continue;  // for Java tasks
     const bool has_effect = std::ranges::find(known, key, &ConfigKey::name) != known.end() ||
                             std::ranges::find(kOthers, key) != kOthers.end() || http::is_rest_setting(key) ||

@@ -107,6 +107,8 @@ std::optional<TargetState> target_of(std::string text) {
 Reply RestFace::list(const http::Request& request) {
   std::map<std::string, ConnectorState> connectors;
   herder_.look([&](const Herder::View& view) { connectors = view.configs.connectors(); });
+  const security::Rights rights = access_.rights_of(request);
+  std::erase_if(connectors, [&](const auto& one) { return !rights.may_see(security::kConnectorType, one.first); });
   // Both may be asked for: ?expand=info&expand=status
   const bool with_info = request.query.find("expand=info") != std::string::npos;
   const bool with_status = request.query.find("expand=status") != std::string::npos;

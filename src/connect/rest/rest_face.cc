@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include <connect/plugins.h>
@@ -11,6 +12,7 @@
 #include "plugins/validation.h"
 
 #include "rest/metrics.h"
+#include "rest/request_uses.h"
 
 namespace dohle::connect {
 namespace {
@@ -79,23 +81,45 @@ runtime::Task<http::Response> RestFace::health(const http::Request& request) {
   co_return response_of(co_await run_on_own_thread(check_kafka, request));
 }
 
-RestFace::RestFace(Herder& herder)
+RestFace::RestFace(Herder& herder, security::RestAccess access)
     : herder_(herder),
+      access_(std::move(access)),
       quick_(herder.options().make_thread("connect-rest")),
       validator_(herder.options().make_thread, herder.options().clock, kRestRequestTimeout) {}
 
+runtime::Task<http::Response> RestFace::guard(const http::Handler& handler, const http::Request& request) {
+  if (access_.grants.empty() && access_.audit_log == nullptr) co_return co_await handler(request);
+  const bool is_change = is_changing_request(request);
+  security::ResourceUses uses = request_uses(request, nullptr);
+  const auto allowed = access_.rights_of(request).check(uses);
+  http::Response response = allowed ? co_await handler(request) : response_of(refusal(403, allowed.error().message));
+  if (is_change && response.status < 400) {
+    const std::string_view text = response.body.empty() ? "{}" : as_text(response.body.front().bytes());
+    const Json body = dohle::parse_json(text).value_or(Json());
+    uses = request_uses(request, &body);
+  }
+  access_.record(request, is_change, response.status, uses);
+  co_return response;
+}
+
+void RestFace::add_guarded(http::Routes& routes, const std::string& method, const std::string& path,
+                           http::Handler handler) {
+  routes.add(method, path,
+             [this, handler = std::move(handler)](const http::Request& request) { return guard(handler, request); });
+}
+
 void RestFace::add(http::Routes& routes, const std::string& method, const std::string& path,
                    Reply (RestFace::*action)(const http::Request&)) {
-  routes.add(method, path, [this, action = Action([this, action](const http::Request& request) {
-                                    return (this->*action)(request);
-                                  })](const http::Request& request) { return answer(false, action, request); });
+  add_guarded(routes, method, path, [this, bound = Action(std::bind_front(action, this))](const http::Request& request) {
+    return answer(false, bound, request);
+  });
 }
 
 void RestFace::add_slow(http::Routes& routes, const std::string& method, const std::string& path,
                         Reply (RestFace::*action)(const http::Request&)) {
-  routes.add(method, path, [this, action = Action([this, action](const http::Request& request) {
-                                    return (this->*action)(request);
-                                  })](const http::Request& request) { return answer(true, action, request); });
+  add_guarded(routes, method, path, [this, bound = Action(std::bind_front(action, this))](const http::Request& request) {
+    return answer(true, bound, request);
+  });
 }
 
 http::Routes RestFace::routes(Part part) {
@@ -135,7 +159,7 @@ void RestFace::add_connectors(http::Routes& routes) {
 void RestFace::add_plugins(http::Routes& routes) {
   add_slow(routes, "GET", "/", &RestFace::root);
   routes.add("GET", "/health", [this](const http::Request& request) { return health(request); });
-  routes.add("GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
+  add_guarded(routes, "GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
   add_slow(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
   add_slow(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
   add_slow(routes, "PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);

@@ -10,6 +10,7 @@
 #include <http/server.h>
 #include <runtime/io_thread.h>
 #include <runtime/sync.h>
+#include <security/rest_audit.h>
 
 #include "api/clients.h"
 #include "rest/connector_locks.h"
@@ -22,16 +23,20 @@ namespace dohle::connect {
 class RestFace {
  public:
   // Outlives the server that has its routes.
-  explicit RestFace(Herder& herder);
+  explicit RestFace(Herder& herder, security::RestAccess access = {});
   // The routes under /admin may have listeners of their own.
   enum class Part : std::uint8_t { kAll, kWithoutAdmin, kOnlyAdmin };
   [[nodiscard]] http::Routes routes(Part part = Part::kAll);
+  [[nodiscard]] const security::RestAccess& access() const { return access_; }
   // On the server's shard, when the worker has started; false: it never will. Requests wait for that, all but /health.
   void set_started(bool has_started);
   // Ends the requests that wait for a connector's server, so that the worker can stop.
   void stop_validations() { validator_.stop(); }
 
  private:
+  // Authorizes the requests of a route, and audits them.
+  void add_guarded(http::Routes& routes, const std::string& method, const std::string& path, http::Handler handler);
+  [[nodiscard]] runtime::Task<http::Response> guard(const http::Handler& handler, const http::Request& request);
   void add(http::Routes& routes, const std::string& method, const std::string& path,
            Reply (RestFace::*action)(const http::Request&));
   // The same on a thread of its own, because it waits for brokers or databases.
@@ -90,6 +95,7 @@ class RestFace {
   [[nodiscard]] Result<ConfigErrors> check(const Plugin& plugin, const PropertyMap& config);
 
   Herder& herder_;
+  const security::RestAccess access_;
   std::unique_ptr<runtime::IoThread> quick_;
   std::vector<std::unique_ptr<runtime::IoThread>> idle_threads_;  // for slow requests; used on the shard only
   Validator validator_;

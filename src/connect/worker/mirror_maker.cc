@@ -9,6 +9,7 @@
 #include <connect/plugins.h>
 #include <fmt/format.h>
 #include <http/rest_options.h>
+#include <security/grants.h>
 
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_settings.h"
@@ -29,7 +30,7 @@ bool is_worker_setting(std::string_view key) {
 // Settings of the REST API that a flow with `listeners` serves. Without a prefix, they apply to all such flows.
 bool is_rest_api_setting(std::string_view key) {
   return key.starts_with("listeners.https.") || key == "rest.extension.classes" || key == "metrics.naming" ||
-         http::is_rest_setting(key);
+         http::is_rest_setting(key) || security::is_grant_setting(key);
 }
 
 // Whether a setting with a flow's prefix is for its worker, and not for its connectors.
@@ -106,7 +107,7 @@ WorkerOptions flow_worker(const PropertyMap& file, const std::string& source, co
   if (worker.has_rest_api) worker.settings["listeners"] = listeners->second;
   if (worker.has_rest_api) {
     for (const auto& entry : file) {
-      if (is_rest_api_setting(entry.first)) worker.settings.insert(entry);
+      if (is_rest_api_setting(entry.first) && !entry.first.contains("->")) worker.settings.insert(entry);
     }
     for (const auto& [key, value] : settings_under(file, fmt::format("{}->{}.", source, target))) {
       if (is_flow_worker_setting(key)) worker.settings[key] = value;

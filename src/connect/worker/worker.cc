@@ -1,6 +1,7 @@
 #include <connect/worker.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -10,12 +11,12 @@
 
 #include <base/log.h>
 #include <base/property_lists.h>
+#include <client/audit_topic.h>
 #include <connect/plugins.h>
 #include <http/server.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 #include <runtime/start_all.h>
-#include <client/audit_topic.h>
 #include <security/rest_audit.h>
 #include <security/rest_security.h>
 
@@ -46,7 +47,8 @@ runtime::Clock& process_clock() {
 
 class Worker {
  public:
-  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners, JavaSupport& java)
+  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners, JavaSupport& java,
+         security::RestAccess access)
       : options_(std::move(options)),
         java_(java),
         herder_({.worker = options_.settings,
@@ -55,7 +57,7 @@ class Worker {
                  .clock = process_clock(),
                  .make_thread = [&shards](std::string name) { return shards.make_io_thread(std::move(name)); },
                  .look_up = options_.look_up}),
-        rest_(herder_) {
+        rest_(herder_, std::move(access)) {
     java_.attach(herder_);
   }
 
@@ -163,17 +165,19 @@ int complain(const Error& error) {
   return 1;
 }
 
+constexpr std::array kGrantTypes{security::kConnectorType, security::kTopicType, security::kGroupType};
+
 using Servers = std::vector<std::unique_ptr<http::Server>>;
 
 Result<std::vector<std::uint16_t>> listen(runtime::Shard& shard, Worker& worker, const RestListeners& listeners,
-                                          const PropertyMap& settings, security::AuditLog* audit_log,
-                                          RestFace::Part part, Servers& out) {
+                                          const PropertyMap& settings, RestFace::Part part, Servers& out) {
   std::vector<std::uint16_t> ports;
   http::ServerOptions options = listeners.options;
   const bool has_https = std::ranges::any_of(listeners.urls, &http::Url::is_https);
-  DOHLE_ASSIGN(options.security, security::connect_rest_security({settings, has_https, shard.files()}));
-  options.security.observer = security::rest_audit(
-      audit_log, {.query_routes = {"/config/validate"}, .body_members = {"name", "connector.class", "level"}});
+  const security::RestAccess& access = worker.rest().access();
+  DOHLE_ASSIGN(options.security,
+               security::connect_rest_security({settings, has_https, shard.files(), !access.grants.empty()}));
+  options.security.observer = security::rest_audit(access.audit_log);
   for (const http::Url& url : listeners.urls) {
     const runtime::Endpoint endpoint = url.endpoint();
     out.push_back(std::make_unique<http::Server>(shard, worker.rest().routes(part), options));
@@ -190,19 +194,18 @@ Result<std::vector<std::uint16_t>> listen(runtime::Shard& shard, Worker& worker,
 
 // Returns the ports of `listeners`. With admin.listeners, only those serve /admin; an empty list turns it off.
 Result<std::vector<std::uint16_t>> listen_on_all(runtime::Shard& shard, Worker& worker, const RestListeners& listeners,
-                                                 const PropertyMap& settings, security::AuditLog* audit_log,
-                                                 Servers& out) {
+                                                 const PropertyMap& settings, Servers& out) {
   using Part = RestFace::Part;
   const auto admin_urls = settings.find("admin.listeners");
   const Part part = admin_urls == settings.end() ? Part::kAll : Part::kWithoutAdmin;
-  DOHLE_ASSIGN(auto ports, listen(shard, worker, listeners, settings, audit_log, part, out));
+  DOHLE_ASSIGN(auto ports, listen(shard, worker, listeners, settings, part, out));
   if (part == Part::kAll || ports.empty() || list_items(admin_urls->second).empty()) return ports;
   PropertyMap admin = settings;
   std::erase_if(admin, [](const auto& setting) { return setting.first.starts_with("listeners"); });
   for (const auto& [suffix, value] : settings_under(settings, "admin.listeners.")) admin["listeners." + suffix] = value;
   admin["listeners"] = admin_urls->second;
   const auto own = rest_listeners(admin, shard.network().canonical_host_name());
-  const auto opened = own ? listen(shard, worker, *own, admin, audit_log, Part::kOnlyAdmin, out) : fail(own.error());
+  const auto opened = own ? listen(shard, worker, *own, admin, Part::kOnlyAdmin, out) : fail(own.error());
   if (!opened) return fail(opened.error().code, "admin.listeners: " + opened.error().message);
   return ports;
 }
@@ -261,16 +264,20 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   if (!listeners) co_return complain(listeners.error());
   if (!options.has_rest_api) {
     listeners->urls.clear();
-    listeners->advertised = fmt::format("{}:{}", shard.network().canonical_host_name(), shard.random().below(INT32_MAX));
+    listeners->advertised =
+        fmt::format("{}:{}", shard.network().canonical_host_name(), shard.random().below(INT32_MAX));
   }
   const auto on_ready = options.on_ready;
   const auto before_tasks = options.before_tasks;
   const PropertyMap settings = options.settings;
-  const auto audit_log = client::open_audit_log(shards, "connect", options.has_rest_api ? settings : PropertyMap());
+  auto grants = security::read_grants(settings, kGrantTypes);
+  if (!grants) co_return complain(grants.error());
+  const auto audit_log = client::open_audit_log(shards, "connect", options.has_rest_api ? settings : PropertyMap(),
+                                                std::string(setting_text(settings, "group.id")));
   if (!audit_log) co_return complain(audit_log.error());
-  Worker worker(shards, std::move(options), *listeners, java);
+  Worker worker(shards, std::move(options), *listeners, java, {std::move(*grants), audit_log->get()});
   Servers servers;
-  const auto ports = listen_on_all(shard, worker, *listeners, settings, audit_log->get(), servers);
+  const auto ports = listen_on_all(shard, worker, *listeners, settings, servers);
   Result<> started = ports ? Result<>() : fail(ports.error());
   if (started && worker.options().is_distributed && worker.options().on_bound) worker.options().on_bound();
   if (started) started = co_await runtime::run_on(*thread, [&] { return worker.open(); });
@@ -301,7 +308,8 @@ runtime::Task<int> serve_or_stop_all(runtime::Shards& shards, WorkerOptions opti
   co_return status;
 }
 
-runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers, runtime::StopSource& stopped) {
+runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers,
+                                 runtime::StopSource& stopped) {
   std::vector<runtime::Task<int>> served;
   served.reserve(workers.size());
   for (WorkerOptions& options : workers) served.push_back(serve_or_stop_all(shards, std::move(options), stopped));

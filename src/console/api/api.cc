@@ -9,7 +9,9 @@
 #include <security/rest_audit.h>
 
 #include "api/json_fields.h"
+#include "api/request_uses.h"
 #include "api/service_topics.h"
+#include "monitor/visible_snapshot.h"
 #include "records/field_text.h"
 
 namespace dohle::console {
@@ -91,7 +93,8 @@ void audit(std::string_view user, const http::Request& request, std::string_view
 Task<http::Response> guarded(const ConsoleConfig& config, const http::Handler& handler, const http::Request& request,
                              security::AuditLog* audit_log) {
   if (auto rejection = reject_foreign(config, request)) {
-    if (audit_log != nullptr) record_rest_request(*audit_log, security::AuditCategory::kDenial, request, "", 403);
+    if (audit_log != nullptr)
+      security::record_rest_request(*audit_log, request, {security::AuditCategory::kDenial, 403});
     co_return std::move(*rejection);
   }
   co_return co_await handler(request);
@@ -99,9 +102,10 @@ Task<http::Response> guarded(const ConsoleConfig& config, const http::Handler& h
 
 // A resent record goes to the topic in the body.
 Reply handle_by_role(const Handler& handler, Call& call, Effect effect) {
-  if (effect == Effect::kChanges && call.role < Role::kAdministrator && call.request.parameters.contains("topic")) {
+  if (effect == Effect::kChanges && call.request.parameters.contains("topic")) {
     std::string topic = call.body.text_of("topic", call.parameter("topic"));
-    const TopicOwner owner = co_await find_topic_owner(call.monitor, std::move(topic));
+    const TopicOwner owner =
+        call.administers(topic) ? TopicOwner::kApplication : co_await find_topic_owner(call.monitor, std::move(topic));
     if (owner == TopicOwner::kService) co_return service_topic_denial();
     if (owner == TopicOwner::kUnknown) {
       constexpr std::string_view kMessage =
@@ -115,9 +119,15 @@ Reply handle_by_role(const Handler& handler, Call& call, Effect effect) {
 
 }  // namespace
 
+Task<client::Answer<std::shared_ptr<const Snapshot>>> Call::snapshot() const {
+  DOHLE_CO_ASSIGN(auto whole, co_await monitor.snapshot());
+  co_return rights.is_limited() ? std::make_shared<const Snapshot>(visible_snapshot(*whole, rights)) : std::move(whole);
+}
+
 Body service_topic_denial() {
   constexpr std::string_view kMessage =
-      "This needs the role administrator: the brokers, Connect or the Schema Registry keep their state there.";
+      "This needs the role administrator: the brokers, Connect or the Schema Registry keep their state or their audit "
+      "log there.";
   return Body(object({{"error", "ROLE_REQUIRED"}, {"message", kMessage}}).dump(), 403);
 }
 
@@ -169,28 +179,35 @@ void Api::route(const std::string& method, const std::string& path, http::Handle
 void Api::add(const std::string& method, const std::string& path, Effect effect, Handler handler,
               std::string_view shape) {
   route(method, "/{cluster}" + path,
-        [this, effect, required = required_role(method, path, effect), handler = std::move(handler),
-         parsed = parse_json(shape).value()](const http::Request& request) {
-          return serve(request, effect, required, handler, parsed);
+        [this, effect, handler = std::move(handler), parsed = parse_json(shape).value()](const http::Request& request) {
+          return serve(request, effect, handler, parsed);
         });
 }
 
 void Api::record(const http::Request& request, Effect effect, std::string_view user, int status,
-                 const Call* call) const {
-  if (audit_log_ == nullptr || (effect == Effect::kReads && status != 403)) return;
-  Json members = Json::object();
-  if (call != nullptr) {
-    if (const std::string name = call->body.text_of("name");
-        !name.empty() && !request.parameters.contains("name") && request.method == "POST") {
-      members.add("name", name);
-    }
-    if (status >= 400 && call->has_changed) members.add("partial", true);
+                 const security::ResourceUses& uses, bool is_partial) const {
+  using enum security::AuditCategory;
+  if (audit_log_ == nullptr) return;
+  // A form validates its settings while the user types.
+  const bool is_change = effect == Effect::kChanges && !request.route.ends_with("/validate");
+  const bool has_read_records = effect == Effect::kReads && status < 400;
+  if (!is_change && !has_read_records && status != 403) return;
+  const auto category = is_change ? kChange : (has_read_records ? kRead : kDenial);
+  security::record_rest_request(*audit_log_, request, {category, status, user, is_partial}, uses);
+}
+
+void Api::record_call(const Call& call, Effect effect, std::string_view user, const http::Response& response) const {
+  const bool is_partial = response.status >= 400 && call.has_changed;
+  const bool has_effect = response.status < 400 || is_partial;
+  if (audit_log_ == nullptr || (effect == Effect::kReads && has_effect && call.result.is_null())) return;
+  const Json result =
+      call.result.is_null() ? parse_json(as_text(response.body.front().bytes())).value_or(Json()) : call.result;
+  security::ResourceUses uses = request_uses(call.request, effect, call.body, has_effect ? &result : nullptr);
+  for (security::ResourceUse& use : uses) {
     // A rejected value may be a secret under the wrong name.
-    if (!call->details.empty() && (status < 400 || call->has_changed)) members.add("summary", call->details);
+    if (has_effect && !call.details.empty() && use.details.is_object()) use.details.add("summary", call.details);
   }
-  const auto category =
-      effect == Effect::kChanges ? security::AuditCategory::kChange : security::AuditCategory::kDenial;
-  record_rest_request(*audit_log_, category, request, user.empty() ? request.user : user, status, std::move(members));
+  record(call.request, effect, user, response.status, uses, is_partial);
 }
 
 const ClusterConfig* Api::cluster_of(const http::Request& request) const {
@@ -198,34 +215,36 @@ const ClusterConfig* Api::cluster_of(const http::Request& request) const {
   return found == config_->clusters.end() ? nullptr : &*found;
 }
 
-Task<http::Response> Api::serve(const http::Request& request, Effect effect, Role required, const Handler& handler,
+Task<http::Response> Api::serve(const http::Request& request, Effect effect, const Handler& handler,
                                 const Json& shape) {
   const ClusterConfig* cluster = cluster_of(request);
   if (cluster == nullptr) co_return unknown_cluster();
   const auto access = co_await sessions_->access(*cluster, request, effect);
   if (!access) {
     const int status = status_of(access.error());
-    record(request, effect, "", status);
+    record(request, effect, "", status, request_uses(request, effect, Json(), nullptr));
     co_return status == 401 ? error_response(401, "LOGIN_REQUIRED", access.error().message)
                             : response_of(std::unexpected(access.error()));
   }
-  const auto& [user, role] = access->identity;
-  if (role < required) {
-    record(request, effect, user, 403);
+  const auto& [user, rights] = access->identity;
+  auto body = read_body(request, shape);
+  security::ResourceUses uses = request_uses(request, effect, body.value_or(Json()), nullptr);
+  // The name may be in the body, and then the user should learn what is wrong with that.
+  if (!body) uses.front().scope = security::ResourceUse::Scope::kAny;
+  if (const auto allowed = rights.check(uses); !allowed) {
+    record(request, effect, user, 403, uses);
     if (effect == Effect::kChanges) audit(user, request, "", 403);
-    co_return error_response(403, "ROLE_REQUIRED",
-                             fmt::format("This needs the role {} in this cluster.", to_string(required)));
+    co_return error_response(403, "ROLE_REQUIRED", allowed.error().message);
   }
   if (effect == Effect::kChanges && cluster->is_read_only) {
-    record(request, effect, user, 403);
+    record(request, effect, user, 403, uses);
     co_return error_response(403, "READ_ONLY", "The console is read-only for this cluster.");
   }
-  auto body = read_body(request, shape);
   if (!body) co_return std::move(body.error());
   const auto pass = access->monitor->enter();
-  Call call{.request = request, .monitor = *access->monitor, .body = std::move(*body), .role = role};
+  Call call{.request = request, .monitor = *access->monitor, .body = std::move(*body), .rights = rights};
   http::Response response = response_of(co_await handle_by_role(handler, call, effect));
-  record(request, effect, user, response.status, &call);
+  record_call(call, effect, user, response);
   if (effect == Effect::kChanges) {
     access->monitor->invalidate();
     audit(user, request, call.details, response.status);
@@ -238,10 +257,12 @@ Task<http::Response> Api::list_clusters(const http::Request& request) {
   for (const ClusterConfig& cluster : config_->clusters) {
     constexpr std::array kLoginNames{"none", "password", "kafka", "oidc"};
     const Identity identity = sessions_->identify(cluster, request).value_or(Identity());
+    const Role role = identity.rights.highest_role();
     clusters.add(object({{"name", cluster.name},
                          {"login", kLoginNames.at(static_cast<std::size_t>(cluster.login))},
                          {"user", identity.user.empty() ? Json() : Json(identity.user)},
-                         {"role", identity.role == Role::kNone ? Json() : Json(to_string(identity.role))},
+                         {"role", role == Role::kNone ? Json() : Json(to_string(role))},
+                         {"limited", role != Role::kNone && identity.rights.is_limited()},
                          {"readOnly", cluster.is_read_only},
                          {"hasRegistry", !cluster.registry.urls.empty()},
                          {"hasConnect", !cluster.connect.urls.empty()},

@@ -14,6 +14,7 @@
 #include <base/json.h>
 #include <http/server.h>
 #include <security/audit_log.h>
+#include <security/grants.h>
 
 #include "api/rights.h"
 #include "api/sessions.h"
@@ -26,13 +27,22 @@ struct Call {
   const http::Request& request;
   Monitor& monitor;
   Json body;
-  // For the audit log: what a change does beyond what its path says. Never a secret or the contents of a record.
+  const security::Rights& rights;
+  // For the log: what a change does beyond what its path says. Never a secret or the contents of a record.
   std::string details;
+  // For request_uses(): the "partitions" that were changed or read, where the request does not list them in full. If
+  // it is null, the response to a change is used, and a read is not audited.
+  Json result;
   bool has_changed = false;  // a part of the change has taken effect, even if the request then fails
-  Role role = Role::kNone;
 
   [[nodiscard]] const std::string& parameter(const std::string& name) const { return request.parameters.at(name); }
   [[nodiscard]] client::Admin& admin() const { return monitor.admin(); }
+  // The part of Monitor::snapshot() that the user may see.
+  [[nodiscard]] runtime::Task<client::Answer<std::shared_ptr<const Snapshot>>> snapshot() const;
+  // Whether the user may change the topic even if it is one of service_topics.h.
+  [[nodiscard]] bool administers(std::string_view topic) const {
+    return rights.role_on(security::kTopicType, topic) == Role::kAdministrator;
+  }
 };
 
 // A response body in JSON.
@@ -55,8 +65,8 @@ class Api {
            std::string_view shape = "{}");
 
  private:
-  [[nodiscard]] runtime::Task<http::Response> serve(const http::Request& request, Effect effect, Role required,
-                                                    const Handler& handler, const Json& shape);
+  [[nodiscard]] runtime::Task<http::Response> serve(const http::Request& request, Effect effect, const Handler& handler,
+                                                    const Json& shape);
   [[nodiscard]] runtime::Task<http::Response> list_clusters(const http::Request& request);
   [[nodiscard]] runtime::Task<http::Response> log_in(const http::Request& request);
   [[nodiscard]] runtime::Task<http::Response> log_out(const http::Request& request);
@@ -66,7 +76,8 @@ class Api {
                                             std::string_view message) const;
   [[nodiscard]] const ClusterConfig* cluster_of(const http::Request& request) const;
   void record(const http::Request& request, Effect effect, std::string_view user, int status,
-              const Call* call = nullptr) const;
+              const security::ResourceUses& uses, bool is_partial = false) const;
+  void record_call(const Call& call, Effect effect, std::string_view user, const http::Response& response) const;
   void route(const std::string& method, const std::string& path, http::Handler handler);
 
   http::Routes* routes_;
@@ -92,6 +103,8 @@ void add_reassignment_routes(Api& api, runtime::IoThread& planner);
 // Connect and the Schema Registry do not know Kafka's ACLs. With a Kafka login, reading them requires DescribeConfigs
 // on the cluster, and changing them Alter.
 [[nodiscard]] runtime::Task<client::Answer<>> check_service_rights(Call& call, Effect effect);
+// Fails unless the user may see the subject or, if `id` is positive, one of the subjects that have that schema.
+[[nodiscard]] runtime::Task<client::Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subject);
 // The first failure of a change to several partitions. Its message also lists those that were changed.
 [[nodiscard]] client::Answer<> first_failure(Call& call, const client::PerPartition<void>& results);
 // The 403 for a user below administrator who changes a topic of service_topics.h.

@@ -109,7 +109,7 @@ Json cluster_tiering_json(const Snapshot& snapshot) {
 }
 
 Reply get_overview(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   const History& history = call.monitor.history();
   Json problems = Json::array();
   for (const Problem& problem : find_problems(*snapshot, history, call.monitor.config().lag_warning_ms)) {
@@ -141,14 +141,14 @@ Reply get_overview(Call& call) {
 }
 
 Reply list_brokers(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   co_return object({{"brokers", brokers_json(*snapshot, call.monitor.history())},
                     {"quorum", quorum_json(snapshot->quorum)},
                     {"gaps", gaps_json(*snapshot, {"topics", "log_dirs", "quorum", "metrics"})}});
 }
 
 Reply get_broker(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   const std::int32_t id = parse_number<std::int32_t>(call.parameter("broker")).value_or(-1);
   const auto found = snapshot->brokers.find(id);
   if (found == snapshot->brokers.end()) {
@@ -179,7 +179,7 @@ Reply preview_election(Call& call) {
   DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "topics"));
   DOHLE_CO_ASSIGN(const auto named, is_all ? std::vector<std::string>() : read_names(call.body, "topics"));
   call.monitor.invalidate();
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   for (const std::string& name : named) {
     if (!snapshot->topics.contains(name)) co_return bad_request(fmt::format("There is no topic {}.", name));
   }

@@ -63,7 +63,7 @@ Json group_json(const Snapshot& snapshot, const History& history, const std::str
 }
 
 Reply list_groups(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   Rows rows;
   for (const auto& [id, group] : snapshot->groups) rows.add(group_json(*snapshot, call.monitor.history(), id, group));
   co_return Body(rows.finish("groups", object({{"gaps", gaps_json(*snapshot, {"groups", "offsets"})}})));
@@ -96,7 +96,7 @@ Json members_json(const GroupState& group) {
 }
 
 Reply get_group(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   const std::string& id = call.parameter("group");
   DOHLE_CO_ASSIGN(GroupState group, find_group(*snapshot, id));
   co_await call.monitor.lag_probe().measure(*snapshot, group);
@@ -171,7 +171,7 @@ Reply preview_reset(Call& call) {
   DOHLE_CO_ASSIGN(const auto value,
                   has_value ? read_integer(call.body, "value", to == "shift" ? -INT64_MAX : 0, INT64_MAX) : 0);
   call.monitor.invalidate();
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   DOHLE_CO_ASSIGN(GroupState group, find_group(*snapshot, call.parameter("group")));
   if (group.type == "share") co_return bad_request("Reset the offsets of a share group with kafka-share-groups.sh.");
   DOHLE_CO_ASSIGN(const auto partitions, partitions_to_reset(call.body, *snapshot, group));
@@ -247,7 +247,7 @@ Reply delete_offsets(Call& call) {
   DOHLE_CO_ASSIGN(const std::string topic, read_name(call.body, "topic"));
   call.details = call.body.dump();
   call.monitor.invalidate();
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   DOHLE_CO_ASSIGN(const GroupState group, find_group(*snapshot, id));
   protocol::OffsetDeleteRequest request;
   request.group_id = id;

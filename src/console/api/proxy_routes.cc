@@ -4,6 +4,7 @@
 #include <chrono>
 #include <ranges>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -79,6 +80,12 @@ Answer<std::string> target_of(const Call& call, std::string_view path) {
 
 // Longer than a worker's own 90 s, in which it may start a JVM or wait for a connector's server.
 constexpr runtime::Duration kWorkerTimeout = std::chrono::seconds(100);
+constexpr runtime::Duration kRegistryTimeout = std::chrono::seconds(30);
+
+std::unexpected<client::KafkaError> hidden_schema() {
+  return client::failure(protocol::ErrorCode::kClusterAuthorizationFailed,
+                         "This needs the role viewer for a subject that has the schema.");
+}
 
 // Their errors take the form of this API's.
 Task<Answer<Body>> send(RestClient& service, const char* method, std::string target, std::string body,
@@ -106,12 +113,38 @@ Task<Answer<Json>> stored_settings(RestClient& service, std::string name) {
   co_return client::failure(protocol::ErrorCode::kNetworkException, "The connector's current settings cannot be read.");
 }
 
+// Without the subjects that the user may not see. A lookup may end in another context than the one that it names.
+Answer<Json> visible_subjects(const Json& response, const security::Rights& rights) {
+  const auto is_visible = [&rights](const Json& item) {
+    return rights.may_see(security::kSubjectType, item.is_string() ? item.as_string() : item.text_of("subject"));
+  };
+  if (has(response, "subject") && !is_visible(response)) return hidden_schema();
+  if (!response.is_array()) return response;
+  std::vector<Json> items = response.items();
+  std::erase_if(items, [&](const Json& item) { return !item.is_integer() && !is_visible(item); });
+  return Json::array(std::move(items));
+}
+
 Reply forward_to_registry(Call& call, Forwarded route) {
   DOHLE_CO_TRY(co_await check_service_rights(call, route.effect));
   DOHLE_CO_ASSIGN(std::string target, target_of(call, route.path));
   call.details = call.request.query;
-  co_return co_await send(call.monitor.registry_api(), route.method, std::move(target), call.request.body,
-                          std::chrono::seconds(30));
+  DOHLE_CO_ASSIGN(Body response, co_await send(call.monitor.registry_api(), route.method, std::move(target),
+                                               call.request.body, kRegistryTimeout));
+  if (route.effect == Effect::kChanges || response.status != 200 || !call.rights.is_limited()) co_return response;
+  co_return visible_subjects(parse_json(response.text).value_or(Json()), call.rights);
+}
+
+// The list is an array of names, or an object by name.
+Json visible_connectors(const Json& list, const security::Rights& rights) {
+  Json visible = list.is_array() ? Json::array() : Json::object();
+  for (const Json& name : list.items()) {
+    if (rights.may_see(security::kConnectorType, name.as_string())) visible.add(name);
+  }
+  for (const auto& [name, entry] : list.members()) {
+    if (rights.may_see(security::kConnectorType, name)) visible.add(name, entry);
+  }
+  return visible;
 }
 
 Reply forward_to_connect(Call& call, Forwarded route) {
@@ -130,7 +163,10 @@ Reply forward_to_connect(Call& call, Forwarded route) {
   }
   DOHLE_CO_ASSIGN(Body response, co_await send(service, route.method, std::move(target), std::move(body)));
   if (route.path.ends_with("/offsets")) co_return response;
-  response.text = with_hidden_secrets(parse_json(response.text).value_or(Json())).dump();
+  Json json = parse_json(response.text).value_or(Json());
+  if (route.path == "/connectors" && route.effect == Effect::kReads && response.status == 200)
+    json = visible_connectors(json, call.rights);
+  response.text = with_hidden_secrets(json).dump();
   co_return response;
 }
 
@@ -144,6 +180,17 @@ Task<Answer<>> check_service_rights(Call& call, Effect effect) {
   co_return client::failure(protocol::ErrorCode::kClusterAuthorizationFailed,
                             fmt::format("This needs the ACL {} on the cluster.",
                                         is_change ? "operation Alter" : "operations Describe and DescribeConfigs"));
+}
+
+Task<Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subject) {
+  if (!call.rights.is_limited() || (id <= 0 && call.rights.may_see(security::kSubjectType, subject)))
+    co_return Answer<>{};
+  if (id <= 0) co_return hidden_schema();
+  std::string target = fmt::format("/schemas/ids/{}/versions?subject={}", id, http::encode_percent(subject));
+  DOHLE_CO_ASSIGN(const Body places,
+                  co_await send(call.monitor.registry_api(), "GET", std::move(target), "", kRegistryTimeout));
+  DOHLE_CO_ASSIGN(const Json visible, visible_subjects(parse_json(places.text).value_or(Json()), call.rights));
+  co_return visible.items().empty() ? hidden_schema() : Answer<>();
 }
 
 void add_proxy_routes(Api& api) {

@@ -153,6 +153,10 @@ Reply list_reassignments(Call& call) {
                                                    {"gaps", gaps_json(*snapshot, {"log_dirs"})}})));
 }
 
+Json partition_row(const TopicPartition& partition) {
+  return object({{"topic", partition.topic}, {"partition", partition.partition}});
+}
+
 Answer<TopicPartition> read_partition(const Json& row) {
   DOHLE_ASSIGN(std::string topic, read_name(row, "topic"));
   DOHLE_ASSIGN(const auto index, read_integer(row, "partition", 0, INT32_MAX));
@@ -209,10 +213,13 @@ Reply start_reassignment(Call& call) {
   const Assignment current = settled_assignment(*snapshot, running);
   // The log keeps the way back.
   call.details = fmt::format("throttle={}", throttle);
+  Json rows = Json::array();
   for (const auto& [partition, replicas] : plan) {
+    rows.add(partition_row(partition).add("replicas", array_of(replicas)).add("from", array_of(current.at(partition))));
     call.details += fmt::format(" {}-{}:{}>{}", partition.topic, partition.partition,
                                 fmt::join(current.at(partition), ","), fmt::join(replicas, ","));
   }
+  call.result = object({{"partitions", std::move(rows)}});
   if (throttle > 0) {
     DOHLE_CO_TRY(
         co_await call.monitor.throttles().set(call.admin(), client::moves_of(running, plan, current), throttle));
@@ -243,6 +250,9 @@ Reply cancel_reassignment(Call& call) {
     DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
     for (const auto& [partition, move] : running) targets[partition];
   }
+  Json rows = Json::array();
+  for (const auto& [partition, target] : targets) rows.add(partition_row(partition));
+  call.result = object({{"partitions", std::move(rows)}});
   co_return co_await alter_reassignments(call, std::move(targets));
 }
 

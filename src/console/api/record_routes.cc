@@ -201,6 +201,18 @@ Json open_transactions(const Cursor& uncommitted) {
   return rows;
 }
 
+// For the audit log; null if there is no match.
+Json shown_records(const std::vector<Match>& matches) {
+  std::map<std::int32_t, std::vector<std::int64_t>> offsets;
+  for (const Match& match : matches) offsets[match.partition].push_back(match.offset);
+  Json rows = Json::array();
+  for (const auto& [partition, shown] : offsets) {
+    const auto [first, last] = std::ranges::minmax(shown);
+    rows.add(object({{"partition", partition}, {"first", first}, {"last", last}, {"records", std::ssize(shown)}}));
+  }
+  return matches.empty() ? Json() : object({{"partitions", std::move(rows)}});
+}
+
 // Null for a tail.
 Json remaining_offsets(const Cursor& cursor) {
   std::int64_t remaining = 0;
@@ -260,6 +272,7 @@ Reply search_records(Call& call) {
   }
   Json unordered = Json::array();
   if (is_newest_first) unordered = co_await unordered_partitions(call, survey, result);
+  call.result = shown_records(result.matches);
   Rows records;
   for (const Match& match : result.matches) records.add_text(match.json);
   co_return Body(records.finish(
@@ -283,6 +296,7 @@ Task<Answer<registry::RegisteredSchema>> requested_schema(Call& call, const Json
   if (registry == nullptr) co_return bad_request("The cluster has no schema.registry.url.");
   const std::string subject = field.text_of("subject");
   DOHLE_CO_ASSIGN(const auto id, read_integer(field, "schemaId", 1, INT32_MAX, 0));
+  DOHLE_CO_TRY(co_await check_schema_rights(call, id, subject));
   const auto schema =
       co_await (id > 0 ? registry->schema(static_cast<std::int32_t>(id), subject) : registry->latest(subject));
   if (!schema) co_return bad_request("Failed to get the schema: " + schema.error().message);
@@ -405,7 +419,7 @@ Reply send_record(Call& call, std::string topic, const client::ConsumerRecord* s
   RecordDraft draft(call, view.schemas(), source);
   DOHLE_CO_ASSIGN(const client::ConsumerRecord parts, co_await draft.build());
   // The topic may have been taken for an application's, if it is empty.
-  if (call.role < Role::kAdministrator && is_service_record(parts.key, parts.value)) co_return service_topic_denial();
+  if (!call.administers(topic) && is_service_record(parts.key, parts.value)) co_return service_topic_denial();
   if (draft.has_mask_text() && view.has_masks(parts))
     co_return bad_request(fmt::format("{} is a mask, not a value. Enter the value itself.", kMaskText));
   client::ProducerRecord record{.topic = topic, .key = parts.key, .value = parts.value, .headers = parts.headers};
@@ -476,7 +490,7 @@ void add_record_routes(Api& api) {
   api.add("POST", "/topics/{topic}/records/search", Effect::kReads, search_records,
           R"({"from":"","offset":0,"time":0,"partitions":[0],"search":"","regex":true,"matchCase":true,"searchIn":[""],
               "uncommitted":true,"keyFormat":"","valueFormat":"","limit":0,"maxFieldBytes":0,"cursor":"",
-              "filter":"","endTime":0,"columns":[""],"plain":true})");
+              "filter":"","endTime":0,"columns":[""],"plain":true,"export":true})");
   api.add("POST", "/record-template", Effect::kReads, record_template, R"({"subject":"","schemaId":0,"message":""})");
   api.add("POST", "/topics/{topic}/records", Effect::kChanges, produce_record,
           fmt::format(R"({{"partition":0,"key":{0},"value":{0},"headers":[{{"key":"","value":{0}}}]}})", kField));

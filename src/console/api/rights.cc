@@ -34,7 +34,7 @@ constexpr auto kOperatorRoutes = std::to_array<std::string_view>({
 
 struct Right {
   std::string_view name;
-  Role role;
+  bool has_role;
   bool is_allowed;  // by the ACLs
 };
 
@@ -46,7 +46,7 @@ Role required_role(std::string_view method, std::string_view path, Effect effect
   return std::ranges::count(kOperatorRoutes, route) > 0 ? Role::kOperator : Role::kAdministrator;
 }
 
-std::vector<std::string_view> rights_of(const ClusterConfig& cluster, Role role, AllowedOperations allowed) {
+std::vector<std::string_view> rights_of(const ClusterConfig& cluster, Roles roles, AllowedOperations allowed) {
   using enum AclOperation;
   using enum Role;
   const bool may_alter = includes(allowed.cluster, kAlter);
@@ -54,24 +54,25 @@ std::vector<std::string_view> rights_of(const ClusterConfig& cluster, Role role,
   // Without Describe the cluster does not say what it allows. AlterConfigs does not imply Describe; Alter does.
   const bool may_configure = includes(allowed.cluster, kAlterConfigs) || !includes(allowed.cluster, kDescribe);
   const auto rights = std::to_array<Right>({
-      {"operate", kOperator, true},
-      {"administer", kAdministrator, may_alter},
-      {"createTopics", kOperator, includes(allowed.cluster, kCreate) || includes(allowed.topic, kCreate)},
-      {"addPartitions", kOperator, includes(allowed.topic, kAlter)},
-      {"configureTopics", kOperator, includes(allowed.topic, kAlterConfigs)},
-      {"deleteTopics", kAdministrator, includes(allowed.topic, kDelete)},
-      {"produce", kOperator, includes(allowed.topic, kWrite)},
-      {"resetOffsets", kOperator, includes(allowed.group, kRead)},
-      {"deleteGroups", kOperator, includes(allowed.group, kDelete)},
-      {"configureGroups", kOperator, includes(allowed.group, kAlterConfigs)},
-      {"configureCluster", kAdministrator, may_configure},
-      {"reassign", kOperator, may_alter},
-      {"operateServices", kOperator, may_alter_services},
-      {"administerServices", kAdministrator, may_alter_services},
+      {"operate", roles.topic >= kOperator, true},
+      {"administer", roles.cluster >= kAdministrator, may_alter},
+      {"createTopics", roles.topic >= kOperator,
+       includes(allowed.cluster, kCreate) || includes(allowed.topic, kCreate)},
+      {"addPartitions", roles.topic >= kOperator, includes(allowed.topic, kAlter)},
+      {"configureTopics", roles.topic >= kOperator, includes(allowed.topic, kAlterConfigs)},
+      {"deleteTopics", roles.topic >= kAdministrator, includes(allowed.topic, kDelete)},
+      {"produce", roles.topic >= kOperator, includes(allowed.topic, kWrite)},
+      {"resetOffsets", roles.group >= kOperator, includes(allowed.group, kRead)},
+      {"deleteGroups", roles.group >= kOperator, includes(allowed.group, kDelete)},
+      {"configureGroups", roles.group >= kOperator, includes(allowed.group, kAlterConfigs)},
+      {"configureCluster", roles.cluster >= kAdministrator, may_configure},
+      {"reassign", roles.cluster >= kOperator, may_alter},
+      {"operateServices", roles.service >= kOperator, may_alter_services},
+      {"administerServices", roles.service >= kAdministrator, may_alter_services},
   });
   std::vector<std::string_view> names;
   for (const Right& right : rights) {
-    if (!cluster.is_read_only && role >= right.role && right.is_allowed) names.push_back(right.name);
+    if (!cluster.is_read_only && right.has_role && right.is_allowed) names.push_back(right.name);
   }
   return names;
 }

@@ -22,8 +22,16 @@ struct AllowedOperations {
   std::int32_t group = kAll;
 };
 
+// The user's roles for what a screen shows.
+struct Roles {
+  Role cluster = Role::kNone;
+  Role topic = cluster;
+  Role group = cluster;
+  Role service = cluster;  // for a subject or a connector
+};
+
 // The names of the rights; web/openapi.yaml lists them.
-[[nodiscard]] std::vector<std::string_view> rights_of(const ClusterConfig& cluster, Role role,
+[[nodiscard]] std::vector<std::string_view> rights_of(const ClusterConfig& cluster, Roles roles,
                                                       AllowedOperations allowed);
 
 }  // namespace dohle::console

@@ -1,4 +1,4 @@
-// The rights of the user, in the cluster as a whole or for one topic or group.
+// The rights of the user, in the cluster as a whole or for one topic, group, subject or connector.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -57,8 +57,21 @@ runtime::Task<std::int32_t> group_operations(Call& call, const std::string& id, 
   return described_operations<DescribeGroupsRequest>(call, group.coordinator, id);
 }
 
+// Without a name: the highest role for any resource of the type.
+Role role_for_query(const Call& call, std::string_view parameter, std::string_view type) {
+  using enum security::ResourceUse::Scope;
+  const std::string name = call.request.find_query(parameter).value_or("");
+  return call.rights.role_on(type, name, name.empty() ? kAny : kName);
+}
+
 // What the cluster does not say counts as allowed: it checks each change anyway.
 Reply get_rights(Call& call) {
+  const bool is_of_subject = call.request.find_query("subject").has_value();
+  const Roles roles{.cluster = call.rights.role_on(security::kClusterType, ""),
+                    .topic = role_for_query(call, "topic", security::kTopicType),
+                    .group = role_for_query(call, "group", security::kGroupType),
+                    .service = is_of_subject ? role_for_query(call, "subject", security::kSubjectType)
+                                             : role_for_query(call, "connector", security::kConnectorType)};
   AllowedOperations allowed;
   const auto snapshot = co_await call.monitor.snapshot();
   if (snapshot && std::ranges::count((*snapshot)->gaps, "cluster", &Gap::part) == 0) {
@@ -72,10 +85,10 @@ Reply get_rights(Call& call) {
     if (group != (*snapshot)->groups.end())
       allowed.group = co_await group_operations(call, group->first, group->second);
   }
-  if (const auto topic = call.request.find_query("topic"); topic && call.role == Role::kOperator) {
+  if (const auto topic = call.request.find_query("topic"); topic && roles.topic == Role::kOperator) {
     if (co_await find_topic_owner(call.monitor, *topic) != TopicOwner::kApplication) allowed.topic = 0;
   }
-  co_return object({{"rights", array_of(rights_of(call.monitor.config(), call.role, allowed))}});
+  co_return object({{"rights", array_of(rights_of(call.monitor.config(), roles, allowed))}});
 }
 
 }  // namespace

@@ -31,9 +31,9 @@ TEST(RightsTest, UnlistedChangeRequiresAnAdministrator) {
 TEST(RightsTest, RightsNeedTheRoleAndTheAcl) {
   constexpr std::int32_t kDescribe = 256;
   constexpr std::int32_t kWrite = 16;
-  EXPECT_THAT(rights_of({}, Role::kViewer, {}), IsEmpty());
-  EXPECT_THAT(rights_of({.is_read_only = true}, Role::kAdministrator, {}), IsEmpty());
-  EXPECT_THAT(rights_of({.has_kafka_login = true}, Role::kAdministrator, {kDescribe, kWrite, 0}),
+  EXPECT_THAT(rights_of({}, {Role::kViewer}, {}), IsEmpty());
+  EXPECT_THAT(rights_of({.is_read_only = true}, {Role::kAdministrator}, {}), IsEmpty());
+  EXPECT_THAT(rights_of({.has_kafka_login = true}, {Role::kAdministrator}, {kDescribe, kWrite, 0}),
               ElementsAre("operate", "produce"));
 }
 

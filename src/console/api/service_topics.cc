@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <base/json.h>
+#include <base/property_lists.h>
 #include <client/admin.h>
 #include <re2/re2.h>
 
@@ -105,10 +106,12 @@ runtime::Task<bool> may_have_connect(Monitor& monitor) {
 
 }  // namespace
 
-bool has_service_topic_name(std::string_view topic) {
+bool has_service_topic_name(std::string_view topic, const ClusterConfig& cluster) {
   static const re2::RE2 kNames(
       R"(^(__|_schemas)|(^|[-_.])connect([-_.].*)?[-_.](configs?|offsets?|status(es)?)$|(^mm2-.*|\.checkpoints)\.internal$)");
-  return re2::RE2::PartialMatch({topic.data(), topic.size()}, kNames);
+  // The client's settings include those of the console.
+  const bool is_own_log = !topic.empty() && topic == setting_text(cluster.client, "audit.log.topic");
+  return is_own_log || re2::RE2::PartialMatch({topic.data(), topic.size()}, kNames);
 }
 
 bool is_service_record(const std::optional<Bytes>& key, const std::optional<Bytes>& value) {
@@ -118,6 +121,11 @@ bool is_service_record(const std::optional<Bytes>& key, const std::optional<Byte
     const Json json = value ? parse_json(as_text(*value)).value_or(Json()) : Json();
     return json.find(member) == nullptr ? Json() : *json.find(member);
   };
+  // An audit event has the key service/instance/run/number.
+  if (std::ranges::count(name, '/') >= 3 && in_value("sequence").is_integer() && in_value("run").is_string() &&
+      name.starts_with(in_value("service").as_string() + '/')) {
+    return true;
+  }
   if (name == "session-key") return !in_value("algorithm").is_null();
   if (name.starts_with("connector-")) return in_value("properties").find("connector.class") != nullptr;
   if (name.starts_with("task-")) return in_value("properties").find("task.class") != nullptr;
@@ -137,7 +145,7 @@ bool is_service_record(const std::optional<Bytes>& key, const std::optional<Byte
 
 runtime::Task<TopicOwner> find_topic_owner(Monitor& monitor, std::string topic) {
   using enum TopicOwner;
-  if (has_service_topic_name(topic)) co_return kService;
+  if (has_service_topic_name(topic, monitor.config())) co_return kService;
   if (topic.size() > INT16_MAX) co_return kApplication;
   const Sample sample = co_await sample_topic(monitor.cluster(), topic);
   if (sample.has_service_record) co_return kService;

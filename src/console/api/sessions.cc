@@ -13,6 +13,7 @@
 #include <http/password_file.h>
 #include <security/openid.h>
 
+#include "core/cluster_grants.h"
 #include "core/timeouts.h"
 
 namespace dohle::console {
@@ -127,12 +128,12 @@ Sessions::LoginRef Sessions::find(const ClusterConfig& cluster, const http::Requ
 }
 
 Identity Sessions::identity_of(const ClusterConfig& cluster, const Login& login) {
-  if (login.kind != LoginKind::kOidc) return {login.user, Role::kAdministrator};
-  return {login.oidc->name, role_for(cluster, login.oidc->roles.values())};
+  if (login.kind != LoginKind::kOidc) return {login.user, rights_in(cluster, {login.user})};
+  return {login.oidc->name, rights_in(cluster, login.oidc->roles.values())};
 }
 
 std::optional<Identity> Sessions::identify(const ClusterConfig& cluster, const http::Request& request) {
-  if (cluster.login == LoginKind::kNone) return Identity{"", Role::kAdministrator};
+  if (cluster.login == LoginKind::kNone) return Identity{"", rights_in(cluster, {})};
   const LoginRef login = find(cluster, request);
   return login == nullptr ? std::nullopt : std::optional(identity_of(cluster, *login));
 }
@@ -140,7 +141,7 @@ std::optional<Identity> Sessions::identify(const ClusterConfig& cluster, const h
 Task<Answer<Access>> Sessions::access(const ClusterConfig& cluster, const http::Request& request, Effect effect) {
   if (stop_.stopped()) co_return login_required();
   if (cluster.login == LoginKind::kNone)
-    co_return Access{{"", Role::kAdministrator}, shared_monitors_.at(cluster.name)};
+    co_return Access{{"", rights_in(cluster, {})}, shared_monitors_.at(cluster.name)};
   const LoginRef login = find(cluster, request);
   if (login == nullptr) co_return login_required();
   const runtime::MonotonicTime now = shard_->clock().now();
@@ -162,7 +163,7 @@ Task<Answer<Access>> Sessions::access(const ClusterConfig& cluster, const http::
   if (!logins_.contains(login->token)) co_return login_required();
   if (!login->verification && !tolerates_failure) co_return std::unexpected(login->verification.error());
   Access access{identity_of(cluster, *login)};
-  if (access.identity.role == Role::kNone) co_return access;
+  if (access.identity.rights.highest_role() == Role::kNone) co_return access;
   DOHLE_CO_ASSIGN(access.monitor, monitor_for(cluster, *login));
   co_return access;
 }
@@ -302,7 +303,7 @@ Task<Answer<http::Header>> Sessions::log_in(const ClusterConfig& cluster, std::s
 
 std::optional<http::Header> Sessions::log_in(OidcUser user) {
   const auto has_role = [&user](const ClusterConfig& cluster) {
-    return role_for(cluster, user.roles.values()) != Role::kNone;
+    return rights_in(cluster, user.roles.values()).highest_role() != Role::kNone;
   };
   if (stop_.stopped() || std::ranges::none_of(config_->clusters, has_role)) return std::nullopt;
   auto login = std::make_shared<Login>();

@@ -21,7 +21,7 @@ namespace dohle::console {
 
 struct Identity {
   std::string user;  // empty without a login
-  Role role = Role::kNone;
+  security::Rights rights;
 };
 
 // A request's way to a cluster.

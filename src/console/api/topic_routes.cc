@@ -79,7 +79,7 @@ Json summary_json(const std::string& name, const TopicState& topic, const TopicS
 }
 
 Reply list_topics(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   std::map<std::string_view, std::int64_t> readers;
   for (const auto& [id, group] : snapshot->groups) {
     for (std::string_view last; const auto& [partition, offset] : group.offsets) {
@@ -132,7 +132,7 @@ Json readers_json(const Snapshot& snapshot, const std::string& topic) {
 }
 
 Reply get_topic(Call& call) {
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   const std::string& name = call.parameter("topic");
   const auto found = snapshot->topics.find(name);
   if (found == snapshot->topics.end()) {
@@ -212,7 +212,7 @@ Reply create_topic(Call& call) {
   DOHLE_CO_ASSIGN(const std::string name, read_name(call.body, "name"));
   DOHLE_CO_ASSIGN(const auto partitions, read_integer(call.body, "partitions", 1, INT32_MAX, -1));
   DOHLE_CO_ASSIGN(const auto factor, read_integer(call.body, "replicationFactor", 1, INT16_MAX, -1));
-  if (call.role < Role::kAdministrator && has_service_topic_name(name)) co_return service_topic_denial();
+  if (!call.administers(name) && has_service_topic_name(name, call.monitor.config())) co_return service_topic_denial();
   topic.name = name;
   topic.num_partitions = static_cast<std::int32_t>(partitions);
   topic.replication_factor = static_cast<std::int16_t>(factor);

@@ -13,6 +13,7 @@
 #include <http/rest_options.h>
 #include <re2/re2.h>
 
+#include "core/cluster_grants.h"
 #include "core/field_path.h"
 #include "core/oidc_rules.h"
 #include "core/timeouts.h"
@@ -114,7 +115,8 @@ Result<> read_login(const PropertyMap& settings, LoginKind console_login, Cluste
   }
   cluster.login = cluster.has_kafka_login && takes_passwords ? LoginKind::kKafka : console_login;
   DOHLE_ASSIGN(cluster.roles, read_roles(settings));
-  if (cluster.login == LoginKind::kOidc && cluster.roles.empty()) {
+  DOHLE_ASSIGN(cluster.grants, read_cluster_grants(settings, cluster.login));
+  if (cluster.login == LoginKind::kOidc && cluster.roles.empty() && cluster.grants.empty()) {
     return invalid("no user has a role; set oidc.role.viewer, oidc.role.operator or oidc.role.administrator");
   }
   if (cluster.login != LoginKind::kOidc && !cluster.roles.empty()) {
@@ -289,11 +291,6 @@ PropertyMap without_sasl(const ClusterConfig& cluster) {
   settings["security.protocol"] =
       ascii_upper(setting_text(settings, "security.protocol")).ends_with("SSL") ? "SSL" : "PLAINTEXT";
   return settings;
-}
-
-std::string_view to_string(Role role) {
-  constexpr std::array<std::string_view, 4> kNames{"", "viewer", "operator", "administrator"};
-  return kNames.at(static_cast<std::size_t>(role));
 }
 
 Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {

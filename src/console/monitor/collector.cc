@@ -14,6 +14,8 @@
 #include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
 #include <protocol/messages/list_partition_reassignments_response.h>
+#include <protocol/messages/metadata_request.h>
+#include <protocol/messages/metadata_response.h>
 
 #include "core/config_changes.h"
 
@@ -26,6 +28,8 @@ using runtime::Task;
 using runtime::Unit;
 
 namespace {
+
+client::KafkaError denial(ErrorCode code) { return client::failure(code).error(); }
 
 // Fenced brokers, and what the principal may do with the cluster.
 Task<void> describe_cluster(Cluster& cluster, Snapshot& snapshot) {
@@ -77,6 +81,8 @@ void copy_tiering(std::int32_t broker, const placement::TieringReport& report, S
 }
 
 Task<void> collect_log_dirs(Cluster& cluster, std::int32_t broker, Snapshot& snapshot) {
+  if (snapshot.denies(AclOperation::kDescribe))
+    co_return snapshot.add_gap("log_dirs", broker, denial(ErrorCode::kClusterAuthorizationFailed));
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
   placement::add_tiering_report(request.unknown_tags);
@@ -205,6 +211,7 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
   constexpr std::size_t kMaxTopics = 2'000;
   std::vector<std::pair<std::int64_t, std::string_view>> by_age;
   for (auto& [name, topic] : snapshot.topics) {
+    if (!includes(topic.operations, AclOperation::kDescribeConfigs)) continue;
     if (previous != nullptr) {
       if (const auto before = previous->topics.find(name);
           before != previous->topics.end() && before->second.id == topic.id) {
@@ -239,8 +246,7 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
 }
 
 void note_hidden_parts(const Snapshot* previous, Snapshot& snapshot) {
-  const auto denial = [](ErrorCode code) { return client::failure(code).error(); };
-  const bool is_restricted = snapshot.cluster_operations && !snapshot.allows(AclOperation::kDescribe);
+  const bool is_restricted = snapshot.denies(AclOperation::kDescribe);
   // A topic that was just created or deleted is unlisted only once.
   const auto stays_unlisted = [previous](const std::string& name) {
     return previous == nullptr || previous->unlisted_topics.contains(name);
@@ -266,7 +272,24 @@ Task<Answer<>> collect_metadata(Cluster& cluster, Snapshot& snapshot) {
   co_return Answer<>{};
 }
 
+Task<void> collect_topic_operations(Cluster& cluster, Snapshot& snapshot) {
+  protocol::MetadataRequest request;
+  request.topics.reset();
+  request.include_topic_authorized_operations = true;
+  const auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});
+  if (!reply) co_return;
+  for (const auto& described : reply->body.topics) {
+    const auto topic = described.name ? snapshot.topics.find(described.name->get()) : snapshot.topics.end();
+    if (topic != snapshot.topics.end() && described.topic_authorized_operations >= 0)
+      topic->second.operations = described.topic_authorized_operations;
+  }
+}
+
 Task<Unit> collect_quorum(Cluster& cluster, Snapshot& snapshot) {
+  if (snapshot.denies(AclOperation::kDescribe)) {
+    snapshot.add_gap("quorum", -1, denial(ErrorCode::kClusterAuthorizationFailed));
+    co_return Unit{};
+  }
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
@@ -321,6 +344,10 @@ Task<void> collect_hanging_transactions(Cluster& cluster, const Snapshot& previo
       if (partition.stable_offset < 0 || partition.stable_offset >= partition.end_offset) continue;
       const PartitionState* before = previous.partition(name, index);
       if (before == nullptr || before->stable_offset != partition.stable_offset) continue;
+      if (!includes(topic.operations, AclOperation::kRead)) {
+        snapshot.add_gap("transactions", partition.leader, denial(ErrorCode::kTopicAuthorizationFailed));
+        continue;
+      }
       auto& topics = requests[partition.leader].topics;
       if (topics.empty() || topics.back().name.get() != name) topics.emplace_back().name = name;
       topics.back().partition_indexes.push_back(index);

@@ -19,6 +19,8 @@ namespace dohle::console {
 
 // Brokers, topics and partitions. Nothing else can be collected without them.
 [[nodiscard]] runtime::Task<client::Answer<>> collect_metadata(client::Cluster& cluster, Snapshot& snapshot);
+// What the principal may do with each topic. The other functions then leave out what would be denied.
+[[nodiscard]] runtime::Task<void> collect_topic_operations(client::Cluster& cluster, Snapshot& snapshot);
 [[nodiscard]] runtime::Task<runtime::Unit> collect_quorum(client::Cluster& cluster, Snapshot& snapshot);
 // Marks the replicas that reassignments are adding. Sends a request only if a partition looks under-replicated.
 [[nodiscard]] runtime::Task<void> collect_reassignments(client::Cluster& cluster, Snapshot& snapshot);

@@ -109,6 +109,7 @@ runtime::Task<void> LagProbe::probe_blocked(const Snapshot& snapshot, std::int32
 runtime::Task<void> LagProbe::probe(const Snapshot& snapshot, Positions positions) {
   std::map<std::int32_t, Positions> by_leader;
   for (Position& position : positions) {
+    if (!includes(snapshot.topics.at(position.partition.topic).operations, AclOperation::kRead)) continue;
     const std::int32_t leader = snapshot.partition(position.partition.topic, position.partition.partition)->leader;
     by_leader[leader].push_back(std::move(position));
   }

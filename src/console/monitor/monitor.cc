@@ -109,6 +109,8 @@ Task<void> Monitor::refresh() {
 }
 
 Task<void> Monitor::collect_details(Snapshot& snapshot) {
+  if (config_->has_kafka_login && snapshot.denies(AclOperation::kClusterAction))
+    co_await collect_topic_operations(cluster_, snapshot);
   // Committed offsets come before end offsets, so that no group is ahead of its partition.
   std::vector<Task<Unit>> first;
   first.push_back(collect_quorum(cluster_, snapshot));

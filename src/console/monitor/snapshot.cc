@@ -92,12 +92,14 @@ void Snapshot::add_gap(std::string part, std::int32_t broker, const client::Kafk
 void Snapshot::add_named_gap(std::string part, std::vector<std::string> names) {
   constexpr std::size_t kMaxListed = 5;
   if (names.empty()) return;
+  Gap gap{.part = std::move(part), .names = names};
   if (names.size() > kMaxListed) {
     const std::size_t more = names.size() - kMaxListed;
     names.resize(kMaxListed);
     names.push_back(fmt::format("+{}", more));
   }
-  add_gap(std::move(part), -1, fmt::format("{}", fmt::join(names, ", ")));
+  gap.message = fmt::format("{}", fmt::join(names, ", "));
+  gaps.push_back(std::move(gap));
 }
 
 bool Snapshot::is_complete(std::string_view part) const { return std::ranges::count(gaps, part, &Gap::part) == 0; }

@@ -57,6 +57,7 @@ struct TopicState {
   std::optional<Retention> retention;
   std::int64_t retention_read_ms = 0;                            // when it was last requested
   std::map<std::int32_t, placement::TieringStatus> remote = {};  // by partition; Apache Kafka reports none
+  std::int32_t operations = -1;  // the ACL operations allowed on it; all if they are unknown
 
   [[nodiscard]] bool is_tiered() const { return !remote.empty() || (retention && retention->is_tiered); }
   // With unknown sizes if there is no report.
@@ -167,6 +168,7 @@ struct Gap {
   std::int32_t broker = -1;
   std::string message;
   protocol::ErrorCode code = protocol::ErrorCode::kNone;  // of the Kafka request that failed, if one did
+  std::vector<std::string> names = {};                    // all that add_named_gap() was given
 
   // The principal lacks a right; nothing is wrong with the cluster.
   [[nodiscard]] bool is_denied() const;
@@ -205,6 +207,8 @@ struct Snapshot {
   [[nodiscard]] const PartitionState* partition(std::string_view topic, std::int32_t index) const;
   [[nodiscard]] PartitionState* partition(std::string_view topic, std::int32_t index);
   [[nodiscard]] bool allows(AclOperation operation) const;
+  // The broker would audit each denied request as an act of the user, so the monitor sends none that it can foresee.
+  [[nodiscard]] bool denies(AclOperation operation) const { return cluster_operations && !allows(operation); }
   [[nodiscard]] std::vector<std::int32_t> live_brokers() const;
   // One gap is kept for each part and broker.
   void add_gap(std::string part, std::int32_t broker, std::string message);

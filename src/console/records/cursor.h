@@ -45,6 +45,7 @@ struct Match {
   std::int64_t offset = 0;
   std::int64_t timestamp_ms = 0;
   std::string json;
+  std::int32_t partition = 0;
 };
 
 // What one request has read of a partition.

@@ -100,7 +100,8 @@ std::int32_t Access::operations(AclResource type, std::string_view name) const {
 }
 
 std::int32_t Access::cluster_operations() const {
-  return allows_cluster(AclOperation::kDescribe) ? operations(AclResource::kCluster, kClusterResourceName) : 0;
+  const bool may_describe = allows_cluster(AclOperation::kDescribe, Audit::kSilent);  // the request still succeeds
+  return may_describe ? operations(AclResource::kCluster, kClusterResourceName) : 0;
 }
 
 std::function<bool(std::string_view)> Access::detached(AclOperation operation, AclResource type) const {

@@ -8,6 +8,8 @@
 
 #include <runtime/future.h>
 
+#include "audit/audit_format.h"
+
 namespace dohle::security {
 namespace {
 
@@ -62,19 +64,18 @@ class AuditFile final : public AuditOutput {
         lock_(std::move(lock)),
         thread_(shards.make_io_thread("audit-log")) {}
 
+  // Changes are also copied to a file that is rotated on its own, so that other events cannot displace them.
   runtime::Task<Result<>> write(std::span<const std::string> events) override {
-    pending_ = std::make_shared<runtime::Promise<Result<>>>();
-    auto result = pending_->future();
-    // The work owns all that it uses, because cancel() does not wait for it.
-    thread_->post([files = &shard_.files(), home = &shard_.executor(), settings = settings_, promise = pending_,
-                   text = fmt::format("{}\n", fmt::join(events, "\n"))]() mutable {
-      auto written = append_audit_lines(*files, settings, std::move(text));
-      if (!written) written.error().message = fmt::format("{}: {}", settings.path, written.error().message);
-      home->post([promise = std::move(promise), written = std::move(written)] { promise->try_set(written); });
-    });
-    auto written = co_await result;
-    pending_.reset();
-    co_return written;
+    if (!copies_ && settings_.max_bytes > 0) copies_ = selector_.select(events, shard_.clock().now().ms());
+    if (copies_ && !copies_->empty()) {
+      AuditFileSettings changes = settings_;
+      changes.path += ".changes";
+      DOHLE_CO_TRY(co_await append(std::move(changes), *copies_));
+      copies_.emplace();
+    }
+    DOHLE_CO_TRY(co_await append(settings_, fmt::format("{}\n", fmt::join(events, "\n"))));
+    copies_.reset();
+    co_return Result<>();
   }
 
   void cancel() override {
@@ -90,11 +91,29 @@ class AuditFile final : public AuditOutput {
   }
 
  private:
+  runtime::Task<Result<>> append(AuditFileSettings settings, std::string text) {
+    if (thread_ == nullptr) co_return fail(Errc::kTimedOut, "the audit log has stopped");
+    pending_ = std::make_shared<runtime::Promise<Result<>>>();
+    auto result = pending_->future();
+    // The work owns all that it uses, because cancel() does not wait for it.
+    thread_->post([files = &shard_.files(), home = &shard_.executor(), settings = std::move(settings),
+                   promise = pending_, text = std::move(text)]() mutable {
+      auto written = append_audit_lines(*files, settings, std::move(text));
+      if (!written) written.error().message = fmt::format("{}: {}", settings.path, written.error().message);
+      home->post([promise = std::move(promise), written = std::move(written)] { promise->try_set(written); });
+    });
+    auto written = co_await result;
+    pending_.reset();
+    co_return written;
+  }
+
   runtime::Shard& shard_;
   AuditFileSettings settings_;
   std::unique_ptr<runtime::FileLock> lock_;
   std::unique_ptr<runtime::IoThread> thread_;
   std::shared_ptr<runtime::Promise<Result<>>> pending_;
+  ChangeSelector selector_;
+  std::optional<std::string> copies_;  // what is left to copy of the events that are being written or retried
 };
 
 }  // namespace

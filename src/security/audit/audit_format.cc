@@ -2,7 +2,9 @@
 
 #include <array>
 #include <chrono>
+#include <functional>
 #include <iterator>
+#include <utility>
 
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -39,7 +41,7 @@ void append_audit_member(std::string& out, std::string_view name, std::string_vi
 }  // namespace
 
 std::string_view to_string(AuditCategory category) {
-  constexpr std::array<std::string_view, 4> kNames{"login", "denial", "change", "offset"};
+  constexpr std::array<std::string_view, 5> kNames{"login", "denial", "change", "offset", "read"};
   return kNames[static_cast<std::size_t>(category)];
 }
 
@@ -69,6 +71,7 @@ std::string audit_members(const AuditEvent& event) {
   if (action.ends_with(kSuffix)) action.remove_suffix(kSuffix.size());
   append_audit_member(out, "action", action);
   append_audit_member(out, "outcome", kOutcomes[static_cast<std::size_t>(event.outcome)]);
+  append_audit_member(out, "cluster", event.cluster);
   append_audit_member(out, "principal", event.caller.principal);
   append_audit_member(out, "address", event.caller.address);
   append_audit_member(out, "listener", event.caller.listener);
@@ -99,6 +102,28 @@ std::string audit_line(std::int64_t time_ms, std::string_view source, std::uint6
                      static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
                      static_cast<unsigned>(date.day()), clock.hours().count(), clock.minutes().count(),
                      clock.seconds().count(), clock.subseconds().count(), source, sequence, members);
+}
+
+std::string ChangeSelector::select(std::span<const std::string> lines, std::int64_t now_ms) {
+  constexpr std::int64_t kRepetitionMs = 60'000;
+  constexpr std::size_t kMaxCommitters = 100'000;
+  std::string out;
+  for (const std::string_view line : lines) {
+    // Quotes within texts are escaped, and the details come last.
+    const std::string_view event = line.substr(line.find(R"("category":")"));
+    const std::string_view head = event.substr(0, event.find(R"("details":)"));
+    if (!head.contains(R"("outcome":"success")") && !head.contains(R"("outcome":"unknown")")) continue;
+    if (head.starts_with(R"("category":"offset")")) {
+      if (last_commit_ms_.size() == kMaxCommitters) last_commit_ms_.clear();
+      const std::size_t key = std::hash<std::string_view>()(event.substr(0, event.find(R"("offset":)")));
+      const auto [last, is_new] = last_commit_ms_.try_emplace(key, now_ms);
+      if (!is_new && now_ms - std::exchange(last->second, now_ms) < kRepetitionMs) continue;
+    } else if (!head.starts_with(R"("category":"change")")) {
+      continue;
+    }
+    out.append(line) += '\n';
+  }
+  return out;
 }
 
 }  // namespace dohle::security

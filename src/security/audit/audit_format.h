@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -25,5 +27,16 @@ void append_audit_text(std::string& out, std::string_view text);
 // The whole object. `source` and `members` are members without braces.
 [[nodiscard]] std::string audit_line(std::int64_t time_ms, std::string_view source, std::uint64_t sequence,
                                      std::string_view members);
+
+// Selects the events that routine traffic must not displace: changes that may have taken effect, and offset resets.
+// A reset looks like the commit of a consumer that uses assign(), except that the consumer keeps repeating it.
+class ChangeSelector {
+ public:
+  // Those of `lines`, which audit_line() has made, each with a line break.
+  [[nodiscard]] std::string select(std::span<const std::string> lines, std::int64_t now_ms);
+
+ private:
+  std::map<std::size_t, std::int64_t> last_commit_ms_;  // by the hash of an event up to its first offset
+};
 
 }  // namespace dohle::security

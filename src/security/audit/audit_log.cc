@@ -22,7 +22,7 @@
 namespace dohle::security {
 namespace {
 
-constexpr std::size_t kAuditCategories = 4;
+constexpr std::size_t kAuditCategories = 5;
 constexpr std::size_t kMaxAuditBatchBytes = 256U << 10U;
 constexpr std::size_t kAuditEventOverheadBytes = 64;
 constexpr auto kAuditFlushLimit = std::chrono::seconds(2);
@@ -43,6 +43,7 @@ Result<AuditSettings> read_audit_settings(const PropertyMap& properties) {
   names.reserve(kAuditCategories);
   for (std::size_t i = 0; i < kAuditCategories; ++i) names.emplace_back(to_string(static_cast<AuditCategory>(i)));
   std::vector<std::string> wanted = names;
+  std::erase(wanted, to_string(AuditCategory::kRead));
   const ConfigKeys keys{
       config_key("audit.log.file", out.file.path, "The file to write to."),
       config_key("audit.log.file.max.bytes", out.file.max_bytes, 0, INT64_MAX, "The size at which it is rotated."),
@@ -80,6 +81,7 @@ Result<AuditSettings> read_audit_settings(const PropertyMap& properties) {
 std::string audit_source(const AuditEnvironment& environment) {
   std::string out = fmt::format(R"("service":"{}","instance":)", environment.service);
   append_audit_text(out, environment.instance);
+  if (!environment.cluster.empty()) append_audit_text(out += R"(,"cluster":)", environment.cluster);
   return fmt::format(R"({},"run":"{}")", out, environment.shards.at(0).random().uuid().to_string());
 }
 

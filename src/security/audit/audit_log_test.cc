@@ -170,6 +170,29 @@ TEST_F(AuditLogTest, ContinuesAfterATornLineAndKeepsTheConfiguredFiles) {
   EXPECT_FALSE(shards_.files().exists("/logs/audit.3"));
 }
 
+TEST_F(AuditLogTest, RoutineEventsDoNotRotateAChangeOrAResetAway) {
+  ASSERT_TRUE(open({{"audit.log.file.max.bytes", "2000"}, {"audit.log.file.count", "1"}}));
+  const auto commit = [this](std::string_view client, int offset) {
+    const auto scope = shards_.enter(0);
+    log_->record({.category = AuditCategory::kOffset,
+                  .action = "OffsetCommit",
+                  .caller = {.principal = "User:a", .address = "10.0.0.1", .client_id = client},
+                  .details = Json::object({{"partitions", Json::array({Json::object({{"offset", offset}})})}})});
+  };
+  record(0, AuditCategory::kChange, "ledger");
+  for (int second = 0; second < 200; ++second) {
+    commit("consumer", second);
+    if (second % 100 == 0) commit("reset", second);
+    record(1, AuditCategory::kDenial, R"("category":"change","outcome":"success")");
+    shards_.advance(seconds(1));
+  }
+  stop();
+  EXPECT_EQ(count("change").first, 0);
+  const std::string kept = shards_.files().durable_content("/logs/audit.changes").value_or("");
+  EXPECT_THAT(kept, testing::HasSubstr("ledger"));
+  EXPECT_EQ(std::ranges::count(kept, '\n'), 4) << "the change, two resets and the consumer's first commit: " << kept;
+}
+
 TEST(AuditFormat, AnyBytesGiveOneBoundedLineOfJson) {
   std::mt19937 random(1);
   for (int round = 0; round < 300; ++round) {

@@ -1,6 +1,7 @@
 #include <security/rest_audit.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include <fmt/format.h>
@@ -20,20 +21,6 @@ std::string rest_principal(std::string_view user) {
   return user.empty() ? "User:ANONYMOUS" : fmt::format("User:{}", user);
 }
 
-// The parameter that names what the request is about; null if there is none.
-const std::pair<const std::string, std::string>* resource_parameter(const http::Request& request) {
-  const std::pair<const std::string, std::string>* first = nullptr;
-  std::size_t first_position = std::string::npos;
-  for (const auto& parameter : request.parameters) {
-    const bool is_scope = parameter.first == "cluster" || parameter.first == "context";
-    const std::size_t position = is_scope ? request.route.size() : request.route.find("{" + parameter.first + "}");
-    if (position >= first_position) continue;
-    first = &parameter;
-    first_position = position;
-  }
-  return first;
-}
-
 // Any other value could be a secret.
 void add_query_flags(std::string_view query, Json& details) {
   constexpr std::size_t kMaxDetails = 32;
@@ -50,7 +37,7 @@ void add_query_flags(std::string_view query, Json& details) {
 
 class RestAudit final : public http::AccessObserver {
  public:
-  RestAudit(AuditLog& log, RestAuditRules rules) : log_(log), rules_(std::move(rules)) {}
+  explicit RestAudit(AuditLog& log) : log_(log) {}
 
   void on_login(const http::Login& login) override {
     const std::string principal = login.user.empty() ? "" : rest_principal(login.user);
@@ -63,70 +50,64 @@ class RestAudit final : public http::AccessObserver {
   }
 
   void on_response(const http::Request& request, int status) override {
-    if (request.route.empty()) {
-      if (status == 401 || status == 403)
-        record_rest_request(log_, AuditCategory::kDenial, request, request.user, status);
-    } else if (is_change(request) && log_.records(AuditCategory::kChange)) {
-      record_rest_request(log_, AuditCategory::kChange, request, request.user, status, body_details(request));
-    }
+    if (request.route.empty() && (status == 401 || status == 403))
+      record_rest_request(log_, request, {AuditCategory::kDenial, status});
   }
 
  private:
-  [[nodiscard]] bool is_change(const http::Request& request) const {
-    const std::string& method = request.method;
-    if (!rules_.records_changes || method == "GET" || method == "HEAD" || method == "OPTIONS") return false;
-    const auto is_route = [&request](std::string_view ending) { return request.route.ends_with(ending); };
-    return method == "DELETE" || std::ranges::none_of(rules_.query_routes, is_route);
-  }
-
-  [[nodiscard]] Json body_details(const http::Request& request) const {
-    Json details = Json::object();
-    const Json body = parse_json(request.body).value_or(Json());
-    for (const std::string_view name : rules_.body_members) {
-      const Json* value = body.find(name);
-      if (value != nullptr && !value->is_object()) details.add(std::string(name), *value);
-    }
-    return details;
-  }
-
   AuditLog& log_;
-  RestAuditRules rules_;
 };
 
-}  // namespace
-
-std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log, RestAuditRules rules) {
-  return log == nullptr ? nullptr : std::make_shared<RestAudit>(*log, std::move(rules));
-}
-
-void record_rest_request(AuditLog& log, AuditCategory category, const http::Request& request, std::string_view user,
-                         int status, Json details) {
-  const AuditOutcome outcome = details.find("partial") != nullptr ? AuditOutcome::kUnknown : outcome_of_status(status);
-  const auto* resource = resource_parameter(request);
-  for (const auto& parameter : request.parameters) {
-    if (&parameter == resource || details.find(parameter.first) != nullptr) continue;
-    details.add(parameter.first, parameter.second);
+void record_resource_use(AuditLog& log, const http::Request& request, const RestOutcome& outcome,
+                         const ResourceUse& use) {
+  Json details = use.details.is_null() ? Json::object() : use.details;
+  if (use.is_denied) details.add("required_role", to_string(use.role));
+  if (outcome.is_partial) details.add("partial", true);
+  std::string_view cluster;
+  for (const auto& [name, value] : request.parameters) {
+    if (name == "cluster") cluster = value;
+    const bool names_resource = value == use.name && (name == "name" || ascii_upper(name) == use.type);
+    if (!names_resource && details.find(name) == nullptr) details.add(name, value);
   }
   add_query_flags(request.query, details);
   const std::string action = request.route.empty() ? request.method : request.method + " " + request.route;
-  const std::string principal = rest_principal(user);
-  std::string type = resource == nullptr ? "PATH" : ascii_upper(resource->first);
-  std::string name = resource == nullptr ? request.path : resource->second;
-  // A connector or topic is created by a request whose body names it.
-  if (request.method == "POST" && (request.route.ends_with("/connectors") || request.route.ends_with("/topics"))) {
-    name = details.text_of("name");
-    type = "TOPIC";
-  }
-  if (request.route.contains("/connectors")) type = "CONNECTOR";
-  const std::string error = status < 400 ? "" : fmt::format("HTTP {}", status);
-  log.record({.category = category,
+  const std::string principal = rest_principal(outcome.user.empty() ? request.user : outcome.user);
+  const std::string name = use.scope == ResourceUse::Scope::kPrefix ? use.name + "*" : use.name;
+  const std::string error = outcome.status < 400 ? "" : fmt::format("HTTP {}", outcome.status);
+  log.record({.category = outcome.category,
               .action = action,
-              .outcome = outcome,
+              .outcome = outcome.is_partial ? AuditOutcome::kUnknown : outcome_of_status(outcome.status),
               .caller = {.principal = principal, .address = request.peer_host},
-              .resource_type = type,
+              .resource_type = use.type,
               .resource_name = name,
               .error = error,
-              .details = std::move(details)});
+              .details = std::move(details),
+              .cluster = cluster});
+}
+
+}  // namespace
+
+std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log) {
+  return log == nullptr ? nullptr : std::make_shared<RestAudit>(*log);
+}
+
+void record_rest_request(AuditLog& log, const http::Request& request, const RestOutcome& outcome,
+                         std::span<const ResourceUse> uses) {
+  if (uses.empty()) record_resource_use(log, request, outcome, {"PATH", request.path});
+  for (const ResourceUse& use : uses) {
+    if (use.is_denied || !use.details.is_null()) record_resource_use(log, request, outcome, use);
+  }
+}
+
+Rights RestAccess::rights_of(const http::Request& request) const {
+  if (grants.empty()) return Rights::everywhere(Role::kAdministrator);
+  return request.user.empty() ? Rights() : granted_rights(grants, {&request.user, 1});
+}
+
+void RestAccess::record(const http::Request& request, bool is_change, int status,
+                        std::span<const ResourceUse> uses) const {
+  if (audit_log == nullptr || (!is_change && status != 403)) return;
+  record_rest_request(*audit_log, request, {is_change ? AuditCategory::kChange : AuditCategory::kDenial, status}, uses);
 }
 
 }  // namespace dohle::security

@@ -7,6 +7,7 @@
 #include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <security/grants.h>
 #include <security/jaas.h>
 #include <security/options.h>
 
@@ -20,6 +21,9 @@ JavaEnvironment process_java(const RestSecurityInput& input) {
 }
 
 Result<> check_rest_options(const RestSecurityInput& input) {
+  for (const auto& [key, value] : input.settings) {
+    if (!input.has_grants && is_grant_setting(key)) return fail(Errc::kInvalidConfig, key + " has no effect here");
+  }
   return check_options(input.settings, process_java(input),
                        {.program = OptionScope::Program::kRestServer, .uses_tls = input.has_https_listener});
 }
@@ -67,17 +71,26 @@ Result<PasswordFile> jaas_passwords(const RestSecurityInput& input, const char* 
   return http::load_password_file(std::string(setting_text(entry.options, "file")), format, input.files);
 }
 
+// Grants name users, so the server must learn who sends a request.
+Result<> check_login_for_grants(const RestSecurityInput& input, const PropertyMap& ssl,
+                                const http::ServerSecurity& security) {
+  const std::string mode = ascii_lower(setting_text(ssl, "ssl.client.auth"));
+  if (!input.has_grants || security.basic || (security.keys && (mode == "required" || mode == "requested"))) return {};
+  return fail(Errc::kInvalidConfig, "authorization.* needs a login: set rest.password.file, or ask for certificates");
+}
+
 }  // namespace
 
 Result<http::ServerSecurity> connect_rest_security(const RestSecurityInput& input) {
   DOHLE_TRY(check_rest_options(input));
   const PropertyMap own = settings_under(input.settings, "listeners.https.");
-  PropertyMap ssl = with_client_authentication(own.empty() ? input.settings : own);
-  DOHLE_ASSIGN(auto security, keys_and_passwords(input, std::move(ssl), "rest.password.file"));
+  const PropertyMap ssl = with_client_authentication(own.empty() ? input.settings : own);
+  DOHLE_ASSIGN(auto security, keys_and_passwords(input, ssl, "rest.password.file"));
   if (setting_text(input.settings, "rest.extension.classes").contains(".BasicAuthSecurityRestExtension") &&
       !security.basic) {
     DOHLE_ASSIGN(security.basic.emplace().users, jaas_passwords(input, "KAFKA_OPTS", "KafkaConnect"));
   }
+  DOHLE_TRY(check_login_for_grants(input, ssl, security));
   return security;
 }
 
@@ -91,7 +104,7 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
   if (const std::string mode(setting_text(ssl, "ssl.client.authentication")); !mode.empty()) {
     ssl["ssl.client.auth"] = mode;
   }
-  DOHLE_ASSIGN(auto security, keys_and_passwords(input, std::move(ssl), "rest.password.file"));
+  DOHLE_ASSIGN(auto security, keys_and_passwords(input, ssl, "rest.password.file"));
   const std::string method = ascii_lower(text("authentication.method"));
   if (!method.empty() && method != "none" && method != "basic") {
     return fail(Errc::kInvalidConfig, fmt::format("authentication.method is {}; supported are NONE and BASIC",
@@ -113,6 +126,7 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
     security.basic = {std::move(users), std::string(text("authentication.realm"))};
   }
   if (security.basic) security.basic->open_paths = list_items(text("authentication.skip.paths"));
+  DOHLE_TRY(check_login_for_grants(input, ssl, security));
   return security;
 }
 

@@ -44,9 +44,17 @@ function route([section, name, tab = '']: string[]): ReactNode {
     case 'reassignment':
       return <ReassignmentScreen tab={name ?? ''} />;
     case 'connect':
-      return name ? <ConnectorScreen name={name} tab={tab} /> : <ConnectorsScreen />;
+      return (
+        <Rights connector={name ?? ''}>
+          {name ? <ConnectorScreen name={name} tab={tab} /> : <ConnectorsScreen />}
+        </Rights>
+      );
     case 'schemas':
-      return name ? <SubjectScreen subject={name} version={tab} /> : <SubjectsScreen />;
+      return (
+        <Rights subject={name ?? ''}>
+          {name ? <SubjectScreen subject={name} version={tab} /> : <SubjectsScreen />}
+        </Rights>
+      );
     case 'security':
       return <SecurityScreen tab={name ?? ''} />;
     default:

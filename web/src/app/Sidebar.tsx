@@ -21,11 +21,15 @@ const SECTIONS: [IconName, Text][] = [
   ['security', 'Security'],
 ];
 
+/** These need a role in the whole cluster. */
+const CLUSTER_SECTIONS: IconName[] = ['reassignment', 'security'];
+
 const ROLES = { viewer: 'Viewer', operator: 'Operator', administrator: 'Administrator' } as const;
 
 export function Sidebar({ clusters }: { clusters: Cluster[] }) {
   const cluster = useCluster();
   const [current = 'overview'] = useSegments();
+  const sections = SECTIONS.filter(([section]) => !cluster.limited || !CLUSTER_SECTIONS.includes(section));
   // Loading the page again drops everything that this user has seen.
   const logOut = useMutation({ mutationFn: () => api.POST('/logout'), onSuccess: () => location.reload() });
   return (
@@ -35,7 +39,7 @@ export function Sidebar({ clusters }: { clusters: Cluster[] }) {
       {cluster.readOnly && <Badge>{t('Read-only')}</Badge>}
       {cluster.login === 'oidc' && cluster.role && <Badge>{t(ROLES[cluster.role])}</Badge>}
       <nav aria-label={t('Sections')}>
-        {SECTIONS.map(([section, label]) => (
+        {sections.map(([section, label]) => (
           <Link
             key={section}
             href={href(section === 'overview' ? [] : [section])}

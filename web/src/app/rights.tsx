@@ -6,8 +6,16 @@ import type { Right } from '../api/types';
 
 const RightsContext = createContext<Right[]>([]);
 
-/** Provides the rights in the cluster, or those for one topic or group. */
-export function Rights({ children, ...query }: { topic?: string; group?: string; children: ReactNode }) {
+interface RightsProps {
+  topic?: string;
+  group?: string;
+  subject?: string;
+  connector?: string;
+  children: ReactNode;
+}
+
+/** Provides the rights in the cluster, or those for one resource. An empty name stands for any of its kind. */
+export function Rights({ children, ...query }: RightsProps) {
   const { data } = useApi(['rights', query], () => api.GET('/rights', { params: { query } }), {
     refetchInterval: 30_000,
   });

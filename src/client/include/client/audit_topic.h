@@ -15,6 +15,7 @@ namespace dohle::client {
 
 // The audit log of a server that has no node id: its instance is the host's name. See AuditLog::open.
 [[nodiscard]] Result<std::unique_ptr<security::AuditLog>> open_audit_log(runtime::Shards& shards, std::string service,
-                                                                         const PropertyMap& settings);
+                                                                         const PropertyMap& settings,
+                                                                         std::string cluster = {});
 
 }  // namespace dohle::client

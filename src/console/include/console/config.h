@@ -12,6 +12,7 @@
 #include <base/result.h>
 #include <http/server.h>
 #include <http/url.h>
+#include <security/grants.h>
 
 namespace dohle::console {
 
@@ -29,10 +30,7 @@ struct MaskConfig {
 };
 
 enum class LoginKind : std::uint8_t { kNone, kPasswordFile, kKafka, kOidc };
-// Each includes the ones before it.
-enum class Role : std::uint8_t { kNone, kViewer, kOperator, kAdministrator };
-// "viewer"; empty for kNone.
-[[nodiscard]] std::string_view to_string(Role role);
+using security::Role;
 
 // The OpenID Connect provider, and the console as its client.
 struct OidcConfig {
@@ -54,6 +52,7 @@ struct ClusterConfig {
   PropertyMap client;  // the settings of its Kafka clients
   LoginKind login = LoginKind::kNone;
   std::map<std::string, Role> roles;  // with kOidc: by the values of the roles claim, where "*" is everybody
+  security::Grants grants;
   // Each user has connections of their own, with their Kafka password or their OIDC access token.
   bool has_kafka_login = false;
   bool is_read_only = false;

@@ -18,8 +18,9 @@ namespace dohle::security {
 
 inline constexpr std::string_view kAuditSettingPrefix = "audit.log.";
 
-// kOffset is a commit by a client that is not a member of the group, such as an offset reset.
-enum class AuditCategory : std::uint8_t { kLogin, kDenial, kChange, kOffset };
+// kOffset is a commit by a client that is not a member of the group, such as an offset reset. kRead is a reading of
+// records in the console, and is off by default.
+enum class AuditCategory : std::uint8_t { kLogin, kDenial, kChange, kOffset, kRead };
 // kUnknown: the request failed in a way that leaves open whether it took effect.
 enum class AuditOutcome : std::uint8_t { kSuccess, kFailure, kDenied, kUnknown };
 
@@ -40,7 +41,8 @@ struct AuditEvent {
   std::string_view resource_type = {};
   std::string_view resource_name = {};
   std::string_view error = {};
-  Json details = {};  // an object, or null
+  Json details = {};              // an object, or null
+  std::string_view cluster = {};  // for a server without AuditEnvironment::cluster
 };
 
 // Where events are stored. Called on the shard of the AuditLog, and never blocks it.
@@ -66,6 +68,7 @@ struct AuditEnvironment {
   std::string service;      // "broker", "connect" ...
   std::string instance;     // a node id or a host name
   std::function<Result<std::unique_ptr<AuditOutput>>(runtime::Shard&, AuditTopic)> open_topic;
+  std::string cluster = {};  // of all events; empty if the server has several, or none
 };
 
 struct AuditCounts {

@@ -2,32 +2,38 @@
 #pragma once
 
 #include <memory>
-#include <string>
+#include <span>
 #include <string_view>
-#include <vector>
 
-#include <base/json.h>
 #include <http/server_security.h>
 #include <security/audit_log.h>
+#include <security/grants.h>
 
 namespace dohle::security {
 
-// Which requests of an API are changes: those with a route and a method other than GET, HEAD and OPTIONS.
-struct RestAuditRules {
-  bool records_changes = true;
-  // POST and PUT to a route with one of these endings only read.
-  std::vector<std::string_view> query_routes = {};
-  // The members of a request's body that are recorded. They must not hold secrets.
-  std::vector<std::string_view> body_members = {};
+// Records logins, and rejections by the server itself. Null if `log` is; `log` must outlive the server.
+[[nodiscard]] std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log);
+
+struct RestOutcome {
+  AuditCategory category = AuditCategory::kChange;
+  int status = 0;
+  std::string_view user = {};  // empty: that of the request
+  bool is_partial = false;     // it failed after a part of it took effect
 };
 
-// Records logins, rejections by the server itself, and changes. Null if `log` is; `log` must outlive the server.
-[[nodiscard]] std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log, RestAuditRules rules = {});
+// Records one event for each of `uses` that has details or is denied, or for the path if there is no use. The route's
+// other parameters, and query parameters that are true or false, are added to the details.
+void record_rest_request(AuditLog& log, const http::Request& request, const RestOutcome& outcome,
+                         std::span<const ResourceUse> uses = {});
 
-// Records one request and its HTTP status. The resource is the first parameter of the route, other than a cluster or
-// context. The other parameters, and query parameters that are true or false, are added to `details`, an object.
-// The caller marks a request that failed after a part of it took effect with the detail "partial".
-void record_rest_request(AuditLog& log, AuditCategory category, const http::Request& request, std::string_view user,
-                         int status, Json details = Json::object());
+// The authorization and the audit log of a REST API whose users are those of its HTTP server.
+struct RestAccess {
+  Grants grants;                  // empty: every request is allowed
+  AuditLog* audit_log = nullptr;  // outlives the server
+
+  [[nodiscard]] Rights rights_of(const http::Request& request) const;
+  // Records a change whatever its status, and another request only if it was denied.
+  void record(const http::Request& request, bool is_change, int status, std::span<const ResourceUse> uses) const;
+};
 
 }  // namespace dohle::security

@@ -14,6 +14,7 @@ struct RestSecurityInput {
   const PropertyMap& settings;
   bool has_https_listener = false;
   runtime::FileSystem& files;
+  bool has_grants = false;  // the server has read and applies authorization.*, which then needs a login
 };
 
 // listeners.https.ssl.* or else ssl.*; rest.password.file, or rest.extension.classes with the JAAS section KafkaConnect

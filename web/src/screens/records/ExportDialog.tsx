@@ -26,7 +26,7 @@ export function ExportDialog({ topic, request }: { topic: string; request: Recor
       const limit = Math.min(STEP_RECORDS, Number(max) - lines.length);
       const page = await searchStep(
         topic,
-        { ...request, cursor, limit, maxFieldBytes: MAX_FIELD_BYTES },
+        { ...request, cursor, limit, maxFieldBytes: MAX_FIELD_BYTES, export: true },
         closed.signal,
       );
       // A file that silently lacks records is worse than none.

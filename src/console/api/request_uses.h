@@ -1,0 +1,17 @@
+// What a request to the API does with which resources, for authorization and the audit log. No I/O.
+#pragma once
+
+#include <base/json.h>
+#include <http/message.h>
+#include <security/grants.h>
+
+#include "api/rights.h"
+
+namespace dohle::console {
+
+// `request` has been routed, and `body` has the route's shape. `result` is null unless the request has taken effect;
+// see Call::result. A route that is not known here needs its role for everything.
+[[nodiscard]] security::ResourceUses request_uses(const http::Request& request, Effect effect, const Json& body,
+                                                  const Json* result);
+
+}  // namespace dohle::console
