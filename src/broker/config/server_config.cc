@@ -33,6 +33,20 @@ Result<> require_roles(const TextMap& properties) {
                           zookeeper ? "; migrate existing data to KRaft with Apache Kafka 3.9 first" : ""));
 }
 
+// Directories are compared as text, with each other and with the paths in requests.
+TextMap without_trailing_slashes(TextMap properties) {
+  for (const char* name : {"log.dirs", "log.dir", "metadata.log.dir", "cordoned.log.dirs"}) {
+    const auto at = properties.find(name);
+    if (at == properties.end()) continue;
+    std::vector<std::string> paths = split_list(trim(at->second));
+    for (std::string& path : paths) {
+      while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+    }
+    at->second = to_text(paths).value_or("");
+  }
+  return properties;
+}
+
 bool encrypted_or_authenticated(std::string_view name) {
   const auto protocol = security_protocol(name);
   return protocol && *protocol != SecurityProtocol::kPlaintext;
@@ -43,7 +57,7 @@ bool encrypted_or_authenticated(std::string_view name) {
 Result<ServerConfig> ServerConfig::from(TextMap properties) {
   DOHLE_TRY(require_roles(properties));
   fill_synonyms(properties);
-  DOHLE_ASSIGN(auto values, Values::parse(Table::kServer, properties));
+  DOHLE_ASSIGN(auto values, Values::parse(Table::kServer, without_trailing_slashes(properties)));
   ServerConfig config(std::move(properties), std::move(values));
   DOHLE_TRY(config.read_roles());
   DOHLE_TRY(config.read_listeners());

@@ -162,6 +162,13 @@ TEST(ServerConfig, AcrossSettings) {
   EXPECT_NE(refused(with({{"cordoned.log.dirs", "/other"}})).find("/other"), std::string::npos);
 }
 
+TEST(ServerConfig, DirectoriesLoseTheirTrailingSlashes) {
+  const auto config = good(with({{"log.dirs", "/a/, b//,/,/a"}, {"metadata.log.dir", "/a//"}, {"cordoned.log.dirs", "b/"}}));
+  EXPECT_EQ(config.log_dirs(), (std::vector<std::string>{"/a", "b", "/"}));
+  EXPECT_EQ(config.metadata_log_dir(), "/a");
+  EXPECT_EQ(config.values().get_list("cordoned.log.dirs"), std::vector<std::string>{"b"});
+}
+
 TEST(ServerConfig, ConsumerGroups) {
   const auto said = [](std::string key, std::string value) {
     return refused(with({{"group.consumer." + std::move(key), std::move(value)}}));

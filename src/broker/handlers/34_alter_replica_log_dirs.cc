@@ -40,17 +40,10 @@ runtime::Task<runtime::Unit> add_wishes(replication::DirectoryMover* mover, Wish
   co_return runtime::Unit{};
 }
 
-std::string_view without_last_slashes(std::string_view path) {
-  while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
-  return path;
-}
-
-// A directory of log.dirs is known by its absolute path, and as the setting spells it.
+// A directory of log.dirs is known by its absolute path, and as the setting spells it, also with a trailing slash.
 std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view path) {
-  path = without_last_slashes(path);
-  const auto is_meant = [&](const std::string& own) {
-    return without_last_slashes(own) == path || without_last_slashes(broker.absolute_path(own)) == path;
-  };
+  while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
+  const auto is_meant = [&](const std::string& own) { return own == path || broker.absolute_path(own) == path; };
   for (const auto& directory : broker.logs().directories()) {
     if (!is_meant(directory->path())) continue;
     if (directory->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
