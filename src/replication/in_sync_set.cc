@@ -91,6 +91,8 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
   return true;
 }
 
+// The replicas that a move adds count, as in Kafka. Its controller keeps replicas eligible while the ISR is below the
+// same number, so a leader that committed records with fewer could lose them in a clean election.
 std::size_t InSyncSet::needed(std::int32_t min_in_sync_replicas) const {
   return std::min(static_cast<std::size_t>(std::max(min_in_sync_replicas, 0)), replica_count());
 }
