@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 #include <records/reader.h>
 #include <runtime/live/system.h>
+#include <tiering/remote_segment.h>
 
 #include "cli/tool.h"
 #include "storage/saved_records.h"
@@ -36,6 +37,8 @@ OptionParser restore_records_parser() {
         "What to do with records of transactions that had not ended on this replica. Required if there are any."},
        {"skip-damaged", Takes::kNothing, "",
         "Restore the intact records of a file with damaged batches. Look for another replica's file first."},
+       {"internal-records", Takes::kNothing, "",
+        "Copy the binary records of an internal topic, such as __consumer_offsets, to --topic for inspection."},
        {"command-config", Takes::kText, "file", "Properties file with the producer's connection settings."}}};
 }
 
@@ -139,6 +142,13 @@ class Restore {
 
 Checked<int> restore_saved(const ParsedOptions& options, SavedRecords& saved) {
   DOHLE_TRY(require(options, {"bootstrap-server", "topic"}));
+  const std::string& source = saved.header().partition.topic;
+  if ((is_internal_topic(source) || source == tiering::kMetadataTopic) && !options.has("internal-records")) {
+    return complain(
+        fmt::format("The file has the broker's own records of {}, which applications cannot read. Delete it, or add "
+                    "--internal-records to copy them for inspection.",
+                    source));
+  }
   if (!saved.damaged().empty() && !options.has("skip-damaged")) {
     return complain("Some records are damaged. Use another replica's file, or add --skip-damaged to restore the rest.");
   }
