@@ -5,6 +5,7 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <fmt/format.h>
+#include <raft/restore.h>
 #include <records/batch.h>
 
 #include "core/control_records.h"
@@ -124,6 +125,10 @@ runtime::Task<Result<>> RaftNodeImpl::recover() {
   DOHLE_CO_ASSIGN(auto saved, state_file_.read());
   if (saved && saved->voted) statistics_.vote = saved->voted->id;
   co_await load_catch_up(saved.has_value());
+  if (around_.shard.files().exists(runtime::join_path(log_->directory(), kRestoreFile))) {
+    log::warn("raft", "the metadata log was restored, so the first election waits for all voters");
+    core_.require_all_votes();
+  }
   core_.initialize(std::move(saved), now());
   co_return Result<>();
 }

@@ -9,6 +9,7 @@
 #include <broker/config/controller_settings.h>
 #include <broker/config/module_settings.h>
 #include <metadata/storage_format.h>
+#include <raft/restore.h>
 #include <runtime/sync.h>
 
 #include "authentication/node_security.h"
@@ -111,6 +112,8 @@ Result<> QuorumPart::add_controller(runtime::Shard& shard, storage::LogManager& 
   validator_ = config::make_config_validator(server);
   auto settings = controller_config(server, cluster_id);
   settings.broker_security = to_brokers;
+  settings.restore_file =
+      fmt::format("{}/{}/{}", logs.metadata_directory().path(), raft::kMetadataDirectory, raft::kRestoreFile);
   DOHLE_ASSIGN(settings.fallback_bootstrap_records,
                metadata::read_bootstrap_records(shard.files(), logs.metadata_directory().path()));
   controller_ = std::make_unique<metadata::Controller>(

@@ -4,6 +4,7 @@
 
 #include <base/topic_name.h>
 #include <metadata/features.h>
+#include <metadata/restore.h>
 
 namespace dohle::broker {
 
@@ -20,7 +21,8 @@ ShardTransactions::ShardTransactions(BrokerShard& here, ProducerIds& producer_id
            .markers = markers_,
            .producer_ids = *this,
            .clock = here.settled_clock(),
-           .cluster_version = [&here] { return here.image()->features().level(metadata::kTransactionFeature); }},
+           .cluster_version = [&here] { return here.image()->features().level(metadata::kTransactionFeature); },
+           .min_producer_id = [&here] { return ProducerId(metadata::min_producer_id(*here.image())); }},
           config) {}
 
 void ShardTransactions::connect(runtime::Shards& shards,

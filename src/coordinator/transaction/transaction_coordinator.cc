@@ -98,7 +98,8 @@ Task<protocol::InitProducerIdResponse> TransactionCoordinator::init_producer(
   }
   InitProducer asked{.transactional_id = request.transactional_id->get(),
                      .timeout_ms = request.transaction_timeout_ms,
-                     .known = std::nullopt};
+                     .known = std::nullopt,
+                     .min_producer_id = parts_.min_producer_id()};
   if (request.producer_id != -1) {
     asked.known = {.producer_id = ProducerId(request.producer_id), .epoch = request.producer_epoch};
   }

@@ -123,7 +123,7 @@ ProducerIdentity TransactionMachine::init(Turn& turn, const InitProducer& reques
 
   next.previous_producer_id = next.producer_id;
   const bool is_current = !request.known || request.known->epoch == next.epoch;
-  if (next.is_epoch_exhausted()) {
+  if (next.is_epoch_exhausted() || (!request.known && next.producer_id < request.min_producer_id)) {
     if (!is_current) return refuse(ErrorCode::kUnknownServerError);  // as Kafka has it
     if (!spare) return {.needs_producer_id = true};
     next.producer_id = *spare;

@@ -42,6 +42,8 @@ struct InitProducer {
     std::int16_t epoch;
   };
   std::optional<Known> known;
+  // Lower ids are from before a restore of disks, so partitions may know later epochs of them than this log does.
+  ProducerId min_producer_id{0};
 };
 
 struct EndTransaction {

@@ -10,6 +10,7 @@
 #include <base/log.h>
 #include <controller/cluster/activation.h>
 #include <controller/controller_state.h>
+#include <metadata/restore.h>
 #include <protocol/messages/no_op_record.h>
 
 namespace dohle::metadata {
@@ -36,6 +37,9 @@ Controller::Controller(ControllerConfig config, Surroundings around)
            .now_ms = [this] { return shard_.clock().now().ms(); }}),
       managers_(std::make_unique<Managers>(config_, around.validator, around.shard.random())) {
   managers_->index.add_all(*loader_.image());
+  if (!config_.restore_file.empty()) {
+    managers_->restore_marker = runtime::read_file(shard_.files(), config_.restore_file).value_or("");
+  }
   loader_.set_leadership_listener(this);
 }
 
@@ -113,8 +117,12 @@ ApiError Controller::write_activation_records() {
   auto records = activation_records(*term_->image, loader_.open_transaction().has_value(), bootstrap,
                                     managers_->configs.static_min_insync_replicas());
   if (!records) return {ErrorCode::kUnknownServerError, records.error().message};
-  if (records->empty()) return {};
-  const auto appended = append(records->take(), false);
+  auto appended = append(records->take(), false);
+  if (appended && managers_->restore_marker == restore_marker(*term_->image)) {
+    log::warn(kModule,
+              "The disks were restored. Each partition gets a leader once all its replicas have been compared.");
+    appended = append(restore_records(*term_->image, shard_.clock().wall_ms()).take(), false);
+  }
   return appended ? ApiError{} : appended.error();
 }
 

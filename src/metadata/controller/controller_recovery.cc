@@ -7,6 +7,7 @@
 #include <base/log.h>
 #include <controller/controller_state.h>
 #include <controller/partitions/replica_log_client.h>
+#include <metadata/restore.h>
 
 namespace dohle::metadata {
 namespace {
@@ -22,6 +23,10 @@ void Controller::on_batch_committed(const MetadataUpdate& update) {
   managers_->index.on_change(*update.previous, *update.image, *update.changes,
                              term_ == nullptr ? *update.image : *term_->image);
   managers_->complete.on_change(*update.previous, *update.image, *update.changes);
+  std::string& marker = managers_->restore_marker;
+  if (marker.empty() || !loader_.has_caught_up() || marker == restore_marker(*update.image)) return;
+  marker.clear();
+  static_cast<void>(shard_.files().remove_file(config_.restore_file));  // if this fails, the next start tries again
 }
 
 void Controller::on_snapshot_loaded() {

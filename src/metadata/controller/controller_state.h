@@ -42,6 +42,7 @@ struct Controller::Managers {
   TokenControl tokens;
   PartitionIndex index;       // covers the committed image, and that of the term
   CompleteReplicas complete;  // as of the committed log, also on standby
+  std::string restore_marker;  // the content of ControllerConfig::restore_file, until that is removed
 };
 
 struct Controller::Term {

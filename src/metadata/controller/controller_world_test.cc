@@ -90,7 +90,8 @@ TEST_P(ControllerWorld, WhatWasAnsweredSurvivesAPowerLoss) {
     EXPECT_EQ(partition->leader_recovery_state, LeaderRecoveryState::kRecovering);
   }
   ids.broker_epoch = world.lifecycle->broker_epoch();
-  EXPECT_EQ(world.ask(ids).producer_id_start, 1000);
+  // The log could be an earlier copy, so the ids continue from the clock.
+  EXPECT_GE(world.ask(ids).producer_id_start, runtime::ManualClock::kStartWallMs * 1000);
 }
 
 TEST_P(ControllerWorld, ANoOpRecordEveryHalfSecond) {

@@ -4,6 +4,7 @@
 #include <controller/cluster/feature_control.h>
 #include <controller/cluster/producer_id_control.h>
 #include <controller/controller_state.h>
+#include <metadata/restore.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
 #include <protocol/messages/allocate_producer_ids_response.h>
 #include <protocol/messages/broker_registration_response.h>
@@ -37,8 +38,11 @@ Response failure(const ApiError& error) {
 runtime::Task<protocol::AllocateProducerIdsResponse> Controller::execute(
     const protocol::AllocateProducerIdsRequest& request, ControllerRequestContext /*context*/) {
   using Response = protocol::AllocateProducerIdsResponse;
-  const auto block = co_await write<ProducerIdBlock>(
-      [&request](Term& term) { return allocate_producer_ids(term.view(), request.broker_id, request.broker_epoch); });
+  const auto block = co_await write<ProducerIdBlock>([this, &request](Term& term) {
+    // A new cluster counts from 0, as in Kafka. In any later epoch, the log may be an undeclared earlier copy.
+    const std::int64_t min_first = term.epoch > LeaderEpoch(1) ? producer_id_floor(shard_.clock().wall_ms()) : 0;
+    return allocate_producer_ids(term.view(), request.broker_id, request.broker_epoch, min_first);
+  });
   if (!block) co_return failure<Response>(block.error());
   Response response;
   response.producer_id_start = block->first;

@@ -74,6 +74,7 @@ void Core::enter(LeaderEpoch epoch, Role role) {
   }
   epoch_ = epoch;
   role_ = std::move(role);
+  if (leader()) needs_all_votes_ = false;
   if (ElectionState after = election(); after != before || unsaved_) unsaved_ = std::move(after);
 }
 
@@ -164,6 +165,9 @@ void Core::advance_election(TimeMs now) {
   if (!can_lead()) return;
   const auto* prospective = std::get_if<Prospective>(&role_);
   const auto* candidate = std::get_if<Candidate>(&role_);
+  if (prospective != nullptr && needs_all_votes_ && prospective->tally.granting().size() < history_.voters().size()) {
+    return;
+  }
   if (prospective != nullptr && prospective->tally.won() && !awaits_voters(now)) become_candidate(now);
   if (candidate != nullptr && candidate->tally.won()) become_leader(now);
 }

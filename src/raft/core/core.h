@@ -173,6 +173,8 @@ class Core {
   void begin_catching_up() { is_catching_up_ = true; }
   void end_catching_up() { is_catching_up_ = false; }
   [[nodiscard]] bool is_catching_up() const { return is_catching_up_; }
+  // Before initialize(), after a restore: until it has seen a leader, it needs the pre-votes of all voters.
+  void require_all_votes() { needs_all_votes_ = true; }
   // Its log is empty, and it does not know yet that the cluster is new.
   [[nodiscard]] bool awaits_voters(TimeMs now) const;
 
@@ -262,6 +264,7 @@ class Core {
   bool applying_ = false;  // a fetched reply is being written: what is fetched next would not be on disk
   bool shutting_down_ = false;
   bool is_catching_up_ = false;
+  bool needs_all_votes_ = false;
   EmptyVoters empty_voters_;
   TimeMs started_at_ = 0;
   std::size_t next_bootstrap_ = 0;

@@ -1,10 +1,16 @@
 #include <controller/cluster/activation.h>
 
+#include <algorithm>
+#include <string>
+
+#include <image/partition_records.h>
 #include <metadata/features.h>
+#include <metadata/restore.h>
 #include <protocol/messages/abort_transaction_record.h>
 #include <protocol/messages/begin_transaction_record.h>
 #include <protocol/messages/config_record.h>
 #include <protocol/messages/end_transaction_record.h>
+#include <protocol/messages/producer_ids_record.h>
 
 namespace dohle::metadata {
 namespace {
@@ -13,6 +19,25 @@ protocol::AbortTransactionRecord abort_record() {
   protocol::AbortTransactionRecord record;
   record.reason = "Controller failover";
   return record;
+}
+
+protocol::ConfigRecord cluster_setting(std::string_view name, std::int64_t value) {
+  protocol::ConfigRecord record;
+  record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  record.resource_name = "";
+  record.name = name;
+  record.value = std::to_string(value);
+  return record;
+}
+
+PartitionRegistration after_restore(PartitionRegistration partition, std::int32_t min_epoch) {
+  partition.leader_epoch = std::max(partition.leader_epoch + 1, min_epoch);
+  // After a gap in the partition epochs, CompleteReplicas counts no replica as complete.
+  partition.partition_epoch = std::max(partition.partition_epoch + 2, min_epoch);
+  if (partition.replicas.size() == 1) return partition;
+  partition.leader = kNoLeader;
+  partition.isr = partition.elr = partition.last_known_elr = {};
+  return partition;
 }
 
 }  // namespace
@@ -42,14 +67,30 @@ Result<RecordList> activation_records(const MetadataImage& image, bool transacti
   }
   for (const EncodedRecord& record : bootstrap) records.add_encoded(record);
   if (start->features().level(kElrFeature) > 0) {
-    protocol::ConfigRecord record;
-    record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-    record.resource_name = "";
-    record.name = "min.insync.replicas";
-    record.value = std::to_string(min_insync_replicas);
-    records.add(record, 0);
+    records.add(cluster_setting("min.insync.replicas", min_insync_replicas), 0);
   }
   if (version.has_transactions()) records.add(protocol::EndTransactionRecord{}, 0);
+  return records;
+}
+
+RecordList restore_records(const MetadataImage& image, std::int64_t wall_ms) {
+  const MetadataVersion version(image.features().metadata_version());
+  RecordList records;
+  for (const auto& [id, topic] : image.topics().by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      records.add(to_record(after_restore(*partition, epoch_floor(wall_ms)), id, index, version, true),
+                  version.partition_record());
+    }
+  }
+  // If the ids are ahead of the clock, it was wrong at some time, and says nothing about how many were used.
+  constexpr std::int64_t kBlindJump = 1'000'000'000;
+  const std::int64_t next = image.producer_ids().next_producer_id;
+  protocol::ProducerIdsRecord ids;
+  ids.broker_id = -1;
+  ids.broker_epoch = -1;
+  ids.next_producer_id = next < producer_id_floor(wall_ms) ? producer_id_floor(wall_ms) : next + kBlindJump;
+  records.add(ids, 0);
+  records.add(cluster_setting(kMinProducerIdSetting, ids.next_producer_id), 0);
   return records;
 }
 

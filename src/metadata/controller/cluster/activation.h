@@ -13,5 +13,8 @@ namespace dohle::metadata {
 [[nodiscard]] Result<RecordList> activation_records(const MetadataImage& image, bool transaction_is_open,
                                                     std::span<const EncodedRecord> bootstrap,
                                                     std::int32_t min_insync_replicas);
+// What follows them after `dohle restore-disks`: new leader epochs and producer ids, and no leader, ISR or ELR for any
+// replicated partition, so that unclean recovery compares all its logs. The last record marks the restore as applied.
+[[nodiscard]] RecordList restore_records(const MetadataImage& image, std::int64_t wall_ms);
 
 }  // namespace dohle::metadata

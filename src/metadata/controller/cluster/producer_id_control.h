@@ -15,7 +15,8 @@ struct ProducerIdBlock {
   std::int32_t size = kProducerIdBlockSize;
 };
 
+// The block starts at `min_first` or later.
 [[nodiscard]] Decided<ProducerIdBlock> allocate_producer_ids(const ControlView& view, std::int32_t broker,
-                                                             std::int64_t broker_epoch);
+                                                             std::int64_t broker_epoch, std::int64_t min_first = 0);
 
 }  // namespace dohle::metadata

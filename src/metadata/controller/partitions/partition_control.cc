@@ -5,6 +5,7 @@
 
 #include <controller/partitions/recovery_tracker.h>
 #include <fmt/format.h>
+#include <image/partition_records.h>
 
 namespace dohle::metadata {
 namespace {
@@ -207,16 +208,12 @@ std::optional<TopicIdPartition> PartitionControl::elect_preferred(const ControlV
 void PartitionControl::elect_recovered(const ControlView& view, const TopicIdPartition& id, RecoveryChoice choice,
                                        RecordList& out) const {
   const TopicImage& topic = *view.image.topics().find(id.topic);
-  // The new leader's epoch must be above those in the logs, and a record can raise it by one only. A larger distance
-  // than this is a corrupt epoch.
-  constexpr std::int32_t kMaxSkippedEpochs = 4096;
-  const std::int32_t missing = choice.highest_epoch - topic.find(id.partition)->leader_epoch;
-  for (std::int32_t i = 0; i < missing && missing <= kMaxSkippedEpochs; ++i) {
-    protocol::PartitionChangeRecord record;
-    record.topic_id = id.topic.uuid;
-    record.partition_id = id.partition;
-    record.leader = kNoLeader;
-    out.add(record, view.version().partition_change_record());
+  // The new leader's epoch must be above those in the logs, and a PartitionChangeRecord can raise it by one only.
+  if (choice.highest_epoch > topic.find(id.partition)->leader_epoch) {
+    auto record = to_record(*topic.find(id.partition), id.topic, id.partition, view.version(), view.elr_enabled());
+    record.leader_epoch = choice.highest_epoch;
+    ++record.partition_epoch;
+    out.add(record, view.version().partition_record());
   }
   PartitionChange builder = change(view, topic, id.partition, *topic.find(id.partition));
   builder.recovered(choice.leader, choice.lossless);

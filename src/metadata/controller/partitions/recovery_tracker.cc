@@ -1,6 +1,7 @@
 #include <controller/partitions/recovery_tracker.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <controller/partitions/partition_change.h>
@@ -128,7 +129,7 @@ std::vector<RecoveryTracker::Outcome> RecoveryTracker::decide(const ControlView&
     state.waited = now - entry.since;
     state.unclean_allowed = configs_.unclean_leader_election(view.image, view.image.topics().find(id.topic)->name);
     auto choice = choose_recovery_leader(state);
-    if (choice) choice->highest_epoch = entry.highest_epoch();
+    if (choice) choice->highest_epoch = entry.highest_epoch(view.image.topics().find(id)->leader_epoch);
     if (choice || (state.waited >= 2 * kRecoveryShortWait && !std::exchange(entry.logged, true))) {
       out.push_back({id, choice, describe_replica_logs(state)});
     }
@@ -142,13 +143,20 @@ std::optional<RecoveryChoice> RecoveryTracker::best_known(const ControlView& vie
   const RecoveryState state = state_of(view, id, entry->second, entry->second.since);
   const ReplicaState* best = most_complete_replica(state);
   if (best == nullptr) return std::nullopt;
-  return RecoveryChoice{.leader = best->broker, .lossless = false, .highest_epoch = entry->second.highest_epoch()};
+  const std::int32_t highest = entry->second.highest_epoch(view.image.topics().find(id)->leader_epoch);
+  return RecoveryChoice{.leader = best->broker, .lossless = false, .highest_epoch = highest};
 }
 
-std::int32_t RecoveryTracker::Leaderless::highest_epoch() const {
-  std::int32_t highest = -1;
-  for (const auto& [broker, report] : reports) highest = std::max(highest, report.log.last_epoch.value_or(-1));
-  return highest;
+// An epoch far above the partition's and those of all other logs is corrupt. After a restore all logs are far ahead.
+std::int32_t RecoveryTracker::Leaderless::highest_epoch(std::int32_t leader_epoch) const {
+  constexpr std::int32_t kMaxDistance = 4096;
+  std::vector<std::int32_t> epochs{leader_epoch};
+  for (const auto& [broker, report] : reports) epochs.push_back(std::max(report.log.last_epoch.value_or(0), 0));
+  std::ranges::sort(epochs, std::greater{});
+  const auto confirmed = std::ranges::adjacent_find(epochs, [](std::int32_t epoch, std::int32_t lower) {
+    return epoch - lower <= kMaxDistance && epoch < INT32_MAX - kMaxDistance;
+  });
+  return confirmed != epochs.end() && *confirmed > leader_epoch ? *confirmed : -1;
 }
 
 }  // namespace dohle::metadata

@@ -65,7 +65,7 @@ class RecoveryTracker {
     Candidates candidates = Candidates::kNone;
     runtime::MonotonicTime since;
     bool logged = false;
-    [[nodiscard]] std::int32_t highest_epoch() const;
+    [[nodiscard]] std::int32_t highest_epoch(std::int32_t leader_epoch) const;
   };
 
   [[nodiscard]] static std::optional<ReplicaLog> reported_log(const MetadataImage& image,

@@ -40,7 +40,7 @@ struct RecoveryState {
 struct RecoveryChoice {
   std::int32_t leader = kNoLeader;
   bool lossless = false;  // the leader is known to have every committed record
-  // Of the reported logs. It is above the partition's leader epoch if the metadata has gone back in time.
+  // Of the reported logs, if it is above the partition's leader epoch: the metadata has gone back in time.
   std::int32_t highest_epoch = -1;
   friend bool operator==(const RecoveryChoice&, const RecoveryChoice&) = default;
 };

@@ -51,6 +51,7 @@ struct ControllerConfig {
   TokenConfig tokens{};
   transport::ClientSecurityRef broker_security{};
   ConfigMap balancer_settings{};  // the static balancer.*
+  std::string restore_file{};     // the path of raft::kRestoreFile; empty: there is none
 };
 
 struct ControllerStatistics {

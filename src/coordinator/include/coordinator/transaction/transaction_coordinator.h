@@ -47,6 +47,7 @@ class TransactionCoordinator {
     ProducerIdSource& producer_ids;
     runtime::SettledClock& clock;
     std::function<std::int16_t()> cluster_version;  // the cluster's transaction.version
+    std::function<ProducerId()> min_producer_id = [] { return ProducerId(0); };  // transaction.min.producer.id
   };
   // What `parts` refers to must outlive this object. Call stop() before destroying it.
   TransactionCoordinator(Parts parts, TransactionConfig config);
