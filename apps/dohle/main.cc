@@ -6,6 +6,7 @@
 #include "dohle/console.h"
 #include "dohle/monitoring_doctor.h"
 #include "dohle/schema_registry.h"
+#include "tools/doctor/restore_disks.h"
 #include "tools/reassignment/balance.h"
 #include "tools/tools.h"
 
@@ -62,6 +63,8 @@ constexpr std::array kPlatformCommands{
     Command{kStorage, "dump-log", "kafka-dump-log", "show what is in log segments, indexes and snapshots",
             run_dump_log},
     Command{kStorage, "metadata-shell", "kafka-metadata-shell", "browse a metadata snapshot", run_metadata_shell},
+    Command{kStorage, "restore-disks", "",
+            "check a stopped node's restored directories, and prepare them for the start", run_restore_disks},
     Command{kStorage, "restore-records", "", "write records that a replica had to truncate back to a topic",
             run_restore_records},
     Command{kMirroring, "mirror", "", "copy topics and groups to another cluster, and report when clients can switch",

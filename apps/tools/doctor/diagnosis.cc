@@ -1,6 +1,7 @@
 #include "doctor/diagnosis.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -8,6 +9,8 @@
 #include <metadata/features.h>
 
 #include "doctor/coordinator_census.h"
+#include "doctor/trial_load.h"
+#include "storage/directory_lock.h"
 #include "storage/metadata_reading.h"
 
 namespace dohle::app {
@@ -48,6 +51,7 @@ class Examination {
         hinder(fmt::format("{}/{} is not a valid partition directory name: move it away", each.path, name));
       }
       if (!each.meta) continue;
+      if (!found_.node_id) found_.node_id = each.meta->node_id.value_or(-1);
       if (each.meta->version == 0 || !each.meta->cluster_id || !each.meta->node_id) {
         hinder(each.path + " belongs to a ZooKeeper cluster: migrate the cluster to KRaft with Kafka 3.9 first");
         continue;
@@ -62,10 +66,9 @@ class Examination {
       const auto [at, is_new] = ids.emplace(*each.meta->directory_id, each.path);
       if (!is_new) hinder(fmt::format("{} and {} have the same directory.id: one is a copy", at->second, each.path));
     }
-    const auto has_meta = [](const StoredDirectory& each) { return each.meta.has_value(); };
     for (const StoredDirectory& each : found_.directories) {
       if (each.meta) continue;
-      if (std::ranges::any_of(found_.directories, has_meta)) {
+      if (found_.node_id) {
         remark(each.path + " has no meta.properties: the next start makes it a log directory of this node");
       } else {
         hinder(each.path + " has no meta.properties: it is not a log directory, or has not been formatted");
@@ -92,7 +95,7 @@ class Examination {
     found_.open_transactions = transactions_.open();
   }
 
-  void read_metadata() {
+  void read_metadata(bool is_needed) {
     for (const StoredDirectory& directory : found_.directories) {
       const auto at = std::ranges::find(directory.logs, kMetadataTopic,
                                         [](const StoredLog& log) { return std::string_view(log.partition.topic); });
@@ -105,9 +108,18 @@ class Examination {
       if (image.error().code == Errc::kCorrupt) found_.damages.push_back(image.error().message);
       return hinder("the metadata log cannot be read: " + image.error().message);
     }
-    if (std::ranges::none_of(found_.directories, [](const StoredDirectory& each) { return each.meta.has_value(); }))
-      return;
+    if (!is_needed || !found_.node_id) return;
     hinder("the metadata log, __cluster_metadata-0, was not found: pass all of log.dirs, and metadata.log.dir");
+  }
+
+  // Reading finds damage in the files that exist; the loader knows which files should.
+  void try_loading(const std::vector<std::string>& paths) {
+    const auto& image = found_.image ? found_.image : metadata::MetadataImage::empty();
+    const auto missing = trial_load(files_, paths, *image, found_.node_id.value_or(-1));
+    if (!missing) return hinder(missing.error().message);
+    for (const auto& [path, what] : *missing) {
+      if (!damaged_logs_.contains(path)) found_.damages.push_back(fmt::format("{}: {}", path, what));
+    }
   }
 
  private:
@@ -122,6 +134,7 @@ class Examination {
       visit = [this](const records::BatchView& batch) { return transactions_.add(batch); };
     }
     const auto state = storage::read_stored_log(files_, log, was_stopped_cleanly, visit);
+    if (!state || !state->damage.empty()) damaged_logs_.insert(log.path);
     if (!state) return found_.damages.push_back(fmt::format("{}: {}", name_of(log.partition), state.error().message));
     torn_ += state->has_torn_end ? 1 : 0;
     old_ += state->has_old_formats ? 1 : 0;
@@ -141,11 +154,9 @@ class Examination {
       return remark("it has been formatted, and no node has run on it yet");
     }
     std::set<Uuid> here;
-    std::optional<std::int32_t> node;
+    const std::optional<std::int32_t> node = found_.node_id;
     for (const StoredDirectory& each : found_.directories) {
-      if (!each.meta) continue;
-      if (each.meta->directory_id) here.insert(*each.meta->directory_id);
-      if (!node) node = each.meta->node_id;
+      if (each.meta && each.meta->directory_id) here.insert(*each.meta->directory_id);
     }
     for (const auto& [topic, of] : image.topics().by_name()) {
       const auto& configs = image.configs().of(metadata::ConfigResourceType::kTopic, topic);
@@ -189,20 +200,37 @@ class Examination {
   Diagnosis& found_;
   GroupCensus groups_;
   TransactionCensus transactions_;
+  std::set<std::string> damaged_logs_;  // by path
   std::size_t torn_ = 0;
   std::size_t old_ = 0;
 };
 
 }  // namespace
 
-Diagnosis diagnose(runtime::FileSystem& files, const std::vector<std::string>& paths) {
+Diagnosis diagnose(runtime::FileSystem& files, const std::vector<std::string>& paths, bool needs_metadata_log) {
   Diagnosis out;
   Examination examination(files, out);
   examination.look(paths);
   examination.compare_identities();
-  examination.read_metadata();
+  examination.read_metadata(needs_metadata_log);
   examination.read_logs();
+  if (out.can_be_taken_over()) examination.try_loading(paths);
   return out;
+}
+
+Result<Diagnosis> diagnose_stopped_node(runtime::FileSystem& files, const std::set<std::string>& paths,
+                                        bool needs_metadata_log) {
+  std::vector<std::unique_ptr<runtime::FileLock>> held;
+  for (const std::string& path : paths) {
+    auto lock = hold_directory(files, path);
+    if (!lock) {
+      return fail(Errc::kLocked,
+                  fmt::format("A broker is running on {}. Stop it first: logs cannot be checked while they are being "
+                              "written.", path));
+    }
+    held.push_back(std::move(*lock));
+  }
+  return diagnose(files, {paths.begin(), paths.end()}, needs_metadata_log);
 }
 
 }  // namespace dohle::app

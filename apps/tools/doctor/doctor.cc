@@ -1,18 +1,14 @@
 // dohle doctor: says what log directories are, whether they are sound, and whether a node of ours can go on with them.
 #include <algorithm>
 #include <cstdio>
-#include <memory>
-#include <set>
-#include <utility>
-#include <vector>
 
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 
+#include "cli/tool.h"
 #include "doctor/config_doctor.h"
 #include "doctor/connection_doctor.h"
 #include "doctor/diagnosis.h"
-#include "storage/directory_lock.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -26,7 +22,7 @@ constexpr std::string_view kUsage =
     "       dohle doctor --bootstrap-server HOST:PORT [--command-config FILE] [--topic NAME] --tiered-storage\n"
     "       dohle doctor --queries FILE... [--naming strimzi|confluent|none]\n"
     "       dohle doctor --list-metrics\n\n"
-    "Reports the contents and owner of one node's log directories, whether all records can be read, and whether\n"
+    "Reports the contents and owner of one node's log directories, whether all records are there, and whether\n"
     "`dohle server` can start on them. Exits with 0 if so, otherwise 1. Pass all of log.dirs, and metadata.log.dir.\n"
     "It reads everything, and writes nothing. Stop the node first.\n\n"
     "With --config it reads a Kafka node's file and this process's environment, and lists the security options that\n"
@@ -56,21 +52,10 @@ int run_doctor(const Arguments& arguments) {
     return 1;
   }
   const auto files = runtime::make_system_files();
-  const std::set<std::string> directories(arguments.begin(), arguments.end());
-  std::vector<std::unique_ptr<runtime::FileLock>> held;
-  for (const std::string& directory : directories) {
-    auto lock = hold_directory(*files, directory);
-    if (!lock) {
-      fmt::print(stderr,
-                 "A broker is running on {}. Stop it first: logs cannot be checked while they are being written.\n",
-                 directory);
-      return 1;
-    }
-    held.push_back(std::move(*lock));
-  }
-  const Diagnosis found = diagnose(*files, {directories.begin(), directories.end()});
-  fmt::print("{}", diagnosis_text(found));
-  return found.is_sound() && found.can_be_taken_over() ? 0 : 1;
+  const auto found = diagnose_stopped_node(*files, {arguments.begin(), arguments.end()});
+  if (!found) return exit_with(found.error().message);
+  fmt::print("{}", diagnosis_text(*found));
+  return found->is_sound() && found->can_be_taken_over() ? 0 : 1;
 }
 
 }  // namespace dohle::app

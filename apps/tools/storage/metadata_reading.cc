@@ -73,6 +73,10 @@ Result<metadata::ImageRef> read_metadata_log(runtime::FileSystem& files, const s
   }
   if (newest) DOHLE_TRY(replay_snapshot(files, raft::snapshot_path(log.path, *newest), *newest, replayer));
   const Offset begin = newest ? newest->offset : Offset(0);
+  if (!log.segments.empty() && log.segments.front().base > begin) {
+    return fail(Errc::kCorrupt, fmt::format("{} starts at offset {}, and has no snapshot of what came before", log.path,
+                                            log.segments.front().base.value()));
+  }
   DOHLE_TRY(replay_log(files, log, was_stopped_cleanly, begin, replayer));
   return replayer.image();
 }

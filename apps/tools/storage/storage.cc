@@ -1,4 +1,6 @@
 // kafka-storage: formats log directories and says what is in them.
+#include "storage/storage.h"
+
 #include <iostream>
 
 #include <broker/config/properties.h>
@@ -77,17 +79,6 @@ metadata::FormatOptions format_options(const ParsedOptions& options) {
   return out;
 }
 
-Checked<metadata::StorageSettings> load_settings(const std::string& path) {
-  DOHLE_ASSIGN(const auto text, load_text(path));
-  auto properties = broker::config::parse_properties(text);
-  if (!properties) return complain(properties.error());
-  auto resolved = resolve_variables(std::move(*properties));
-  if (!resolved) return complain(resolved.error());
-  const auto config = ServerConfig::from(std::move(*resolved));
-  if (!config) return complain(config.error());
-  return settings_of(*config);
-}
-
 Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   const auto files = runtime::make_system_files();
   const auto random = runtime::make_system_random();
@@ -96,11 +87,23 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   if (command == "random-uuid") return tool.random_uuid();
   if (command == "version-mapping") return tool.version_mapping(options.text("release-version"));
   if (command == "feature-dependencies") return tool.feature_dependencies(options.all("feature"));
-  DOHLE_ASSIGN(const auto settings, load_settings(options.text("config", "")));
+  DOHLE_ASSIGN(const auto config, load_server_config(options.text("config", "")));
+  const metadata::StorageSettings settings = settings_of(config);
   return command == "info" ? tool.info(settings) : tool.format(settings, format_options(options));
 }
 
 }  // namespace
+
+Checked<ServerConfig> load_server_config(const std::string& path) {
+  DOHLE_ASSIGN(const auto text, load_text(path));
+  auto properties = broker::config::parse_properties(text);
+  if (!properties) return complain(properties.error());
+  auto resolved = resolve_variables(std::move(*properties));
+  if (!resolved) return complain(resolved.error());
+  auto config = ServerConfig::from(std::move(*resolved));
+  if (!config) return complain(config.error());
+  return std::move(*config);
+}
 
 int run_storage(const Arguments& arguments) { return run_subcommand(parser(), arguments, execute); }
 
