@@ -5,14 +5,16 @@ import tarfile
 
 import dohle
 import pytest
+from confluent_kafka import Producer
 from fixtures import eventually
 from fixtures.manual import Section, commands_by_section
 from fixtures.manual_nodes import restart, start_nodes, stop_nodes
-from fixtures.probes import metric, partitions, retried, wait_until_in_sync
+from fixtures.outcomes import WAIT_S
+from fixtures.probes import failure_of, metric, partitions, retried, wait_until_in_sync
 
 PAGE = 'RUNBOOKS.md'
 SECTIONS = LOST_QUORUM, BACKUP, TRUNCATION, LAG, DESCRIPTORS, CRASH = (
-    'The quorum is lost', 'Restoring a backup', 'Committed records were truncated', 'Consumer lag and rebalance storms',
+    'The quorum is lost', 'Restoring disks', 'Committed records were truncated', 'Consumer lag and rebalance storms',
     'File descriptors and kernel limits', 'After a crash')
 TRUNCATED_FILES = 'dohle_log_truncated_committed_files'
 
@@ -33,7 +35,7 @@ def runbook(cluster, heading):
 
 
 def on(node):
-    return {'/var/lib/dohle/data': node.log_dirs[0], 'my.properties': node.config_file, 'HOST:9093': node.addresses['CONTROLLER']}
+    return {'/var/lib/dohle/data': node.log_dirs[0], 'my.properties': node.config_file}
 
 
 def orders(start, stop):
@@ -59,6 +61,14 @@ def wait_for_checkpoint(offset, *nodes):
 def restore(copy, directory):
     shutil.rmtree(directory)
     shutil.move(copy, directory)
+
+
+def empty_controller(cluster, page, node, intact):
+    directories = re.findall(r'"voterDirectoryId": *"([^"]*)"', page.run('KRaftVoters', on(intact)))
+    controllers = [each for each in cluster.nodes if 'controller' in each.roles]
+    voters = ','.join(f'{each.id}@{each.addresses["CONTROLLER"]}:{directory}' for each, directory in zip(controllers, directories, strict=True))
+    shutil.rmtree(node.log_dirs[0])
+    page.run('storage.sh format', {**on(node), 'VOTERS': voters})
 
 
 def test_page_has_no_other_section_with_commands():
@@ -127,32 +137,72 @@ def test_evidence_is_collected_after_a_crash(cluster):
     wait_until_in_sync(cluster)
 
 
-def test_copies_from_different_times_are_restored_up_to_the_newest(cluster):
-    oldest, middle, newest = cluster.nodes
+def test_internal_records_are_copied_only_on_request(cluster):
+    stop_nodes(node := cluster.nodes[0])
+    file = cluster.sandbox.directory / '__consumer_offsets-0.0-10.0.1.truncated'
+    file.write_bytes(b'dohle-truncated 1 __consumer_offsets 0 0 10 10\n' + (node.log_dirs[0] / 'orders-0' / f'{0:020}.log').read_bytes())
+    node.start()
+    with_file = [dohle.binary(), 'restore-records', '--file', file, '--execute', '--bootstrap-server', cluster.bootstrap_servers, '--topic', 'orders']
+    assert '--internal-records' in failure_of(cluster.sandbox.run, with_file)
     assert_has_orders(cluster, 10)
-    for node, start in zip(cluster.nodes, (10, 20, 30)):
-        cluster.run('topics', '--create', '--topic', f'before-copy-{node.id}')
-        write_orders(cluster, start, start + 10)
-        wait_until_in_sync(cluster)
-        stop_nodes(node)
-        cluster.sandbox.run(['cp', '-a', node.log_dirs[0], node.directory / 'copy'])
-        node.start()
-        wait_until_in_sync(cluster)
-    write_orders(cluster, 40, 50)
-    stop_nodes(*cluster.nodes)
+    assert 'Restored 10 records' in cluster.sandbox.run([*with_file, '--internal-records'])
 
-    with runbook(cluster, BACKUP) as page:
-        for node in cluster.nodes:
+
+def write_transaction(cluster, value):
+    producer = Producer({**cluster.client_config(), 'transactional.id': 'shop'})
+    producer.init_transactions(WAIT_S)
+    producer.begin_transaction()
+    producer.produce('payments', value)
+    producer.commit_transaction(WAIT_S)
+
+
+@pytest.mark.parametrize('copy_order', [pytest.param((3, 4, 5, 0, 1, 2), id='controllers_first'),
+                                        pytest.param((2, 5, 1, 0, 3, 4), id='mixed', marks=pytest.mark.long)])
+def test_copies_from_different_times_are_restored_up_to_the_newest(shards, copy_order):
+    """Nodes 0 to 2 are brokers. The nodes with the oldest copies start first, and the second controller has no copy."""
+    with dohle.Cluster(controllers=3, shards=shards) as cluster, runbook(cluster, BACKUP) as page:
+        nodes = [cluster.nodes[index] for index in copy_order]
+        brokers, controllers = ([node for node in nodes if role in node.roles] for role in ('broker', 'controller'))
+        for topic in ('orders', 'payments'):
+            cluster.run('topics', '--create', '--topic', topic, '--replica-assignment', '0:1:2')
+        count = 0
+        for node in nodes:
+            if node in brokers:
+                write_orders(cluster, count, count + 10)
+                write_transaction(cluster, f'{count}')
+                count += 10
+            else:
+                cluster.run('topics', '--create', '--topic', f'before-copy-{node.id}')
+            stop_nodes(node)
+            cluster.sandbox.run(['cp', '-a', node.log_dirs[0], node.directory / 'copy'])
+            page.run('doctor', {'/var/lib/dohle/data': node.directory / 'copy'})
+            node.start()
+        write_orders(cluster, 1000, 1010)
+        stop_nodes(*brokers)
+        stop_nodes(*controllers)
+
+        for node in nodes:
             restore(node.directory / 'copy', node.log_dirs[0])
-            page.run('doctor', on(node))
-        newest.start(wait=False)
-        oldest.start(wait=False)
-        retried(page.run, 'describe --status', on(newest))
-    middle.start()
-    wait_until_in_sync(cluster)
-    assert 'has gone back in time' in oldest.log
-    assert f'before-copy-{newest.id}' in cluster.run('topics', '--list').split()
-    assert_has_orders(cluster, 40)
+        [segment] = (brokers[0].log_dirs[0] / 'orders-0').glob('*.log')
+        segment.unlink()
+        assert 'orders-0: ' in failure_of(page.run, 'restore-disks', on(brokers[0]))
+        cluster.sandbox.run([dohle.binary(), 'restore-disks', '--config', brokers[0].config_file, '--accept-damage'])
+        empty_controller(cluster, runbook(cluster, LOST_QUORUM), controllers[1], controllers[0])
+        for node in brokers[1:] + controllers:
+            assert f'Node {node.id} is prepared' in page.run('restore-disks', on(node))
+
+        start_nodes(*controllers)
+        for node in brokers:
+            start_nodes(node)
+        cluster.wait_until_ready()
+        for node in brokers:
+            page.run('find-hanging', {'BROKER_ID': node.id})
+        assert f'before-copy-{controllers[-1].id}' in cluster.run('topics', '--list').split()
+        write_orders(cluster, 30, 40)
+        write_transaction(cluster, '30')
+        assert_has_orders(cluster, 40)
+        assert cluster.run('console-consumer', '--topic', 'payments', '--from-beginning', '--max-messages', 4,
+                           '--isolation-level', 'read_committed').split() == ['0', '10', '20', '30']
 
 
 def test_two_emptied_controllers_follow_the_intact_third(cluster):
@@ -161,11 +211,8 @@ def test_two_emptied_controllers_follow_the_intact_third(cluster):
     wait_until_in_sync(cluster)
     stop_nodes(*cluster.nodes)
     with runbook(cluster, LOST_QUORUM) as page:
-        directories = re.findall(r'"voterDirectoryId": *"([^"]*)"', page.run('KRaftVoters', on(intact)))
-        voters = ','.join(f'{node.id}@{node.addresses["CONTROLLER"]}:{directory}' for node, directory in zip(cluster.nodes, directories, strict=True))
         for node in emptied:
-            shutil.rmtree(node.log_dirs[0])
-            page.run('storage.sh format', {**on(node), 'VOTERS': voters})
+            empty_controller(cluster, page, node, intact)
         start_nodes(intact, *emptied)
         assert 'LeaderId' in retried(page.run, 'describe --status')
     wait_until_in_sync(cluster)
