@@ -26,7 +26,7 @@ constexpr std::array kGroupTitles{
     std::pair{kCluster, "Cluster administration"},
     std::pair{kSecurity, "Security"},
     std::pair{kStorage, "Storage and diagnosis"},
-    std::pair{kMirroring, "Mirroring"},
+    std::pair{kMirroring, "Mirroring and backup"},
     std::pair{kSchemas, "Records with schemas"},
     std::pair{kTesting, "Load and system tests"},
 };

@@ -1,6 +1,7 @@
 // dohle, the complete program.
 #include <array>
 
+#include "dohle/backup_commands.h"
 #include "dohle/command.h"
 #include "dohle/connect.h"
 #include "dohle/console.h"
@@ -68,6 +69,8 @@ constexpr std::array kPlatformCommands{
             run_mirror},
     Command{kMirroring, "connect-mirror-maker", "",
             "copy topics and groups between clusters, from a MirrorMaker 2 file", run_connect_mirror_maker},
+    Command{kMirroring, "backup", "", "back up a running cluster; list, verify and prune restore points", run_backup},
+    Command{kMirroring, "restore", "", "restore topics and groups from a backup, with the same offsets", run_restore},
     Command{kSchemas, "avro-console-producer", "kafka-avro-console-producer", "write lines of JSON with a schema",
             run_avro_console_producer},
     Command{kSchemas, "avro-console-consumer", "kafka-avro-console-consumer",

@@ -22,6 +22,7 @@
 #include <runtime/live/system.h>
 #include <runtime/process_metrics.h>
 
+#include "dohle/backup_commands.h"
 #include "tools/doctor/query_files.h"
 
 namespace dohle::app {
@@ -62,6 +63,7 @@ std::vector<MetricSection> metric_sections() {
   return {{"Node", broker::metric_definitions()},
           {"Connect and MirrorMaker", connect::metric_definitions()},
           {"Schema Registry", registry::metric_definitions(), Naming::kConfluent},
+          {"Backup", backup_metric_definitions()},
           {"Process", {runtime::kProcessMetrics.begin(), runtime::kProcessMetrics.end()}}};
 }
 

@@ -176,6 +176,22 @@ class Mirrors(unittest.TestCase):
         self.assertTrue(self.violations('aab', event(2, 'm', 'mirror_sync', tp=T, up=0, down=2, length=1)))
 
 
+class Backups(unittest.TestCase):
+    def violations(self, records=((0, 'x.1'), (1, 'x.2')), balances=('a=5', 'b=-5'), group=-1, consistent=1):
+        logs = [{'tp': T, 'end': 2, 'group': group, 'r': records}, {'tp': ['accounts', 0], 'end': 9, 'group': -1, 'r': list(enumerate(balances))}]
+        return found('C28', event(1, 'b', 'restored', at=1, consistent=consistent, logs=logs), *final((0, 'x.1', 5), (1, 'x.2', 5)))
+
+    def test_a_consistent_restore_has_whole_transactions_and_matching_groups(self):
+        self.assertFalse(self.violations())
+        for wrong in ({'records': [(0, 'x.1')]}, {'balances': ['a=5']}, {'group': 1}):
+            self.assertTrue(self.violations(**wrong))
+            self.assertFalse(self.violations(**wrong, consistent=0))
+
+    def test_no_restore_has_other_records_or_a_group_beyond_its_end(self):
+        self.assertTrue(self.violations(records=[(0, 'y.1')], consistent=0))
+        self.assertTrue(self.violations(group=3, consistent=0))
+
+
 class Acknowledged(unittest.TestCase):
     def test_what_is_there_passes(self):
         self.assertFalse(found('C1', ack('p1-1', 0), ack('p1-2', 1), *final((0, 'p1-1', 5), (1, 'p1-2', 6))))

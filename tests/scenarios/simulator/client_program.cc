@@ -4,6 +4,7 @@
 
 #include <runtime/memory/seeded_random.h>
 
+#include "backup_client.h"
 #include "security.h"
 
 namespace dohle::scenarios {
@@ -92,6 +93,8 @@ std::unique_ptr<ClientProgram> make_client(const std::string& kind, ClientSurrou
   if (kind == "transactions") return make_transaction_client(std::move(surroundings));
   if (kind == "copier") return make_copier(std::move(surroundings));
   if (kind == "mirror") return make_mirror(std::move(surroundings));
+  if (kind == "transfers") return make_transfers(std::move(surroundings));
+  if (kind == "backup") return make_backup(std::move(surroundings));
   if (kind == "streams") return make_streams_client(std::move(surroundings));
   if (kind == "comparison") return make_streams_comparison(std::move(surroundings));
   if (kind == "transformer") return make_transformer(std::move(surroundings));

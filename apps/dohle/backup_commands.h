@@ -1,0 +1,47 @@
+// `dohle backup` and `dohle restore`, and what they share.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <backup/stored/archive.h>
+#include <backup/stored/meter.h>
+#include <base/metric_page.h>
+
+#include "tools/cli/tool.h"
+
+namespace dohle::app {
+
+int run_backup(const Arguments& arguments);
+int run_restore(const Arguments& arguments);
+[[nodiscard]] std::vector<prometheus::Definition> backup_metric_definitions();
+
+struct ArchiveSession {
+  runtime::Shard& shard;
+  backup::Archive& archive;
+  backup::Meter& meter;
+  client::Cluster* cluster;  // null without a cluster option
+};
+struct ArchiveOptions {
+  std::string_view location;      // the name of the option that has the directory or URL
+  std::string_view cluster = {};  // the name of the option that has the brokers; empty if there is none
+  bool creates_directory = false;
+};
+// Runs `work`, and prints its progress. An error becomes a message and the exit code 1.
+[[nodiscard]] Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& names,
+                                        const std::function<runtime::Task<Result<int>>(ArchiveSession)>& work);
+
+// Regular expressions, separated by commas.
+[[nodiscard]] Checked<std::function<bool(std::string_view)>> names_option(const ParsedOptions& options,
+                                                                          std::string_view name);
+// --at, or the end of time.
+[[nodiscard]] Checked<std::int64_t> at_option(const ParsedOptions& options);
+[[nodiscard]] std::string mebibytes_text(std::int64_t bytes);
+// One line, then one for each doubt and gap.
+[[nodiscard]] std::string summary_text(const backup::Summary& summary);
+[[nodiscard]] std::string lacks_text(const backup::Summary& summary);
+
+}  // namespace dohle::app

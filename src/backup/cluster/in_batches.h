@@ -1,0 +1,48 @@
+// Divides work on many topics or groups, so that neither a response nor the number of requests is large.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <base/result.h>
+#include <runtime/start_all.h>
+
+namespace dohle::backup {
+
+// The settings of this many topics take a few megabytes.
+inline constexpr std::size_t kNamesPerRequest = 200;
+inline constexpr std::size_t kConcurrentGroups = 32;
+
+[[nodiscard]] inline std::vector<std::vector<std::string>> in_batches(const std::vector<std::string>& names,
+                                                                      std::size_t size = kNamesPerRequest) {
+  std::vector<std::vector<std::string>> batches;
+  for (const std::string& name : names) {
+    if (batches.empty() || batches.back().size() == size) batches.emplace_back();
+    batches.back().push_back(name);
+  }
+  return batches;
+}
+
+template <typename Map>
+[[nodiscard]] std::vector<std::string> names_in(const Map& map) {
+  std::vector<std::string> names;
+  names.reserve(map.size());
+  for (const auto& [name, value] : map) names.push_back(name);
+  return names;
+}
+
+// Runs `work(name)`, a task, for several groups at a time, until one fails.
+template <typename Work>
+[[nodiscard]] runtime::Task<Result<>> for_each_group(std::vector<std::string> names, Work work) {
+  for (const auto& batch : in_batches(names, kConcurrentGroups)) {
+    std::vector<runtime::Task<Result<>>> tasks;
+    tasks.reserve(batch.size());
+    for (const std::string& name : batch) tasks.push_back(work(name));
+    for (const Result<>& done : co_await runtime::start_all(std::move(tasks))) DOHLE_CO_TRY(done);
+  }
+  co_return Result<>{};
+}
+
+}  // namespace dohle::backup

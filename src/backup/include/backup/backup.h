@@ -1,0 +1,34 @@
+// Takes a restore point of a running cluster: docs/BACKUP.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <backup/stored/archive.h>
+#include <backup/stored/meter.h>
+#include <base/topic_name.h>
+#include <client/cluster.h>
+#include <mirror/preserving/acl_probes.h>
+
+namespace dohle::backup {
+
+// These are never copied.
+[[nodiscard]] constexpr bool is_broker_topic(std::string_view name) {
+  return is_internal_topic(name) || name == kClusterMetadataTopic || name == "__remote_log_metadata";
+}
+
+struct BackupOptions {
+  mirror::NameFilters names;
+  // Copied last, so that it has the schemas of all records, and even if `names` does not select it.
+  std::string schemas_topic = "_schemas";
+  bool is_full = false;  // uses nothing that the archive has
+  std::int64_t checkpoint_ms = 10'000;
+};
+
+// After a failure or a kill, the next call continues from the last checkpoint. A partition that stays unreadable for
+// default.api.timeout.ms is no failure, but a doubt.
+[[nodiscard]] runtime::Task<Result<Summary>> take_backup(client::Cluster& source, Archive& archive, Meter& meter,
+                                                         BackupOptions options);
+
+}  // namespace dohle::backup

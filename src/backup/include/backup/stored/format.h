@@ -1,0 +1,123 @@
+// What a backup stores, and its encoding: format 1 of docs/BACKUP.md. No I/O.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <base/ids.h>
+#include <base/properties.h>
+#include <base/result.h>
+#include <client/fetched_records.h>
+#include <mirror/describing/cluster_admin.h>
+
+namespace dohle::backup {
+
+// Of a manifest or an index.
+inline constexpr std::size_t kMaxEncodedBytes = std::size_t{64} << 20U;
+// The start of a manifest that contains its summary.
+inline constexpr std::size_t kMaxSummaryBytes = std::size_t{64} << 10U;
+
+// The offsets [from, to) of one log, as a Fetch response has them: whole batches, and what a reader has to skip.
+struct Chunk {
+  std::int64_t log = 0;
+  std::int64_t from = 0;
+  std::int64_t to = 0;
+  std::int64_t position = 0;  // in the pack
+  std::int64_t size = 0;
+  std::uint32_t crc32c = 0;
+  std::vector<client::AbortedTransaction> hidden = {};  // aborted, or committed after the restore point
+};
+
+// An object that is the concatenation of its chunks.
+struct Pack {
+  std::string key;
+  std::vector<Chunk> chunks = {};
+};
+using Index = std::vector<Pack>;
+
+// One partition. A log gets a new id, and so loses its chunks, whenever the source does not continue it.
+struct Log {
+  std::int64_t id = 0;
+  std::int64_t start = 0;
+  std::int64_t stable = 0;  // the chunks below it are in `indexes`, and the next run continues here
+  std::int64_t end = 0;     // the chunks from `stable` on are in `tail`
+  std::int32_t leader_epoch = -1;  // of the last batch below `stable`
+  std::int64_t caught_up_ms = 0;   // when `stable` last was the source's last stable offset; 0 before the first copy
+  std::int64_t bytes = 0;          // stored under this id
+  std::int64_t first_copy_bytes = -1;  // `bytes` when it first caught up
+  bool may_lack_tombstones = false;
+};
+
+struct Topic {
+  Uuid id;
+  std::int32_t replicas = 1;
+  PropertyMap settings = {};  // its own
+  std::vector<Log> logs = {};
+};
+
+struct GroupOffset {
+  std::int64_t offset = -1;
+  std::string metadata = {};
+};
+
+struct Group {
+  bool is_share_group = false;
+  PropertyMap settings = {};
+  std::map<TopicPartition, GroupOffset> offsets = {};
+};
+
+struct Summary {
+  std::int64_t time_ms = 0;
+  std::string cluster_id = {};
+  std::int64_t topics = 0;
+  std::int64_t groups = 0;
+  std::int64_t copied_bytes = 0;    // since the previous restore point
+  std::int64_t missed_offsets = 0;  // in its gaps
+  // Sentences; see add_sentence().
+  std::vector<std::string> doubts = {};  // why it may not be consistent
+  std::vector<std::string> gaps = {};    // what the source has lost since the previous restore point
+  std::vector<std::string> lacks = {};
+
+  [[nodiscard]] bool is_consistent() const { return doubts.empty(); }
+};
+
+// A restore point, or the progress of a run.
+struct Manifest {
+  Summary summary = {};
+  // What applies to a topic without a setting of its own.
+  PropertyMap builtin_defaults = {};
+  PropertyMap broker_defaults = {};
+  std::map<std::string, Topic> topics = {};
+  std::string schemas_topic = {};
+  std::vector<std::string> indexes = {};  // their keys, oldest first
+  std::string tail = {};                  // the key of the index that only this restore point uses; may be empty
+  std::map<std::string, Group> groups = {};
+  std::set<security::Acl> acls = {};
+  mirror::Quotas quotas = {};
+
+  [[nodiscard]] mirror::EffectiveSettings settings_of(const Topic& topic) const;
+  // `indexes`, then `tail`.
+  [[nodiscard]] std::vector<std::string> all_indexes() const;
+};
+
+// The lowest offset that is needed of each log, by its id.
+using LogStarts = std::map<std::int64_t, std::int64_t>;
+void add_log_starts(const Manifest& manifest, LogStarts& starts);
+[[nodiscard]] bool is_needed(const Pack& pack, const LogStarts& starts);
+
+// Keeps a summary small: shortens the sentence, and leaves out a repetition and all after the first twenty.
+void add_sentence(std::vector<std::string>& sentences, std::string_view sentence);
+
+[[nodiscard]] std::string encode_manifest(const Manifest& manifest);
+[[nodiscard]] std::string encode_index(const Index& index);
+// These fail with kCorrupt, or with kUnsupportedFormat for a later format.
+[[nodiscard]] Result<Summary> decode_summary(std::string_view start_of_manifest);
+[[nodiscard]] Result<Manifest> decode_manifest(std::string_view bytes);
+[[nodiscard]] Result<Index> decode_index(std::string_view bytes);
+
+}  // namespace dohle::backup

@@ -1,0 +1,45 @@
+// What the steps of one run share.
+#pragma once
+
+#include <string_view>
+
+#include <backup/backup.h>
+#include <base/topic_name.h>
+#include <client/admin.h>
+
+#include "stored/run_writer.h"
+
+namespace dohle::backup {
+
+struct BackupRun {
+  client::Cluster& cluster;
+  Meter& meter;
+  BackupOptions options;
+  RunWriter writer;
+  client::Admin admin{cluster};
+  Manifest manifest = {};
+
+  [[nodiscard]] bool copies_topic(std::string_view name) const {
+    return !is_broker_topic(name) && (name == options.schemas_topic || options.names.copies_topic(name));
+  }
+  [[nodiscard]] std::int64_t wall_ms() const { return cluster.shard().clock().wall_ms(); }
+  // Null for a partition that is not copied.
+  [[nodiscard]] Log* log_of(const TopicPartition& partition) {
+    const auto topic = manifest.topics.find(partition.topic);
+    const auto index = static_cast<std::size_t>(partition.partition);
+    return topic == manifest.topics.end() || index >= topic->second.logs.size() ? nullptr : &topic->second.logs[index];
+  }
+  // The effective value for a topic of the manifest; empty if there is none.
+  [[nodiscard]] std::string_view setting_of(const std::string& topic, std::string_view key) const {
+    for (const PropertyMap* values :
+         {&manifest.topics.at(topic).settings, &manifest.broker_defaults, &manifest.builtin_defaults}) {
+      if (const auto found = values->find(key); found != values->end()) return found->second;
+    }
+    return {};
+  }
+  [[nodiscard]] bool is_compacted(const std::string& topic) const {
+    return topic == kConsumerOffsetsTopic || setting_of(topic, "cleanup.policy").contains("compact");
+  }
+};
+
+}  // namespace dohle::backup

@@ -1,0 +1,123 @@
+#include "source/cluster_state.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/ranges.h>
+#include <mirror/preserving/topic_links.h>
+
+#include "cluster/group_offsets.h"
+#include "cluster/in_batches.h"
+#include "cluster/kafka_result.h"
+
+namespace dohle::backup {
+namespace {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+Task<Result<>> read_group(BackupRun& run, std::string name, bool is_share_group, std::vector<std::string>& doubts) {
+  auto offsets = co_await read_group_offsets(run.admin, name, is_share_group);
+  if (!offsets) {
+    Error error = error_of(offsets.error(), "read the offsets of the group " + name);
+    if (error.code == kClusterChanged) co_return fail(std::move(error));
+    add_sentence(doubts, error.message);
+    co_return Result<>{};
+  }
+  std::erase_if(*offsets, [&run](const auto& entry) { return run.log_of(entry.first) == nullptr; });
+  if (!offsets->empty()) run.manifest.groups[name] = {.is_share_group = is_share_group, .offsets = std::move(*offsets)};
+  co_return Result<>{};
+}
+
+// What the source does not allow to be read is left out, and named.
+template <typename T>
+Result<T> optional_part(client::Answer<T> answer, std::string_view what, Summary& summary) {
+  if (answer || is_temporary(answer.error())) return result_of(std::move(answer), fmt::format("read {}", what));
+  if (answer.error().code != ErrorCode::kSecurityDisabled)
+    add_sentence(summary.lacks, fmt::format("{}, which could not be read: {}", what, answer.error().message));
+  return T{};
+}
+
+Task<Result<>> read_group_settings(BackupRun& run) {
+  for (auto& batch : in_batches(names_in(run.manifest.groups))) {
+    auto answer = co_await mirror::describe_settings(run.admin, mirror::ConfigResource::kGroup, std::move(batch));
+    DOHLE_CO_ASSIGN(const auto described,
+                    optional_part(std::move(answer), "the settings of groups", run.manifest.summary));
+    for (const auto& [name, settings] : described) {
+      for (const auto& [key, value] : settings.values) {
+        if (settings.is_from(key, mirror::SettingOrigin::kOwn)) run.manifest.groups[name].settings[key] = value;
+      }
+    }
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> find_blind_spots(BackupRun& run) {
+  Summary& summary = run.manifest.summary;
+  mirror::NameFilters filters = run.options.names;
+  filters.copies_topic = [&run](std::string_view name) { return run.copies_topic(name); };
+  DOHLE_CO_ASSIGN(auto hidden, result_of(co_await mirror::find_hidden_names(run.admin, filters, {}),
+                                         "look for topics that ACLs hide"));
+  for (std::string& sentence : hidden) {
+    constexpr std::string_view kSubject = "The mirror";
+    if (sentence.starts_with(kSubject)) sentence.replace(0, kSubject.size(), "The backup");
+    add_sentence(summary.doubts, sentence);
+  }
+  const std::vector<std::string> needed{std::string(kConsumerOffsetsTopic), run.options.schemas_topic};
+  DOHLE_CO_ASSIGN(const auto denied,
+                  result_of(co_await mirror::find_hidden_topics(run.admin, needed), "look for topics that ACLs hide"));
+  for (const std::string& name : denied) {
+    add_sentence(summary.doubts, fmt::format("The backup may not read {}, so {}", name,
+                                             name == kConsumerOffsetsTopic
+                                                 ? "the offsets of transactions may not agree with their output"
+                                                 : "the schemas of records may be missing"));
+  }
+  for (auto& batch : in_batches(names_in(run.manifest.topics))) {
+    DOHLE_CO_ASSIGN(const auto links,
+                    result_of(co_await mirror::describe_links(run.admin, std::move(batch)), "look for mirror topics"));
+    for (const auto& [name, link] : links) {
+      if (link.mirror_source.empty()) continue;
+      add_sentence(summary.doubts, fmt::format("{} is being mirrored or restored, which hides its transactions", name));
+    }
+  }
+  co_return Result<>{};
+}
+
+}  // namespace
+
+Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
+  std::map<std::string, bool> is_share_group;
+  for (const auto& [broker, reply] : co_await run.admin.list_groups({})) {
+    if (!reply) co_return fail(error_of(reply.error(), "list the groups"));
+    if (reply->body.error_code != 0)
+      co_return fail(error_of(client::failure(reply->body.error_code).error(), "list the groups"));
+    for (const auto& group : reply->body.groups) {
+      if (run.options.names.copies_group(group.group_id.get()))
+        is_share_group[group.group_id.str()] = group.protocol_type.get() == "share";
+    }
+  }
+  run.manifest.groups.clear();
+  std::vector<std::string> doubts;
+  const auto read = [&](const std::string& name) { return read_group(run, name, is_share_group.at(name), doubts); };
+  DOHLE_CO_TRY(co_await for_each_group(names_in(is_share_group), read));
+  co_return doubts;
+}
+
+Task<Result<>> read_access(BackupRun& run) {
+  Manifest& manifest = run.manifest;
+  Summary& summary = manifest.summary;
+  DOHLE_CO_ASSIGN(manifest.acls, optional_part(co_await mirror::list_acls(run.admin), "the ACLs", summary));
+  DOHLE_CO_ASSIGN(manifest.quotas, optional_part(co_await mirror::list_quotas(run.admin), "the quotas", summary));
+  DOHLE_CO_ASSIGN(const auto users,
+                  optional_part(co_await mirror::list_scram_users(run.admin), "the names of SCRAM users", summary));
+  std::set<std::string> names;
+  for (const auto& [name, mechanism] : users) names.insert(name);
+  if (!names.empty())
+    add_sentence(summary.lacks, fmt::format("the passwords of {} SCRAM users: {}", names.size(), fmt::join(names, ", ")));
+  add_sentence(summary.lacks, "the brokers' settings, delegation tokens, and the secrets that Connect reads from files");
+  DOHLE_CO_TRY(co_await read_group_settings(run));
+  co_return co_await find_blind_spots(run);
+}
+
+}  // namespace dohle::backup

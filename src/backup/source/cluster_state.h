@@ -1,0 +1,18 @@
+// Reads what a restore point holds beside topics.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "source/backup_run.h"
+
+namespace dohle::backup {
+
+// Replaces the manifest's groups by those that have offsets in its topics. Returns doubts.
+[[nodiscard]] runtime::Task<Result<std::vector<std::string>>> read_groups(BackupRun& run);
+
+// Adds the ACLs, the quotas and the settings of the manifest's groups, and says what the restore point lacks or cannot
+// see.
+[[nodiscard]] runtime::Task<Result<>> read_access(BackupRun& run);
+
+}  // namespace dohle::backup

@@ -1,0 +1,222 @@
+#include "source/stable_copier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include <base/ascii.h>
+#include <mirror/log_bounds.h>
+
+#include "cluster/in_batches.h"
+#include "cluster/kafka_result.h"
+#include "source/log_position.h"
+
+namespace dohle::backup {
+
+using runtime::Task;
+
+Log StableCopier::new_log() { return {.id = static_cast<std::int64_t>(run_.cluster.shard().random().next() >> 1U)}; }
+
+void StableCopier::follow_metadata() {
+  const client::ClusterMetadata& metadata = run_.cluster.metadata();
+  std::erase_if(run_.manifest.topics, [&](const auto& entry) {
+    const client::TopicInfo* info = metadata.topic(entry.first);
+    if (info == nullptr || !run_.copies_topic(entry.first)) return true;
+    return !info->partitions.empty() && info->id != entry.second.id;
+  });
+  for (const auto& [name, info] : metadata.topics) {
+    if (info.partitions.empty() || !run_.copies_topic(name)) continue;
+    const auto [entry, is_new] = run_.manifest.topics.try_emplace(name, Topic{info.id});
+    if (is_new) described_.erase(name);
+    Topic& topic = entry->second;
+    while (topic.logs.size() < info.partitions.size()) topic.logs.push_back(new_log());
+    // A partition that is being reassigned has more.
+    topic.replicas = INT32_MAX;
+    for (const client::PartitionInfo& partition : info.partitions)
+      topic.replicas = std::min(topic.replicas, static_cast<std::int32_t>(partition.replicas.size()));
+  }
+}
+
+Task<Result<>> StableCopier::describe_topics() {
+  constexpr std::int64_t kMaxAgeMs = 60'000;
+  if (run_.cluster.now().ms() - described_ms_ > kMaxAgeMs) described_.clear();
+  if (described_.empty()) described_ms_ = run_.cluster.now().ms();
+  Manifest& manifest = run_.manifest;
+  std::vector<std::string> names = names_in(manifest.topics);
+  std::erase_if(names, [this](const std::string& name) { return described_.contains(name); });
+  for (const auto& batch : in_batches(names)) {
+    DOHLE_CO_ASSIGN(const auto described,
+                    result_of(co_await mirror::describe_settings(run_.admin, mirror::ConfigResource::kTopic, batch),
+                              "read the settings of the topics"));
+    for (const std::string& name : batch) {
+      const auto settings = described.find(name);
+      if (settings == described.end()) co_return fail(kClusterChanged, fmt::format("A broker does not know {}", name));
+      PropertyMap& own = manifest.topics.at(name).settings;
+      own.clear();
+      for (const auto& [key, value] : settings->second.values) {
+        const mirror::SettingOrigin origin = settings->second.origins.at(key);
+        if (origin == mirror::SettingOrigin::kOwn) {
+          own[key] = value;
+          continue;
+        }
+        manifest.broker_defaults.erase(key);
+        (origin == mirror::SettingOrigin::kDefault ? manifest.builtin_defaults : manifest.broker_defaults)[key] = value;
+      }
+      described_.insert(name);
+    }
+  }
+  co_return Result<>{};
+}
+
+Task<std::set<TopicPartition>> StableCopier::find_diverged(LogRanges& ranges) {
+  std::map<TopicPartition, std::int32_t> epochs;
+  for (const LogRange& range : ranges) {
+    const Log* log = run_.log_of(range.partition);
+    if (!range.error && log != nullptr && log->leader_epoch >= 0 && log->leader_epoch != range.leader_epoch)
+      epochs[range.partition] = log->leader_epoch;
+  }
+  const auto ends = co_await mirror::find_epoch_ends(run_.admin, std::move(epochs));
+  std::set<TopicPartition> diverged;
+  for (LogRange& range : ranges) {
+    const auto end = ends.find(range.partition);
+    if (end == ends.end()) continue;
+    const Log& log = *run_.log_of(range.partition);
+    if (!end->second) {
+      range.error = end->second.error();
+    } else if (end->second->leader_epoch != log.leader_epoch || end->second->offset < log.stable) {
+      diverged.insert(range.partition);
+    }
+  }
+  co_return diverged;
+}
+
+// `range` spans the source's log, and then what is to be copied.
+void StableCopier::continue_log(LogRange& range, Log& log, bool has_diverged) {
+  const auto& [topic, index] = range.partition;
+  Summary& summary = run_.manifest.summary;
+  const Continuation how = continuation_of(
+      log, {range.from, range.to, has_diverged, run_.is_compacted(topic), !copied_again_.contains(range.partition)});
+  // Streams deletes the records of a repartition topic as soon as it has processed them.
+  if (how == Continuation::kAfterGap && !topic.ends_with("-repartition")) {
+    summary.missed_offsets += range.from - log.stable;
+    add_sentence(summary.gaps, fmt::format("The source deleted offsets {} to {} of {}-{} before they were copied",
+                                           log.stable, range.from - 1, topic, index));
+  }
+  if (how == Continuation::kTruncated) {
+    add_sentence(summary.gaps, fmt::format("The source truncated {}-{} below offset {}, so it was copied again; earlier "
+                                           "restore points have the lost records",
+                                           topic, index, log.stable));
+  }
+  if (how == Continuation::kCompacted) copied_again_.insert(range.partition);
+  if (how != Continuation::kContinues) log = new_log();
+  if (log.caught_up_ms == 0) log.caught_up_ms = listed_wall_ms_;
+  log.start = std::max(log.start, range.from);
+  range.from = log.end = log.stable = std::max(log.stable, log.start);
+}
+
+Task<Result<LogRanges>> StableCopier::survey() {
+  DOHLE_CO_TRY(result_of(co_await run_.admin.refresh_metadata(), "list the topics"));
+  follow_metadata();
+  LogRanges ranges;
+  const auto add_topic = [&](const std::string& name, std::size_t partitions) {
+    for (std::size_t index = 0; index < partitions; ++index)
+      ranges.push_back(range_at_leader(run_.cluster, {name, static_cast<std::int32_t>(index)}));
+  };
+  for (const auto& [name, topic] : run_.manifest.topics) add_topic(name, topic.logs.size());
+  if (const client::TopicInfo* offsets = run_.cluster.metadata().topic(kConsumerOffsetsTopic))
+    add_topic(offsets->name, offsets->partitions.size());
+  DOHLE_CO_TRY(co_await describe_topics());
+  listed_wall_ms_ = run_.wall_ms();
+  co_await span_logs(run_.cluster, ranges, client::IsolationLevel::kReadCommitted);
+  const std::set<TopicPartition> diverged = co_await find_diverged(ranges);
+  for (LogRange& range : ranges) {
+    Log* const log = run_.log_of(range.partition);
+    if (log == nullptr) range.from = range.to;
+    if (log != nullptr && !range.error) continue_log(range, *log, diverged.contains(range.partition));
+  }
+  co_return ranges;
+}
+
+Task<Result<>> StableCopier::store(const TopicPartition& partition, FetchedPiece piece) {
+  Log& log = *run_.log_of(partition);
+  const bool is_compacted = run_.is_compacted(partition.topic);
+  if (is_compacted && piece.has_gap) {
+    const auto kept_ms = parse_number<std::int64_t>(run_.setting_of(partition.topic, "delete.retention.ms"));
+    log.may_lack_tombstones |= may_hide_tombstone(log, run_.wall_ms(), kept_ms.value_or(0));
+  }
+  log.end = log.stable = piece.to;
+  if (!piece.batches.empty()) log.leader_epoch = piece.leader_epoch;
+  log.bytes += std::ssize(piece.batches);
+  run_.manifest.summary.copied_bytes += std::ssize(piece.batches);
+  std::string lifetime = is_compacted ? "compact"
+                                      : fmt::format("{} {}", run_.setting_of(partition.topic, "retention.ms"),
+                                                    run_.setting_of(partition.topic, "retention.bytes"));
+  Chunk chunk{.log = log.id, .from = piece.from, .to = piece.to, .hidden = std::move(piece.aborted)};
+  return run_.writer.add(std::move(lifetime), std::move(chunk), piece.batches);
+}
+
+Task<Result<>> StableCopier::copy_pass(LogRanges& ranges) {
+  run_.meter.begin("Copying", count_offsets(ranges));
+  const auto visit = [&](FetchedPiece piece) {
+    const TopicPartition& partition = ranges[piece.range].partition;
+    return store(partition, std::move(piece));
+  };
+  const Result<> read =
+      co_await read_ranges(run_.cluster, ranges, run_.meter, {.limit_ms = run_.options.checkpoint_ms, .visit = visit});
+  DOHLE_CO_ASSIGN(Index packs, co_await run_.writer.finish_packs());
+  DOHLE_CO_TRY(read);
+  for (const LogRange& range : ranges) {
+    Log* const log = run_.log_of(range.partition);
+    if (log == nullptr || range.error || range.from < range.to) continue;
+    log->caught_up_ms = listed_wall_ms_;
+    if (log->first_copy_bytes < 0) log->first_copy_bytes = log->bytes;
+  }
+  co_return co_await run_.writer.checkpoint(run_.manifest, std::move(packs));
+}
+
+Task<Result<LogRanges>> StableCopier::catch_up() {
+  // What arrives during the last pass is stored twice: as this restore point's tail, and by the next run.
+  constexpr std::int64_t kShortPassMs = 500;
+  constexpr int kMaxLongPasses = 3;
+  const auto has_temporary_error = [](const LogRange& range) { return range.error && is_temporary(*range.error); };
+  const auto must_begin_again = [this](const LogRange& range) {
+    const Log* log = run_.log_of(range.partition);
+    return !range.error && log != nullptr && log->may_lack_tombstones && !copied_again_.contains(range.partition);
+  };
+  for (int long_passes = 0;;) {
+    auto ranges = co_await survey();
+    if (!ranges && ranges.error().code != kClusterChanged) co_return ranges;
+    const std::int64_t start_ms = run_.cluster.now().ms();
+    if (ranges) DOHLE_CO_TRY(co_await copy_pass(*ranges));
+    const std::int64_t now_ms = run_.cluster.now().ms();
+    if (ranges && (count_offsets(*ranges) > 0 || std::ranges::any_of(*ranges, must_begin_again))) continue;
+    if (ranges && std::ranges::none_of(*ranges, has_temporary_error)) {
+      failing_since_ms_.reset();
+      if (now_ms - start_ms < kShortPassMs || ++long_passes == kMaxLongPasses) co_return ranges;
+      continue;
+    }
+    failing_since_ms_ = failing_since_ms_.value_or(now_ms);
+    if (now_ms - *failing_since_ms_ >= run_.cluster.config().default_api_timeout_ms) co_return ranges;
+    const std::chrono::milliseconds pause(std::clamp<std::int64_t>(now_ms - *failing_since_ms_, 100, 2'000));
+    if (!co_await runtime::sleep_for(pause, &run_.cluster.stop())) co_return fail(Errc::kCancelled, "Stopped");
+  }
+}
+
+Task<Result<>> StableCopier::copy_to_end(LogRanges ranges) {
+  // The first pass has every schema that was there. Later ones find what compaction has replaced it with.
+  constexpr int kMaxPasses = 10;
+  for (int passes = 0; passes < kMaxPasses;) {
+    listed_wall_ms_ = run_.wall_ms();
+    const auto ends =
+        co_await list_offsets(run_.cluster, ranges, client::kLatestTimestamp, client::IsolationLevel::kReadCommitted);
+    for (std::size_t index = 0; index < ranges.size(); ++index) ranges[index].to = ends[index];
+    if (count_offsets(ranges) == 0) break;
+    DOHLE_CO_TRY(co_await copy_pass(ranges));
+    if (count_offsets(ranges) == 0) ++passes;
+  }
+  co_return check_ranges(ranges, "read");
+}
+
+}  // namespace dohle::backup

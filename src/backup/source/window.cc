@@ -1,0 +1,239 @@
+#include "source/window.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include <protocol/coordinator_record.h>
+#include <protocol/messages/list_transactions_request.h>
+#include <protocol/messages/list_transactions_response.h>
+#include <protocol/messages/metadata_request.h>
+#include <records/control.h>
+#include <records/reader.h>
+#include <runtime/start_all.h>
+
+#include "cluster/kafka_result.h"
+#include "source/cut_finder.h"
+
+namespace dohle::backup {
+namespace {
+
+using runtime::Task;
+using TransactionListing = client::Answer<client::Reply<protocol::ListTransactionsResponse>>;
+
+class WindowTaker {
+ public:
+  WindowTaker(BackupRun& run, LogRanges ranges) : run_(run), ranges_(std::move(ranges)) {
+    for (std::size_t index = 0; index < ranges_.size(); ++index) indexes_[ranges_[index].partition] = index;
+  }
+
+  Task<Result<Window>> take(std::set<TopicPartition>& watched) {
+    DOHLE_CO_TRY(co_await await_commits());
+    run_.manifest.summary.time_ms = run_.wall_ms();
+    DOHLE_CO_TRY(co_await observe(watched));
+    co_await check_metadata();
+    for (std::size_t index = 0; index < ranges_.size(); ++index) ranges_[index].to = rounds_.ends.back()[index];
+    CutFinder finder(std::move(rounds_));
+    run_.meter.begin("Copying", count_offsets(ranges_));
+    const auto visit = [&](FetchedPiece piece) { return store(finder, std::move(piece)); };
+    const Result<> read = co_await read_ranges(run_.cluster, ranges_, run_.meter,
+                                               {.isolation = client::IsolationLevel::kReadUncommitted, .visit = visit});
+    DOHLE_CO_ASSIGN(window_.tail, co_await run_.writer.finish_packs());
+    DOHLE_CO_TRY(read);
+    DOHLE_CO_TRY(check_ranges(ranges_, "read"));
+    const Cut cut = finder.finish();
+    for (const std::size_t index : cut.ambiguous_partitions) watched.insert(ranges_[index].partition);
+    apply(cut);
+    co_return std::move(window_);
+  }
+
+ private:
+  // Records which producers are idle before the next round, and returns those that are committing.
+  Task<Result<std::set<std::int64_t>>> list_transactions() {
+    std::vector<Task<TransactionListing>> requests;
+    for (const auto& [id, node] : run_.cluster.metadata().nodes)
+      requests.push_back(run_.cluster.send(id, protocol::ListTransactionsRequest{}));
+    auto listings = co_await runtime::start_all(std::move(requests));
+    std::set<std::int64_t> committing;
+    for (TransactionListing& listing : listings) {
+      if (listing && listing->body.error_code != 0) listing = client::failure(listing->body.error_code);
+      if (!listing) co_return fail(error_of(listing.error(), "list the transactions"));
+      for (const auto& listed : listing->body.transaction_states) {
+        if (listed.transaction_state.get() == "PrepareCommit") committing.insert(listed.producer_id);
+      }
+    }
+    // A deposed coordinator may list a producer too.
+    for (const TransactionListing& listing : listings) {
+      for (const auto& listed : listing->body.transaction_states) {
+        const bool is_idle = !committing.contains(listed.producer_id);
+        rounds_.idle[listed.producer_id] |= std::uint64_t{is_idle ? 1U : 0U} << rounds_.ends.size();
+      }
+    }
+    co_return committing;
+  }
+
+  // Until the transactions that were committing have written their markers, so that they need no boundary.
+  Task<Result<>> await_commits() {
+    constexpr int kMaxListings = 30;
+    for (int listings = 0; listings < kMaxListings; ++listings) {
+      DOHLE_CO_ASSIGN(const auto committing, co_await list_transactions());
+      if (std::ranges::all_of(committing, [this](std::int64_t producer) { return rounds_.idle[producer] != 0; })) break;
+      co_await runtime::sleep_for(std::chrono::milliseconds(1 + listings));
+    }
+    co_return Result<>{};
+  }
+
+  Task<Result<>> observe(const std::set<TopicPartition>& watched) {
+    constexpr std::size_t kUsualRounds = 12;
+    constexpr std::size_t kRoundsPerPause = 4;
+    const std::size_t count = rounds_.idle.empty() ? kMinRounds : watched.empty() ? kUsualRounds : kMaxRounds;
+    std::vector<bool> selected;
+    for (const LogRange& range : ranges_) selected.push_back(watched.contains(range.partition));
+    for (std::size_t round = 0; round < count; ++round) {
+      // A boundary needs two rounds in quick succession; the pauses let slow commits end.
+      if (round > 0 && round % kRoundsPerPause == 0) co_await runtime::sleep_for(std::chrono::milliseconds(10));
+      if (round > 0) DOHLE_CO_TRY(co_await list_transactions());
+      const bool asks_all = watched.empty() || round < 2 || round + 2 >= count;
+      auto ends = co_await list_offsets(run_.cluster, ranges_, client::kLatestTimestamp,
+                                        client::IsolationLevel::kReadUncommitted, asks_all ? nullptr : &selected);
+      rounds_.ends.push_back(std::move(ends));
+      DOHLE_CO_TRY(check_ranges(ranges_, "list the end of"));
+    }
+    co_return Result<>{};
+  }
+
+  [[nodiscard]] bool has_changed(const client::TopicInfo& info) const {
+    const auto copied = run_.manifest.topics.find(info.name);
+    if (info.name == kConsumerOffsetsTopic) {
+      if (run_.cluster.metadata().topic(info.name) == nullptr) return true;
+    } else if (!run_.copies_topic(info.name)) {
+      return false;
+    } else if (copied == run_.manifest.topics.end() || copied->second.id != info.id ||
+               copied->second.logs.size() < info.partitions.size()) {
+      return true;
+    }
+    return std::ranges::any_of(info.partitions, [&](const client::PartitionInfo& partition) {
+      const auto index = indexes_.find({info.name, partition.index});
+      return index != indexes_.end() && partition.leader_epoch > ranges_[index->second].leader_epoch;
+    });
+  }
+
+  // A transaction may have written to a new partition, or to a leader whose predecessor still responded to the rounds.
+  // The broker that took the write knows that.
+  Task<void> check_metadata() {
+    protocol::MetadataRequest request;
+    request.topics.reset();
+    request.allow_auto_topic_creation = false;
+    const auto nodes = run_.cluster.metadata().nodes;
+    for (const auto& [id, node] : nodes) {
+      const auto reply = co_await run_.cluster.send(id, request);
+      client::ClusterMetadata view;
+      if (reply) view.update(reply->body, true);
+      if (!reply) add_sentence(window_.doubts, error_of(reply.error(), "check for new partitions").message);
+      for (const auto& [name, info] : view.topics) {
+        if (info.partitions.empty() || !has_changed(info)) continue;
+        add_sentence(window_.doubts, fmt::format("The partitions or leaders of {} changed at that moment", name));
+      }
+    }
+  }
+
+  Result<> add_offset_commit(CutFinder& finder, std::size_t range, const records::BatchView& batch,
+                             const records::RecordView& record) const {
+    const Bytes key_bytes = record.key.value_or(Bytes{});
+    if (protocol::coordinator_record_type(key_bytes).value_or(-1) != protocol::OffsetCommitKey::kType) return {};
+    DOHLE_ASSIGN(const auto any_key, protocol::decode_group_key(key_bytes));
+    const auto& key = std::get<protocol::OffsetCommitKey>(any_key);
+    const auto partition = indexes_.find({key.topic.str(), key.partition});
+    if (partition == indexes_.end() || !run_.options.names.copies_group(key.group.get())) return {};
+    OffsetCommit commit{{key.group.str(), partition->second}, {}, record.offset.value()};
+    if (record.value) {
+      DOHLE_ASSIGN(const auto value, protocol::decode_group_value(protocol::OffsetCommitKey::kType, *record.value));
+      const auto& committed = std::get<protocol::OffsetCommitValue>(value);
+      commit.value = {committed.offset, committed.metadata.str()};
+    }
+    finder.add_commit(range, batch.is_transactional() ? std::optional(batch.producer_id().value()) : std::nullopt,
+                      std::move(commit));
+    return {};
+  }
+
+  Result<> add_batch(CutFinder& finder, std::size_t range, const records::BatchView& batch) const {
+    const std::int64_t producer = batch.producer_id().value();
+    if (batch.is_control()) {
+      return records::for_each(batch, [&](const records::RecordView& record) -> Result<> {
+        using enum records::ControlType;
+        DOHLE_ASSIGN(const auto type, records::decode_control_key(record.key.value_or(Bytes{})));
+        if (type == kCommit || type == kAbort)
+          finder.add_marker(range, producer, batch.producer_epoch(), record.offset.value(), type == kCommit);
+        return {};
+      });
+    }
+    if (batch.is_transactional()) {
+      finder.add_records(range, producer, batch.producer_epoch(), batch.base_offset().value(),
+                         batch.last_offset().value());
+    }
+    if (ranges_[range].partition.topic != kConsumerOffsetsTopic) return {};
+    return records::for_each(
+        batch, [&](const records::RecordView& record) { return add_offset_commit(finder, range, batch, record); });
+  }
+
+  Task<Result<>> store(CutFinder& finder, FetchedPiece piece) {
+    const TopicPartition& partition = ranges_[piece.range].partition;
+    // The cleaner may have removed a record for one that is not included.
+    if (piece.has_gap && run_.is_compacted(partition.topic))
+      add_sentence(window_.doubts, fmt::format("{} was compacted before its newest records were read", partition.topic));
+    records::BatchCursor cursor(piece.batches);
+    while (const auto batch = cursor.next().value_or(std::nullopt)) {
+      const Result<> added = add_batch(finder, piece.range, *batch);
+      if (added) continue;
+      add_sentence(window_.doubts, fmt::format("A record of {}-{} cannot be read: {}", partition.topic,
+                                               partition.partition, added.error().message));
+    }
+    const Log* log = run_.log_of(partition);
+    if (log == nullptr) co_return Result<>{};
+    co_return co_await run_.writer.add("tail", {.log = log->id, .from = piece.from, .to = piece.to}, piece.batches);
+  }
+
+  void apply(const Cut& cut) {
+    for (const LogRange& range : ranges_) {
+      if (Log* const log = run_.log_of(range.partition)) log->end = std::max(log->stable, range.to);
+    }
+    std::map<std::int64_t, std::vector<HiddenRun>> hidden;  // by log id
+    for (const HiddenRun& run : cut.hidden) {
+      if (const Log* log = run_.log_of(ranges_[run.partition].partition)) hidden[log->id].push_back(run);
+    }
+    for (Pack& pack : window_.tail) {
+      for (Chunk& chunk : pack.chunks) {
+        for (const HiddenRun& run : hidden[chunk.log]) {
+          if (run.first < chunk.to && run.marker >= chunk.from) chunk.hidden.push_back({run.producer, run.first});
+        }
+      }
+    }
+    for (const auto& [key, commit] : cut.offsets)
+      run_.manifest.groups[key.first].offsets[ranges_[key.second].partition] = commit.value;
+    for (const std::int64_t producer : cut.unresolved) {
+      add_sentence(window_.doubts,
+                   fmt::format("The transactions of producer id {} could not be separated, so one may be included in "
+                               "part: it commits too often or too slowly, or the backup may not describe its "
+                               "transactional id",
+                               producer));
+    }
+  }
+
+  BackupRun& run_;
+  LogRanges ranges_;
+  std::map<TopicPartition, std::size_t> indexes_;  // of `ranges_`
+  Rounds rounds_;
+  Window window_;
+};
+
+}  // namespace
+
+Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges, std::set<TopicPartition>& watched) {
+  WindowTaker taker(run, std::move(ranges));
+  co_return co_await taker.take(watched);
+}
+
+}  // namespace dohle::backup

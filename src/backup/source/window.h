@@ -1,0 +1,27 @@
+// One attempt at a consistent point: observes the source in rounds, stores the logs from their stable copies to the
+// last round, and has a CutFinder decide what of that counts.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/log_ranges.h"
+#include "source/backup_run.h"
+
+namespace dohle::backup {
+
+struct Window {
+  Index tail;
+  std::vector<std::string> doubts;  // another attempt may resolve them
+};
+
+// `ranges` are empty, at last stable offsets that were listed before the manifest's groups. Sets the manifest's time
+// and the ends of its logs, and corrects the offsets of its groups.
+//
+// If `watched` has partitions, there are more rounds, and most ask only those. Adds the ones where that could help.
+[[nodiscard]] runtime::Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges,
+                                                        std::set<TopicPartition>& watched);
+
+}  // namespace dohle::backup

@@ -1,0 +1,247 @@
+"""`dohle backup` and `dohle restore` between nodes of Dohle, through a directory and MinIO."""
+import contextlib
+import os
+import re
+import time
+import urllib.request
+
+import dohle
+import pytest
+from confluent_kafka import Consumer, Producer
+from fixtures import WAIT_S, eventually
+
+from .site import Backup, Bank, Site
+
+
+def numbered(first, end):
+    return [str(number).encode() for number in range(first, end)]
+
+
+def copied_mib(output):
+    return float(re.search(r'([\d.]+) MiB new', output)[1])
+
+
+def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, target, backup):
+    source.create('orders', 2, message_timestamp_type='LogAppendTime', max_message_bytes=2_000_000)
+    source.create('emptied', 1)
+    source.create('_schemas', 1, cleanup_policy='compact')
+    source.write('orders', numbered(0, 100), partition=0)
+    source.write('emptied', numbered(0, 5))
+    source.write('_schemas', ['schema'], key='1')
+    source.trim('orders', 7)
+    source.trim('emptied', 5)
+    source.commit('배송', 'orders', 42)
+    source.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', '배송', '--add-config', 'consumer.session.timeout.ms=50000')
+    source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'ann', '--add-config', 'producer_byte_rate=12345')
+    source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'bob', '--add-config', 'SCRAM-SHA-256=[password=secret]')
+    assert 'It lacks the passwords of 1 SCRAM users: bob' in backup.take(source)
+    assert 'Restored and verified 3 topics and 1 groups' in backup.restore(target)
+
+    for topic in ('orders', 'emptied', '_schemas'):
+        assert target.read(topic) == source.read(topic)
+        assert target.settings(topic) == source.settings(topic)
+    assert target.offsets('배송') == {('orders', 0): 42}
+    assert '12345' in target.cluster.run('configs', '--describe', '--entity-type', 'users', '--entity-name', 'ann')
+    assert '50000' in target.cluster.run('configs', '--describe', '--entity-type', 'groups', '--entity-name', '배송')
+    target.write('emptied', ['new'])
+    assert [record[1] for record in target.read('emptied')] == [5]
+    assert '3 topics were restored before' in backup.restore(target)
+    assert target.values('emptied') == [b'new']
+
+
+def test_transfers_are_whole_in_every_point_in_minio(source, target, sandbox, bucket):
+    backup = Backup(sandbox, f's3://{bucket.name}/bank', bucket.server.env)
+    with Bank(source).running() as bank:
+        for _ in range(4):
+            bank.await_transfers(10)
+            backup.take(source)
+    sizes = bank.restore_and_check_all(backup, target)
+    assert len(sizes) == 4 and sizes == sorted(set(sizes))
+    assert 'Removed 3 restore points' in backup.run('--prune', '--keep', '1ms')
+    assert 'intact' in backup.run('--verify')
+
+
+def test_an_open_transaction_hides_only_itself(source, target, backup):
+    source.create('t')
+    slow, quick = (Producer({**source.config, 'transactional.id': name}) for name in ('slow', 'quick'))
+    for producer, value in ((slow, 'open'), (quick, 'committed')):
+        producer.init_transactions(WAIT_S)
+        producer.begin_transaction()
+        producer.produce('t', value)
+        producer.flush(WAIT_S)
+    quick.commit_transaction(WAIT_S)
+    backup.take(source)
+    slow.commit_transaction(WAIT_S)
+    backup.take(source)
+    for name, point in zip(('before', 'after'), backup.points(), strict=True):
+        backup.restore(target, '--at', point, '--rename', f't={name}')
+    assert [(record[1], record[3]) for record in target.read('before', 'read_uncommitted')] == [(1, b'committed')]
+    assert target.read('after') == source.read('t')
+
+
+def test_a_deleted_topic_comes_back_beside_its_successor(source, backup):
+    for topic in ('t', '_schemas'):
+        source.create(topic)
+    source.write('t', numbered(0, 10))
+    source.commit('g', 't', 3)
+    backup.take(source)
+    source.delete('t')
+    source.create('t')
+    source.write('t', numbered(100, 120))
+    backup.take(source)
+    first, second = backup.points()
+
+    assert 'already has the topic t;' in backup.restore(source, '--topics', 't', '--at', first, code=1)
+    with contextlib.closing(Consumer({**source.config, 'group.id': 'g', 'enable.auto.commit': False})) as member:
+        member.subscribe(['t'])
+        eventually(lambda: member.poll(0.1) or member.assignment())
+        assert 'The group g has members' in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old', code=1)
+    assert 'another restore point' in backup.restore(source, '--topics', 't', '--rename', 't=old', code=1)
+    assert 'Warning' not in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old')
+    backup.restore(source, '--topics', 't', '--at', second, '--rename', 't=new')
+    assert source.values('old') == numbered(0, 10)
+    assert source.values('new') == source.values('t') == numbered(100, 120)
+    assert source.offsets('g') == {('old', 0): 3}
+
+
+def test_a_restored_topic_brings_its_schemas(source, target, backup):
+    for topic in ('a', 'b', '_schemas'):
+        source.create(topic)
+    backup.take(source, '--topics', 'a,b')
+    backup.restore(target, '--topics', 'a')
+    assert sorted(target.topics()) == ['_schemas', 'a']
+    target.delete('_schemas')
+    target.create('_schemas')
+    assert 'schema ids in the records may not resolve' in backup.restore(target, '--topics', 'b')
+    assert 'has backups of the cluster' in backup.take(target, code=1)
+
+
+def test_runs_copy_what_is_new_and_a_prune_frees_what_has_expired(source, target, backup):
+    source.create('t')
+    for _ in range(2):
+        source.write('t', [os.urandom(1024)] * 1024)
+        assert 1 <= copied_mib(backup.take(source)) < 1.2
+    source.write('t', numbered(0, 10))
+    source.trim('t', 2053)
+    assert 'Gap: The source deleted offsets 2048 to 2052 of t-0' in backup.take(source)
+    assert 'Gap:' in backup.run('--list')
+    (backup.location / 'data/notes.txt').write_text('kept')
+    assert 'Removed 0 restore points' in backup.run('--prune', '--keep', '1d')
+    backup.restore(target, '--at', backup.points()[1], '--rename', 't=earlier')
+    assert len(target.read('earlier')) == 2048
+    assert 'Removed 2 restore points' in backup.run('--prune', '--keep', '1ms')
+    assert sum(file.stat().st_size for file in backup.files('data/*')) < 10_000
+    assert backup.files('data/notes.txt')
+    backup.restore(target)
+    assert target.read('t') == source.read('t')
+
+
+def test_a_key_stays_deleted_when_its_tombstone_was_compacted_between_two_runs(source, target, backup):
+    source.create('t', cleanup_policy='compact', segment_ms=50, min_cleanable_dirty_ratio=0.01, delete_retention_ms=1500)
+    source.write('t', ['value'], key='deleted')
+    backup.take(source)
+    source.write('t', [None], key='deleted')
+
+    def is_compacted():
+        source.write('t', ['x'], key='other')
+        return all(record[2] == b'other' for record in source.read('t'))
+
+    eventually(is_compacted)
+    eventually(lambda: 'delete.retention.ms' not in backup.take(source, code=None))
+    backup.restore(target)
+    assert {record[2] for record in target.read('t')} == {b'other'}
+
+
+def test_records_do_not_expire_because_the_restore_point_is_old(source, target, backup):
+    source.create('t')
+    source.write('t', ['old'], timestamp=int(time.time() * 1000) - 3_600_000)
+    source.create('short', retention_ms=1)
+    backup.take(source)
+    assert re.search(r'short has retention.ms=\d\d+ instead of 1,', backup.restore(target))
+    assert int(target.settings('short')['retention.ms']) > 1
+    assert target.read('t') == source.read('t')
+
+
+@pytest.mark.parametrize('kind', ['pack', 'index'])
+def test_a_damaged_or_missing_object_is_named(source, target, backup, kind):
+    source.create('t')
+    source.write('t', numbered(0, 100))
+    backup.take(source)
+    [file] = backup.files(f'data/*.{kind}')
+    content = bytearray(file.read_bytes())
+    content[len(content) // 2] ^= 1
+    file.write_bytes(content)
+    assert f'{file} is damaged' in backup.run('--verify', code=1)
+    file.unlink()
+    assert f'{file} is missing' in backup.restore(target, code=1)
+    with pytest.raises(AssertionError):
+        target.write('t', ['rejected'])
+    backup.take(source, '--full')
+    backup.restore(target, '--rename', 't=again')
+    assert target.read('again') == source.read('t')
+
+
+def test_a_restore_continues_after_a_kill(source, target, backup):
+    source.create('t')
+    source.write('t', [os.urandom(1000) for _ in range(20_000)])
+    backup.take(source)
+    slow = backup.spawn('restore', '--from', backup.location, '--to', target.address, '--throttle', '100000')
+    slow.wait_until(lambda: 'Writing: ' in slow.log)
+    slow.kill()
+    assert 0 < len(target.read('t')) < 20_000
+    backup.restore(target)
+    assert target.read('t') == source.read('t')
+
+
+@pytest.mark.long
+def test_a_backup_continues_after_a_kill(source, target, backup):
+    source.create('t')
+    source.write('t', [os.urandom(1000) for _ in range(20_000)])
+    slow = backup.spawn('backup', '--from', source.address, '--to', backup.location, '--throttle', '500000')
+    slow.wait_until(lambda: backup.files('data/*.index') and not backup.files('manifests/*-00000001.progress'))
+    slow.kill()
+    assert 'Copying: ' in slow.log
+    assert 'has no restore point' in backup.restore(target, code=1)
+    backup.run('--prune', '--keep', '1ms')
+    backup.take(source)
+    assert sum(file.stat().st_size for file in backup.files('data/*.pack')) < 22_000_000
+    backup.restore(target)
+    assert target.read('t') == source.read('t')
+
+
+def test_two_running_backups_that_prune_leave_intact_points(source, target, backup, sandbox):
+    port = sandbox.reserve_port()
+    with Bank(source).running() as bank:
+        bank.await_transfers(5)
+        command = ['backup', '--from', source.address, '--to', backup.location, '--every', '200ms', '--keep', '500ms']
+        first, second = backup.spawn(*command, '--metrics-listener', f'127.0.0.1:{port}'), backup.spawn(*command)
+        for process in (first, second):
+            process.wait_until(lambda process=process: process.log.count('Removed') >= 3)
+        page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'http://127.0.0.1:{port}/metrics').read().decode()
+        first.kill()
+        second.kill()
+    assert abs(float(re.search(r'(?m)^dohle_backup_consistent_point_timestamp_seconds (.*)', page)[1]) - time.time()) < WAIT_S
+    assert bank.restore_and_check_all(backup, target)
+
+
+@pytest.mark.long
+def test_a_partition_without_a_leader_is_a_doubt(target, backup, shards):
+    with dohle.Cluster(shards=shards) as cluster:
+        source = Site(cluster)
+        cluster.run('topics', '--create', '--topic', 't', '--replica-assignment', '0,2')
+        source.write('t', ['x'], partition=0)
+        backup.take(source)
+        cluster.nodes[2].stop()
+        source.write('t', ['y'], partition=0)
+        patience = cluster.properties_file({'default.api.timeout.ms': 3000})
+        assert 'Doubt: Failed to read t-1' in backup.take(source, '--from-config', patience, code=2)
+    assert f'--at {backup.points()[0]}' in backup.restore(target, code=1)
+    backup.restore(target, '--accept-doubts')
+    assert target.values('t') == [b'x', b'y']
+
+
+@pytest.mark.parametrize(('arguments', 'message'), [
+    (['--prune'], 'keep'), (['--prune', '--keep', '7'], 'unit'), (['--verify', '--at', 'yesterday'], 'zone'), (['--list', '--every', '1m'], "can't be used"),
+    (['--list'], 'does not exist')])
+def test_wrong_arguments_are_explained(backup, arguments, message):
+    assert message in backup.run(*arguments, code=1)
