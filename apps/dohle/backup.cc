@@ -63,9 +63,7 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   mirror::NameFilters& names = schedule.options.names;
   names.topic_patterns = list_items(options.text("topics", ".*"));
   names.group_patterns = list_items(options.text("groups", ".*"));
-  names.copies_topic = [topics, excluded](std::string_view name) {
-    return topics(name) && !excluded(name);
-  };
+  names.copies_topic = [topics, excluded](std::string_view name) { return topics(name) && !excluded(name); };
   DOHLE_ASSIGN(names.copies_group, names_option(options, "groups"));
   schedule.options.schemas_topic = options.text("schemas-topic", schedule.options.schemas_topic);
   if (auto valid = validate_topic_name(schedule.options.schemas_topic); !valid) return complain(valid.error());
@@ -101,7 +99,8 @@ Task<Result<int>> verify_archive(ArchiveSession session, std::int64_t at_ms) {
   DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(session.archive, at_ms));
   const backup::Summary& summary = point.manifest.summary;
   fmt::print("{}{}", summary_text(summary), lacks_text(summary));
-  for (const auto& [name, topic] : point.manifest.topics) fmt::print("  Topic {}: {} partitions\n", name, topic.logs.size());
+  for (const auto& [name, topic] : point.manifest.topics)
+    fmt::print("  Topic {}: {} partitions\n", name, topic.logs.size());
   DOHLE_CO_TRY(co_await backup::verify_point(session.archive, point.manifest, session.meter));
   fmt::print("All its objects are intact: {} were read.\n", mebibytes_text(session.meter.bytes()));
   co_return summary.is_consistent() ? 0 : kExitWithDoubts;
@@ -132,7 +131,8 @@ class BackupLoop {
       std::fflush(stdout);
       if (!code) fmt::print(stderr, "{}\n", code.error().message);
       failures_ += code ? 0 : 1;
-      const std::chrono::milliseconds pause(code ? *schedule_.every_ms : std::min(*schedule_.every_ms, kMaxRetryPauseMs));
+      const std::chrono::milliseconds pause(code ? *schedule_.every_ms
+                                                 : std::min(*schedule_.every_ms, kMaxRetryPauseMs));
       co_await runtime::sleep_for(std::max(start + pause - session_.shard.clock().now(), runtime::Duration(1)));
     }
   }
@@ -141,8 +141,8 @@ class BackupLoop {
   Task<Result<int>> run_once() {
     // A prune reads every manifest and index.
     constexpr std::int64_t kPruneIntervalMs = 3'600'000;
-    DOHLE_CO_ASSIGN(const auto summary,
-                    co_await backup::take_backup(*session_.cluster, session_.archive, session_.meter, schedule_.options));
+    DOHLE_CO_ASSIGN(const auto summary, co_await backup::take_backup(*session_.cluster, session_.archive,
+                                                                     session_.meter, schedule_.options));
     schedule_.options.is_full = false;
     if (summary.is_consistent()) consistent_ms_ = summary.time_ms;
     missed_offsets_ += summary.missed_offsets;
@@ -156,8 +156,9 @@ class BackupLoop {
   }
 
   Task<http::Response> metrics_page() const {
-    const std::array<std::int64_t, kBackupMetrics.size()> values{
-        consistent_ms_ / 1000, schedule_.every_ms.value_or(0) / 1000, session_.meter.bytes(), failures_, missed_offsets_};
+    const std::array<std::int64_t, kBackupMetrics.size()> values{consistent_ms_ / 1000,
+                                                                 schedule_.every_ms.value_or(0) / 1000,
+                                                                 session_.meter.bytes(), failures_, missed_offsets_};
     prometheus::Page page(prometheus::Naming::kNone);
     for (std::size_t i = 0; i < values.size(); ++i) page.add(kBackupMetrics[i], "", static_cast<double>(values[i]));
     co_return http::Response{.content_type = prometheus::kContentType, .body = {Slice::copy_of(as_bytes(page.text()))}};
@@ -179,7 +180,8 @@ Task<Result<int>> run_backup_loop(ArchiveSession session, BackupSchedule schedul
 
 Checked<int> backup_with(const ParsedOptions& options) {
   DOHLE_TRY(require_one(options, {"from", "list", "verify", "prune"}));
-  for (const std::string_view name : {"from-config", "every", "topics", "exclude-topics", "groups", "schemas-topic", "full"})
+  for (const std::string_view name :
+       {"from-config", "every", "topics", "exclude-topics", "groups", "schemas-topic", "full"})
     DOHLE_TRY(forbid(options, name, {"list", "verify", "prune"}));
   DOHLE_TRY(forbid(options, "at", {"from", "list", "prune"}));
   DOHLE_TRY(forbid(options, "keep", {"list", "verify"}));
@@ -197,7 +199,9 @@ Checked<int> backup_with(const ParsedOptions& options) {
 
 }  // namespace
 
-std::vector<prometheus::Definition> backup_metric_definitions() { return {kBackupMetrics.begin(), kBackupMetrics.end()}; }
+std::vector<prometheus::Definition> backup_metric_definitions() {
+  return {kBackupMetrics.begin(), kBackupMetrics.end()};
+}
 
 int run_backup(const Arguments& arguments) {
   const OptionParser parser(

@@ -36,7 +36,8 @@ Result<OpenedStore> open_backup_store(runtime::Shards& shards, std::string_view 
   if (!location.contains("://") && !location.empty()) {
     if (creates_directory) DOHLE_TRY(shard.files().create_directories(std::string(location)));
     opened.thread = shards.make_io_thread("backup-store");
-    opened.store = objects::make_directory_store({std::string(location)}, shard.files(), *opened.thread, shard.random());
+    opened.store =
+        objects::make_directory_store({std::string(location)}, shard.files(), *opened.thread, shard.random());
     return opened;
   }
   const std::string_view path = location.starts_with(kS3) ? location.substr(kS3.size()) : "";
@@ -47,7 +48,8 @@ Result<OpenedStore> open_backup_store(runtime::Shards& shards, std::string_view 
   if (!opened.prefix.empty() && !opened.prefix.ends_with('/')) opened.prefix += '/';
   std::vector<std::unique_ptr<runtime::IoThread>> threads(kStoreThreads);
   for (auto& thread : threads) thread = shards.make_io_thread("backup-store");
-  DOHLE_ASSIGN(opened.store, objects::make_s3_store({.bucket = bucket}, std::move(threads), shard.files(), shard.clock()));
+  DOHLE_ASSIGN(opened.store,
+               objects::make_s3_store({.bucket = bucket}, std::move(threads), shard.files(), shard.clock()));
   return opened;
 }
 
@@ -95,8 +97,9 @@ Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& na
   auto settings = resolve_variables(std::move(file));
   if (!settings) return complain(settings.error());
   (*settings)["bootstrap.servers"] = options.text(names.cluster, "");
-  return with_cluster(*settings,
-                      [&](Session session) { return run_on_archive(session.shards, &session.cluster, options, names, work); });
+  return with_cluster(*settings, [&](Session session) {
+    return run_on_archive(session.shards, &session.cluster, options, names, work);
+  });
 }
 
 Checked<std::function<bool(std::string_view)>> names_option(const ParsedOptions& options, std::string_view name) {
@@ -110,7 +113,9 @@ Checked<std::int64_t> at_option(const ParsedOptions& options) {
   return complain("--at must be a time with its zone, such as 2027-01-31T09:30:00Z or 2027-01-31T18:30:00+09:00");
 }
 
-std::string mebibytes_text(std::int64_t bytes) { return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / 0x1p20); }
+std::string mebibytes_text(std::int64_t bytes) {
+  return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / 0x1p20);
+}
 
 std::string summary_text(const backup::Summary& summary) {
   std::string text = fmt::format("{} {}: {} topics, {} groups, {} new\n", backup::time_text(summary.time_ms),

@@ -35,13 +35,12 @@ runtime::Task<Result<int>> restore_from(ArchiveSession session, std::int64_t at_
   std::fflush(stdout);
   if (!summary.is_consistent() && !accepts_doubts) {
     DOHLE_CO_ASSIGN(const auto consistent_ms, co_await backup::newest_consistent_ms(session.archive));
-    co_return exit_with(fmt::format("Add --accept-doubts to restore it{}.",
-                                    consistent_ms ? ", or choose the newest consistent one with --at " +
-                                                        backup::time_text(*consistent_ms)
-                                                  : ""));
+    co_return exit_with(fmt::format(
+        "Add --accept-doubts to restore it{}.",
+        consistent_ms ? ", or choose the newest consistent one with --at " + backup::time_text(*consistent_ms) : ""));
   }
-  DOHLE_CO_ASSIGN(const auto restored,
-                  co_await backup::restore(*session.cluster, session.archive, session.meter, point, std::move(options)));
+  DOHLE_CO_ASSIGN(const auto restored, co_await backup::restore(*session.cluster, session.archive, session.meter, point,
+                                                                std::move(options)));
   if (restored.earlier_topics > 0)
     fmt::print("{} topics were restored before, and were left as they are.\n", restored.earlier_topics);
   fmt::print("Restored and verified {} topics and {} groups. Retention applies to the records' original timestamps.\n",
@@ -61,12 +60,14 @@ Checked<int> restore_with(const ParsedOptions& options) {
 
 int run_restore(const Arguments& arguments) {
   const OptionParser parser(
-      "Restores topics with their offsets, groups, ACLs and quotas from a backup into a cluster of Dohle. It changes no "
+      "Restores topics with their offsets, groups, ACLs and quotas from a backup into a cluster of Dohle. It changes "
+      "no "
       "existing topic. If it is interrupted, run it again.",
       {{"from", Takes::kText, "location", "REQUIRED: a directory, or s3://bucket/prefix."},
        {"to", Takes::kText, "host:port", "REQUIRED: the target cluster."},
        {"to-config", Takes::kText, "properties file", "Client settings for the cluster."},
-       {"at", Takes::kText, "time", "The newest restore point that is not later than this, such as 2027-01-31T09:30:00Z."},
+       {"at", Takes::kText, "time",
+        "The newest restore point that is not later than this, such as 2027-01-31T09:30:00Z."},
        {"topics", Takes::kText, "regular expressions", "Only these topics, their groups and the schemas."},
        {"groups", Takes::kText, "regular expressions", "Only the offsets of these groups; '' for none."},
        {"rename", Takes::kText, "old=new", "Another name for a topic. May be repeated.", true},

@@ -284,3 +284,19 @@ groups:
         annotations:
           summary: "The Schema Registry {{ $labels.instance }} has failed requests"
           description: Its log has the cause.
+
+  - name: dohle-backup
+    rules:
+      - alert: DohleBackupTooOld
+        expr: time() - dohle_backup_consistent_point_timestamp_seconds > 2 * dohle_backup_interval_seconds
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup {{ $labels.instance }} has no recent consistent restore point"
+          description: Its output has the failure or the doubts. A first run also raises this until it has finished.
+      - alert: DohleBackupMissedRecords
+        expr: increase(dohle_backup_missed_offsets_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Records were deleted before the backup {{ $labels.instance }} had copied them"
+          description: dohle backup --list names the partitions. Back up more often, or keep their records longer.

@@ -63,6 +63,17 @@ def mirror_target(topics, groups, source_alias):
             *on_cluster('ALTER ALTER_CONFIGS'), *on('topic', ['mm2-*', f'{source_alias}.checkpoints.internal', 'heartbeats'], 'ALL'), ('group', f'{source_alias}-mm2', 'ALL')]
 
 
+def backup(topics):
+    """BACKUP.md"""
+    return [*on('topic', [topics, '_schemas', '__consumer_offsets'], 'READ DESCRIBE_CONFIGS'), ('group', '*', 'DESCRIBE DESCRIBE_CONFIGS'),
+            ('transactional_id', '*', 'DESCRIBE'), *on_cluster('DESCRIBE DESCRIBE_CONFIGS')]
+
+
+def restore():
+    """BACKUP.md"""
+    return [('topic', '*', 'CREATE WRITE READ DESCRIBE_CONFIGS ALTER_CONFIGS CLUSTER_ACTION'), ('group', '*', 'READ ALTER_CONFIGS'), *on_cluster('ALTER ALTER_CONFIGS')]
+
+
 def streams(application_id, source, sink):
     """STREAMS.md"""
     return [*consumer(source, application_id), *producer(sink, f'{application_id}-*'), ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS')]

@@ -63,7 +63,8 @@ Task<runtime::Unit> list_at_leader(client::Cluster& cluster, LogRanges& ranges, 
       }
     }
   }
-  for (const auto& [partition, index] : open) ranges[index].error = client::failure(ErrorCode::kUnknownTopicOrPartition).error();
+  for (const auto& [partition, index] : open)
+    ranges[index].error = client::failure(ErrorCode::kUnknownTopicOrPartition).error();
   co_return runtime::Unit{};
 }
 
@@ -214,7 +215,8 @@ LogRange range_at_leader(const client::Cluster& cluster, TopicPartition partitio
 Result<> check_ranges(const LogRanges& ranges, std::string_view action) {
   for (const LogRange& range : ranges) {
     if (!range.error) continue;
-    return fail(error_of(*range.error, fmt::format("{} {}-{}", action, range.partition.topic, range.partition.partition)));
+    return fail(
+        error_of(*range.error, fmt::format("{} {}-{}", action, range.partition.topic, range.partition.partition)));
   }
   return {};
 }

@@ -110,8 +110,8 @@ Cut CutFinder::finish() {
   for (auto& [key, part] : open_) parts_.push_back(std::move(part));
   for (const Part& part : parts_) {
     // Unless it was idle before the first round, the transaction may have committed parts that precede the windows.
-    const bool may_be_older = (value_or_zero(rounds_.idle, part.producer) & 1U) == 0 &&
-                              part.first < rounds_.ends.front()[part.partition];
+    const bool may_be_older =
+        (value_or_zero(rounds_.idle, part.producer) & 1U) == 0 && part.first < rounds_.ends.front()[part.partition];
     if (producers_[part.producer].needs_boundary || may_be_older) move_boundary(part.producer, 0);
   }
   for (bool has_grown = true; std::exchange(has_grown, false);) {

@@ -87,7 +87,7 @@ class CutFinder {
     [[nodiscard]] bool is_committed() const { return marker != INT64_MAX; }
   };
   struct Producer {
-    std::uint64_t busy = 0;     // bit r: a commit marker may have appeared between rounds r - 1 and r
+    std::uint64_t busy = 0;  // bit r: a commit marker may have appeared between rounds r - 1 and r
     bool needs_boundary = false;
     // Its transactions are included up to this epoch, and those that had ended before this round.
     std::int16_t epoch = -1;

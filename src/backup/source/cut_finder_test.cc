@@ -13,8 +13,8 @@
 namespace dohle::backup {
 namespace {
 
-// A cluster in which producers, coordinators and the backup take single steps in a random order. Each producer reads one
-// partition, and commits its position to the last partition, which stands for __consumer_offsets.
+// A cluster in which producers, coordinators and the backup take single steps in a random order. Each producer reads
+// one partition, and commits its position to the last partition, which stands for __consumer_offsets.
 class ModelCluster {
  public:
   // `pace`: the cluster's steps between two requests of the backup, at most.
@@ -149,7 +149,8 @@ class ModelCluster {
       writer.current.reset();
     } else if (random_.below(writer.marker_delay) == 0) {
       const auto skipped = static_cast<std::ptrdiff_t>(random_.below(transaction.unmarked.size()));
-      const std::size_t partition = transaction.unmarked.extract(std::next(transaction.unmarked.begin(), skipped)).value();
+      const std::size_t partition =
+          transaction.unmarked.extract(std::next(transaction.unmarked.begin(), skipped)).value();
       logs_[partition].push_back({*writer.current, true});
       if (partition == kOffsets && transaction.is_committed) writer.position = transaction.position;
     }
@@ -170,10 +171,13 @@ class ModelCluster {
   [[nodiscard]] bool is_restored(const Cut& cut, Place at) const {
     const Transaction& transaction = transactions_[logs_[at.first][static_cast<std::size_t>(at.second)].transaction];
     if (at.second < starts_[at.first]) return transaction.is_committed;
-    return at.second < rounds_.ends.back()[at.first] && std::ranges::none_of(cut.hidden, [&](const HiddenRun& run) {
-             return run.partition == at.first && run.producer == static_cast<std::int64_t>(transaction.writer) &&
-                    run.first <= at.second && at.second < run.marker;
-           });
+    return at.second < rounds_.ends.back()[at.first] &&
+           std::ranges::none_of(
+               cut.hidden,
+               [&](const HiddenRun& run) {
+                 return run.partition == at.first && run.producer == static_cast<std::int64_t>(transaction.writer) &&
+                        run.first <= at.second && at.second < run.marker;
+               });
   }
 
   runtime::SeededRandom random_;

@@ -105,9 +105,10 @@ void StableCopier::continue_log(LogRange& range, Log& log, bool has_diverged) {
                                            log.stable, range.from - 1, topic, index));
   }
   if (how == Continuation::kTruncated) {
-    add_sentence(summary.gaps, fmt::format("The source truncated {}-{} below offset {}, so it was copied again; earlier "
-                                           "restore points have the lost records",
-                                           topic, index, log.stable));
+    add_sentence(summary.gaps,
+                 fmt::format("The source truncated {}-{} below offset {}, so it was copied again; earlier "
+                             "restore points have the lost records",
+                             topic, index, log.stable));
   }
   if (how == Continuation::kCompacted) copied_again_.insert(range.partition);
   if (how != Continuation::kContinues) log = new_log();

@@ -183,7 +183,8 @@ class WindowTaker {
     const TopicPartition& partition = ranges_[piece.range].partition;
     // The cleaner may have removed a record for one that is not included.
     if (piece.has_gap && run_.is_compacted(partition.topic))
-      add_sentence(window_.doubts, fmt::format("{} was compacted before its newest records were read", partition.topic));
+      add_sentence(window_.doubts,
+                   fmt::format("{} was compacted before its newest records were read", partition.topic));
     records::BatchCursor cursor(piece.batches);
     while (const auto batch = cursor.next().value_or(std::nullopt)) {
       const Result<> added = add_batch(finder, piece.range, *batch);

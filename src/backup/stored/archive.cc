@@ -15,7 +15,7 @@ namespace {
 
 using runtime::Task;
 
-constexpr const char* kKeyTimeFormat = "%Y%m%dT%H%M%E3SZ";
+constexpr const char* kKeyTimeFormat = "%E4Y%m%dT%H%M%E3SZ";
 constexpr std::size_t kKeyTimeBytes = 20;
 constexpr std::size_t kRunBytes = 16;
 
@@ -133,8 +133,9 @@ Task<Result<T>> Archive::read_once(std::string key, objects::ByteRange range,
   auto value = decode(bytes ? std::move(*bytes) : std::string());
   if (value) co_return value;
   const Error& error = value.error();
-  co_return fail(error.code, fmt::format("The object {} {}: {}", name_of(key),
-                                         error.code == Errc::kCorrupt ? "is damaged" : "cannot be read", error.message));
+  co_return fail(error.code,
+                 fmt::format("The object {} {}: {}", name_of(key),
+                             error.code == Errc::kCorrupt ? "is damaged" : "cannot be read", error.message));
 }
 
 Task<Result<Summary>> Archive::read_summary(std::string key) {
@@ -174,7 +175,11 @@ Task<Result<std::vector<ManifestName>>> Archive::list_manifests() {
   DOHLE_CO_ASSIGN(const auto keys, co_await list(kManifestFolder));
   std::vector<ManifestName> names;
   for (const std::string& key : keys) {
-    if (auto name = parse_manifest_key(key)) names.push_back(std::move(*name));
+    auto name = parse_manifest_key(key);
+    // A prune would remove its objects.
+    if (!name && key.ends_with(".point"))
+      co_return fail(Errc::kUnsupportedFormat, fmt::format("{} is not named like a restore point", name_of(key)));
+    if (name) names.push_back(std::move(*name));
   }
   co_return names;
 }

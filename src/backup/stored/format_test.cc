@@ -41,7 +41,7 @@ TEST(BackupFormat, IsTheDocumentedOne) {
   EXPECT_EQ(encode_index({{"k", {{7, 10, 20, 0, 61, 99, {{4, 12}}}}}}), stored_index(1));
   EXPECT_EQ(decode_index(stored_index(2)).error().code, Errc::kUnsupportedFormat);
   // A change of this checksum needs a new format number.
-  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 0U);
+  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 4'092'446'054U);
 }
 
 TEST(BackupFormat, KeepsEverythingInAManifest) {

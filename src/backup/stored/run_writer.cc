@@ -65,9 +65,10 @@ Task<Result<std::optional<Manifest>>> RunWriter::pin_newest(const std::string& c
     }
     if (!base) co_return fail(base.error());
     if (base->summary.cluster_id != cluster_id) {
-      co_return fail(Errc::kInvalidConfig,
-                     fmt::format("{} has backups of the cluster {}, and the source is {}; use another location, or --full",
-                                 archive_.name_of(), log::single_line(base->summary.cluster_id), cluster_id));
+      co_return fail(
+          Errc::kInvalidConfig,
+          fmt::format("{} has backups of the cluster {}, and the source is {}; use another location, or --full",
+                      archive_.name_of(), log::single_line(base->summary.cluster_id), cluster_id));
     }
     manifest = continued_manifest(std::move(*base), names.back().is_point);
     base_key = names.back().key;

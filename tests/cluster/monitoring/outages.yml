@@ -91,3 +91,15 @@ tests:
           - {labels: '{alertname="DohleRemoteUploadLagGrowing", topic="slow"}', value: 1}
           - {labels: '{alertname="DohleRemoteDeletionsFailing", topic="old"}', value: 1}
       - {eval_time: 90m, expr: ALERTS, exp_samples: []}
+
+  - name: a backup every five minutes fails for half an hour, and then finds a gap
+    interval: 1m
+    input_series:
+      - {series: 'dohle_backup_consistent_point_timestamp_seconds{job="dohle-backup", instance="a"}', values: 0+60x20 1200x30 3120+60x80}
+      - {series: 'dohle_backup_interval_seconds{job="dohle-backup", instance="a"}', values: 300x130}
+      - {series: 'dohle_backup_missed_offsets_total{job="dohle-backup", instance="a"}', values: 0x51 70x80}
+    promql_expr_test:
+      - {eval_time: 25m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 50m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleBackupTooOld"}', value: 1}]}
+      - {eval_time: 60m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleBackupMissedRecords"}', value: 1}]}
+      - {eval_time: 125m, expr: ALERTS, exp_samples: []}

@@ -41,7 +41,8 @@ class Site:
         assert producer.flush(WAIT_S) == 0 and not any(errors)
 
     def trim(self, topic, offset):
-        self.admin.delete_records([TopicPartition(topic, 0, offset)]).popitem()[1].result(WAIT_S)
+        [deleted] = self.admin.delete_records([TopicPartition(topic, 0, offset)]).values()
+        deleted.result(WAIT_S)
 
     def read(self, topic, isolation='read_committed'):
         """(partition, offset, key, value, timestamp) of each record, in order."""

@@ -40,13 +40,15 @@ class TransferClient final : public ClientProgram {
       const std::uint64_t pair = random().below(4);
       for (std::uint64_t side = 0; side < 2 && is_ready; ++side) {
         const std::string account = fmt::format("{}.{}.{}", name(), pair, side);
-        const TransactionalSession::Value value{fmt::format("{}={}:", account, side == 0 ? amount : -amount), {account}};
+        const TransactionalSession::Value value{fmt::format("{}={}:", account, side == 0 ? amount : -amount),
+                                                {account}};
         is_ready = (co_await session.write(all[(pair + side) % all.size()], {value})).has_value();
       }
       const bool commit = random().below(5) != 0;
       is_ready = is_ready && co_await session.end(commit) == TransactionalSession::Outcome::kDone;
       if (is_ready && commit)
-        note_answer("transfer", sim::Json().field("account", fmt::format("{}.{}.0", name(), pair)).field("amount", amount));
+        note_answer("transfer",
+                    sim::Json().field("account", fmt::format("{}.{}.0", name(), pair)).field("amount", amount));
     }
   }
 };
@@ -152,7 +154,8 @@ class BackupClient final : public ClientProgram {
     backup::RestoreOptions options;
     for (const auto& [topic, stored] : point_->manifest.topics) options.new_names[topic] = restored_name(topic);
     DOHLE_CO_TRY(co_await backup::restore(process.cluster, process.archive, process.meter, *point_, options));
-    if (const auto noted = co_await note_restored(process.cluster); !noted) co_return fail(Errc::kClosed, noted.error().message);
+    if (const auto noted = co_await note_restored(process.cluster); !noted)
+      co_return fail(Errc::kClosed, noted.error().message);
     point_.reset();
     co_return Result<>{};
   }

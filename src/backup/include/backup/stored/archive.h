@@ -28,7 +28,8 @@ struct ManifestName {
   bool is_point = false;  // otherwise the progress of a run, which may have been killed
 };
 // `sequence` numbers the progress of a run; a restore point has none.
-[[nodiscard]] std::string manifest_key(std::int64_t time_ms, std::string_view run, std::optional<std::int64_t> sequence);
+[[nodiscard]] std::string manifest_key(std::int64_t time_ms, std::string_view run,
+                                       std::optional<std::int64_t> sequence);
 [[nodiscard]] std::optional<ManifestName> parse_manifest_key(std::string_view key);
 [[nodiscard]] std::string data_key(std::string_view run, std::int64_t sequence, std::string_view suffix);
 // Nothing for an object that no backup has written.

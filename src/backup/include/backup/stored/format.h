@@ -44,8 +44,8 @@ using Index = std::vector<Pack>;
 struct Log {
   std::int64_t id = 0;
   std::int64_t start = 0;
-  std::int64_t stable = 0;  // the chunks below it are in `indexes`, and the next run continues here
-  std::int64_t end = 0;     // the chunks from `stable` on are in `tail`
+  std::int64_t stable = 0;         // the chunks below it are in `indexes`, and the next run continues here
+  std::int64_t end = 0;            // the chunks from `stable` on are in `tail`
   std::int32_t leader_epoch = -1;  // of the last batch below `stable`
   std::int64_t caught_up_ms = 0;   // when `stable` last was the source's last stable offset; 0 before the first copy
   std::int64_t bytes = 0;          // stored under this id
