@@ -808,6 +808,7 @@ components:
         bytesRejected: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
         failedFetches: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
         failedProduces: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
+        schemaViolations: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
     Graphs:
       description: Each series has a value for each of the times (Unix milliseconds).
       type: object
@@ -984,6 +985,9 @@ components:
         topic: { $ref: '#/components/schemas/Topic' }
         id: { type: string }
         sumOfEndOffsets: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
+        schemaViolations:
+          description: Records that failed schema validation since their brokers started; null without a metrics page.
+          oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }]
         partitions: { type: array, items: { $ref: '#/components/schemas/Partition' } }
         brokers: { type: array, items: { $ref: '#/components/schemas/TopicBroker' } }
         groups: { type: array, items: { $ref: '#/components/schemas/TopicGroup' } }

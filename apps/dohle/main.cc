@@ -1,11 +1,14 @@
 // dohle, the complete program.
 #include <array>
 
+#include <validation/record_validator.h>
+
 #include "dohle/command.h"
 #include "dohle/connect.h"
 #include "dohle/console.h"
 #include "dohle/monitoring_doctor.h"
 #include "dohle/schema_registry.h"
+#include "dohle/server_process.h"
 #include "tools/reassignment/balance.h"
 #include "tools/tools.h"
 
@@ -98,4 +101,7 @@ constexpr std::array kPlatformCommands{
 }  // namespace
 }  // namespace dohle::app
 
-int main(int argc, char** argv) { return dohle::app::run_command_line(argc, argv, dohle::app::kPlatformCommands); }
+int main(int argc, char** argv) {
+  dohle::app::enable_schema_validation(dohle::validation::make_record_validator);
+  return dohle::app::run_command_line(argc, argv, dohle::app::kPlatformCommands);
+}

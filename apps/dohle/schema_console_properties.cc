@@ -49,18 +49,8 @@ Checked<> check_schema_properties(const client::Properties& properties, const st
 }
 
 Result<registry::RegistryClient> open_registry(runtime::Shard& shard, const client::Properties& properties) {
-  const std::string_view source = setting_text(properties, "basic.auth.credentials.source", "URL");
-  std::string login;
-  if (source == "USER_INFO") {
-    login = setting_text(properties, "basic.auth.user.info",
-                         setting_text(properties, "schema.registry.basic.auth.user.info"));
-  } else if (source != "URL") {
-    return fail(Errc::kInvalidConfig,
-                fmt::format("basic.auth.credentials.source is {}; URL and USER_INFO are supported", source));
-  }
-  return registry::RegistryClient::open(
-      shard, std::string(setting_text(properties, "schema.registry.url", "http://localhost:8081")), login,
-      registry::registry_ssl_settings(properties));
+  DOHLE_ASSIGN(auto connection, registry::RegistryConnection::open(shard, properties));
+  return registry::RegistryClient(std::move(connection));
 }
 
 Result<serde::SubjectNameStrategy> subject_strategy(const client::Properties& properties, bool is_key) {

@@ -23,6 +23,8 @@
 namespace dohle::app {
 namespace {
 
+security::RecordValidatorFactory record_validator_factory = nullptr;
+
 std::size_t shard_count(const broker::config::ServerConfig& config) {
   const auto wanted = static_cast<std::size_t>(config.values().get_int("shards"));
   return wanted > 0 ? wanted : std::max<std::size_t>(1, runtime::processors() / 2);
@@ -109,6 +111,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   options.jvm_options = jvm_options();
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;
+  options.make_record_validator = record_validator_factory;
   options.process_usage = runtime::process_usage;
   options.kernel_counters = runtime::kernel_counters;
   options.shard_traffic = [&shards] {
@@ -162,6 +165,8 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
 }
 
 }  // namespace
+
+void enable_schema_validation(security::RecordValidatorFactory factory) { record_validator_factory = factory; }
 
 int run_server_process(ServerProcess process) {
   Ending ending;

@@ -37,6 +37,9 @@ inline constexpr int kExitDirectoryFailed = 3;  // the metadata directory, or th
 // served is accepted. kInvalidConfig or kUnsupported with one sentence.
 [[nodiscard]] Result<broker::config::ServerConfig> read_server_config(const Arguments& arguments);
 
+// For the nodes of this process. The complete program calls it first; the broker-only one cannot validate schemas.
+void enable_schema_validation(security::RecordValidatorFactory factory);
+
 // Runs until SIGTERM, SIGINT or SIGHUP. Returns the exit code.
 int run_server_process(ServerProcess process);
 

@@ -92,6 +92,20 @@ Result<RegistryConnection> RegistryConnection::open(runtime::Shard& shard, const
                             named.empty() ? "" : "Basic " + base64_encode(as_bytes(named)));
 }
 
+Result<RegistryConnection> RegistryConnection::open(runtime::Shard& shard, const PropertyMap& settings) {
+  const std::string_view source = setting_text(settings, "basic.auth.credentials.source", "URL");
+  std::string login;
+  if (source == "USER_INFO") {
+    login = setting_text(settings, "basic.auth.user.info",
+                         setting_text(settings, "schema.registry.basic.auth.user.info"));
+  } else if (source != "URL") {
+    return fail(Errc::kInvalidConfig,
+                fmt::format("basic.auth.credentials.source is {}; URL and USER_INFO are supported", source));
+  }
+  return open(shard, std::string(setting_text(settings, "schema.registry.url", "http://localhost:8081")), login,
+              registry_ssl_settings(settings));
+}
+
 Task<Result<Json>> RegistryConnection::ask(std::string target, std::string body) {
   std::string why;
   for (const http::Url& server : servers_) {
@@ -112,21 +126,51 @@ Task<Result<Json>> RegistryConnection::ask(std::string target, std::string body)
   co_return fail(Errc::kClosed, "the Schema Registry is unavailable: " + why);
 }
 
+Task<Result<std::pair<std::int32_t, std::string>>> RegistryConnection::locate(serde::SchemaTag tag,
+                                                                              std::string subject) {
+  if (!tag.is_guid()) co_return std::pair(tag.number(), std::move(subject));
+  DOHLE_CO_ASSIGN(const Json listed, co_await ask(fmt::format("/schemas/guids/{}/ids", tag.text())));
+  const auto& ids = listed.items();
+  if (ids.empty()) co_return fail(Errc::kNotFound, "the Schema Registry has no schema with the GUID " + tag.text());
+  const auto context_of = [](const Json& entry) { return entry.text_of("context", "."); };
+  auto chosen = std::ranges::find(ids, Subject::parse(subject).context, context_of);
+  if (chosen == ids.end()) chosen = ids.begin();
+  DOHLE_CO_ASSIGN(const std::int32_t id, id_in(*chosen));
+  co_return std::pair(id, Subject{context_of(*chosen), ""}.qualified());
+}
+
 Task<Result<RegisteredText>> RegistryConnection::text_of(serde::SchemaTag tag, std::string subject) {
-  std::int32_t id = tag.is_guid() ? -1 : tag.number();
-  if (tag.is_guid()) {
-    DOHLE_CO_ASSIGN(const Json listed, co_await ask(fmt::format("/schemas/guids/{}/ids", tag.text())));
-    const auto& ids = listed.items();
-    if (ids.empty()) co_return fail(Errc::kNotFound, "the Schema Registry has no schema with the GUID " + tag.text());
-    const auto context_of = [](const Json& entry) { return entry.text_of("context", "."); };
-    auto chosen = std::ranges::find(ids, Subject::parse(subject).context, context_of);
-    if (chosen == ids.end()) chosen = ids.begin();
-    DOHLE_CO_ASSIGN(id, id_in(*chosen));
-    subject = Subject{context_of(*chosen), ""}.qualified();
-  }
-  const std::string query = subject.empty() ? "" : "?subject=" + encode_percent(subject);
+  DOHLE_CO_ASSIGN(const auto located, co_await locate(tag, std::move(subject)));
+  const auto& [id, scope] = located;
+  const std::string query = scope.empty() ? "" : "?subject=" + encode_percent(scope);
   DOHLE_CO_ASSIGN(Json answer, co_await ask(fmt::format("/schemas/ids/{}{}", id, query)));
   co_return co_await with_references(id, std::move(answer));
+}
+
+Task<Result<bool>> RegistryConnection::has_version_in(serde::SchemaTag tag, std::string subject) {
+  const auto located = co_await locate(tag, subject);
+  if (!located) co_return located.error().code == Errc::kNotFound ? Result<bool>(false) : fail(located.error());
+  const auto& [id, scope] = *located;
+  const std::string query = scope.empty() ? "" : "&subject=" + encode_percent(scope);
+  const auto subjects = co_await ask(fmt::format("/schemas/ids/{}/subjects?deleted=true{}", id, query));
+  if (!subjects) co_return subjects.error().code == Errc::kNotFound ? Result<bool>(false) : fail(subjects.error());
+  const std::string name = Subject::parse(subject).name;
+  co_return std::ranges::any_of(subjects->items(),
+                                [&name](const Json& each) { return Subject::parse(each.as_string()).name == name; });
+}
+
+Task<Result<bool>> RegistryConnection::is_in_subject(serde::SchemaTag tag, std::string subject) {
+  DOHLE_CO_ASSIGN(const bool is_found, co_await has_version_in(tag, subject));
+  if (is_found) co_return true;
+  const auto config = co_await ask("/config/" + encode_percent(subject));
+  // The subject has no configuration, or this user may not read it.
+  if (!config && (config.error().code == Errc::kNotFound || config.error().code == Errc::kInvalidRequest)) {
+    co_return false;
+  }
+  if (!config) co_return fail(config.error());
+  std::string alias = config->text_of("alias");
+  if (alias.empty()) co_return false;
+  co_return co_await has_version_in(tag, std::move(alias));
 }
 
 Task<Result<std::vector<NamedText>>> RegistryConnection::referenced_texts(std::vector<SchemaReference> references) {

@@ -17,7 +17,7 @@ namespace {
 // Prefixes whose keys belong to plug-ins or to clients made inside the node.
 bool passed_on(std::string_view key) {
   return std::ranges::any_of(std::initializer_list<std::string_view>{"config.providers.", "rsm.config.", "rlmm.config.",
-                                                                     "audit.log.", "ldap.", "plain.ldap.",
+                                                                     "audit.log.", "confluent.ssl.", "ldap.", "plain.ldap.",
                                                                      "sasl.jaas.config", "metric.reporters.", "ssl."},
                              [&](std::string_view prefix) { return key.starts_with(prefix); });
 }

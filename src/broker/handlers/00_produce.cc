@@ -282,7 +282,7 @@ runtime::Task<void> confirm(RequestContext& ctx, const ProduceRequest& request, 
 
 Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest& request, const Access& access,
                                        AllShards<ShardTransactions> all_transactions,
-                                       AllShards<SlowAppends> slow_appends) {
+                                       AllShards<SlowAppends> slow_appends, AllShards<SchemaValidation> validations) {
   Prepared prepared = prepare(request);
   ProduceResponse& out = prepared.response;
   const Refusal refusal = refuse_request(request, access);
@@ -296,7 +296,7 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
   if (request.transactional_id) co_await confirm(ctx, request, appends, out, all_transactions);
 
   vote_for_shards(ctx, appends.items);
-  auto pending = start_calls(ctx.here, std::span(appends.items), &append_on_partition, slow_appends);
+  auto pending = start_calls(ctx.here, std::span(appends.items), &append_on_partition, slow_appends, validations);
   ctx.request.enqueued();  // appends are in order at their shards: the next request may start
   auto outcomes = co_await pending;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {

@@ -32,6 +32,7 @@ namespace dohle::broker {
 class AutoTopicCreator;
 class FetchSessions;
 class ProducerIds;
+class SchemaValidation;
 class ShardGroups;
 class ShardShareCoordinator;
 class ShardShares;
@@ -73,7 +74,8 @@ using security::Audit;
 #define DOHLE_RESOURCE_HANDLER(function, name, ...) \
   DOHLE_HANDLER(function, name, const Access& access __VA_OPT__(, ) __VA_ARGS__)
 
-DOHLE_RESOURCE_HANDLER(handle_produce, Produce, AllShards<ShardTransactions>, AllShards<SlowAppends>)
+DOHLE_RESOURCE_HANDLER(handle_produce, Produce, AllShards<ShardTransactions>, AllShards<SlowAppends>,
+                       AllShards<SchemaValidation>)
 DOHLE_RESOURCE_HANDLER(handle_fetch, Fetch, AllShards<FetchSessions>)
 DOHLE_RESOURCE_HANDLER(handle_list_offsets, ListOffsets)
 DOHLE_RESOURCE_HANDLER(handle_metadata, Metadata, AutoTopicCreator&)

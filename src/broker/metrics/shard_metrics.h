@@ -24,6 +24,9 @@ struct TopicTraffic {
   std::uint64_t failed_appends = 0;
   std::uint64_t reads = 0;  // including those that failed
   std::uint64_t failed_reads = 0;
+  bool has_schema_validation = false;
+  std::int64_t schema_violations = 0;
+  std::int64_t unchecked_records = 0;
 };
 
 struct ApiTraffic {
@@ -50,6 +53,12 @@ class ShardMetrics {
       traffic->bytes_out += bytes;
       ++traffic->reads;
     }
+  }
+  void validated(const TopicId& topic, std::int64_t violations, std::int64_t unchecked) {
+    TopicTraffic& traffic = of(topic);
+    traffic.has_schema_validation = true;
+    traffic.schema_violations += violations;
+    traffic.unchecked_records += unchecked;
   }
   // As in Kafka, errors that are part of normal operation do not count.
   void partition_failed(const TopicId& topic, protocol::ErrorCode error, std::uint64_t TopicTraffic::* counter) {

@@ -97,7 +97,8 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
       .log_config = [this](const metadata::MetadataImage& image,
                            const std::string& topic) { return log_config_for(image, topic); },
       .topic_shape = [this](std::string_view topic) { return topic_shape(parts_.config, topic); },
-      .tiered_storage = parts_.tiered_storage};
+      .tiered_storage = parts_.tiered_storage,
+      .make_record_validator = parts_.make_record_validator};
   local.partitions = std::make_unique<PartitionServices>(index, parts);
   BrokerShard& here = local.partitions->shard();
   const auto& share_coordinators = services_.all<ShardShareCoordinator>();
@@ -112,7 +113,8 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
                                                            config::transaction_config(parts_.config));
   local.shares =
       std::make_unique<ShardShares>(here, services_.all<ShardShares>(), *local.share_state,
-                                    services_.get<security::Authorizer>(index), services_.all<SlowAppends>());
+                                    services_.get<security::Authorizer>(index), services_.all<SlowAppends>(),
+                                    services_.all<SchemaValidation>());
   services_.add(index, *local.share_state, *local.groups, local.groups->coordinator(), *local.share_coordinator,
                 *local.transactions, local.transactions->coordinator(), *local.shares);
   replication::ReplicaManager& replicas = local.partitions->replicas();

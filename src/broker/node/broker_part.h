@@ -33,6 +33,7 @@ class BrokerPart {
     bool advertise_peer_address = false;
     std::string working_directory{};
     TieredStorage* tiered_storage = nullptr;  // outlives the object
+    security::RecordValidatorFactory make_record_validator = nullptr;
   };
   explicit BrokerPart(Parts parts);
 

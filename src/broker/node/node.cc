@@ -526,7 +526,8 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                                            .cluster_id = cluster_id_,
                                                            .advertise_peer_address = options_.advertise_peer_address,
                                                            .working_directory = options_.working_directory,
-                                                           .tiered_storage = tiered_storage_.get()});
+                                                           .tiered_storage = tiered_storage_.get(),
+                                                           .make_record_validator = options_.make_record_validator});
   broker_->broker().set_node_security(*security_);
   broker_->broker().set_peer_security(security_->to_brokers());
   connect_audit_log();

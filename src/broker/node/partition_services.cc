@@ -19,6 +19,7 @@ PartitionServices::PartitionServices(std::size_t index, const Parts& parts)
       topic_creator_(parts.broker.controller(), parts.topic_shape, parts.broker.settings().request_timeout_ms,
                      parts.broker.audit_log()),
       producer_ids_(parts.broker),
+      schema_validation_(here_, parts.shards, parts.make_record_validator),
       client_quotas_(here_.shard(), parts.shards.at(0), parts.broker.meters(), parts.broker.settings().quota_window),
       replicas_(here_, services_.all<replication::ReplicaHealth>(),
                 {.log_config = parts.log_config,
@@ -32,7 +33,7 @@ PartitionServices::PartitionServices(std::size_t index, const Parts& parts)
   fetch_sessions_.set_watcher(&resting_partitions_);
   parts.broker.set_shard(index, here_);
   services_.add(index, authorizer_, fetch_sessions_, resting_partitions_, topic_creator_, producer_ids_, slow_appends_,
-                client_quotas_, replicas_.replicator(), replicas_.directory_mover());
+                schema_validation_, client_quotas_, replicas_.replicator(), replicas_.directory_mover());
   if (parts.tiered_storage == nullptr) return;
   tiering_ = std::make_unique<ShardTiering>(here_, *parts.tiered_storage, topic_creator_);
   replicas_.add_leadership_listener(tiering_.get());
@@ -65,6 +66,7 @@ void PartitionServices::wake_followers() {
 
 runtime::Task<void> PartitionServices::close() {
   dynamic_config_.close();
+  co_await schema_validation_.close();
   if (tiering_) co_await tiering_->stop();
   co_await replicas_.stop();
   co_await topic_creator_.close();

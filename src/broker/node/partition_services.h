@@ -19,6 +19,7 @@
 #include "fetch/fetch_session.h"
 #include "fetch/resting_partitions.h"
 #include "node/dynamic_config.h"
+#include "produce/schema_validation.h"
 #include "produce/slow_appends.h"
 #include "quotas/shard_quotas.h"
 #include "shard/auto_topic_creator.h"
@@ -41,6 +42,7 @@ class PartitionServices {
     std::function<storage::LogConfig(const metadata::MetadataImage&, const std::string& topic)> log_config;
     std::function<InternalTopicShape(std::string_view topic)> topic_shape;
     TieredStorage* tiered_storage = nullptr;
+    security::RecordValidatorFactory make_record_validator = nullptr;
   };
   // On shard `index`. Adds the shard to the broker, and its services to the table.
   PartitionServices(std::size_t index, const Parts& parts);
@@ -67,6 +69,7 @@ class PartitionServices {
   AutoTopicCreator topic_creator_;
   ProducerIds producer_ids_;
   SlowAppends slow_appends_;
+  SchemaValidation schema_validation_;
   ShardQuotas client_quotas_;
   replication::ReplicaManager replicas_;
   Dispatcher dispatcher_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,6 +10,7 @@
 #include <protocol/error_map.h>
 
 #include "produce/mirrored_batches.h"
+#include "produce/schema_validation.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 #include "shard/mirror_topics.h"
@@ -68,12 +70,11 @@ constexpr std::size_t kInlineBytes = std::size_t{2} << 20U;
 
 using Appended = std::expected<storage::AppendInfo, storage::AppendFailure>;
 
-// After what the connection sent to the partition before.
-runtime::Task<Appended> append_in_turn(SlowAppends& slow, replication::Partition& partition, Slice records,
-                                       const AppendItem& item, bool must_wait) {
+// The caller has the turn of its connection at the partition.
+runtime::Task<Appended> append_with_turn(replication::Partition& partition, Slice records, const AppendItem& item,
+                                         bool must_wait) {
   const bool wait_for_all = item.acks == kAllReplicas;
   const auto transaction = item.transaction;
-  const auto turn = co_await slow.turn({item.connection, item.id});
   if (!must_wait) {
     auto appended = partition.append(records, wait_for_all, {.inline_bytes = kInlineBytes, .transaction = transaction});
     if (appended || appended.error().error.code != Errc::kWouldBlock) co_return appended;
@@ -106,18 +107,37 @@ runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& i
                              std::move(out));
 }
 
-// One that the partition gave back, or that comes behind one.
+using SchemaCheck = runtime::Task<SchemaValidation::Rejection>;
+
+// Starts when it is awaited.
+SchemaCheck check_schemas_later(SchemaValidation& validation, replication::Partition& partition, Bytes records) {
+  auto rejection = validation.check(partition, records);
+  if (rejection.is_ready()) co_return rejection.take_value();
+  co_return co_await rejection.take_task();
+}
+
+// One that the partition gave back, that waits for `check`, or that comes behind one of these.
 runtime::Task<AppendOutcome> append_later(BrokerShard& shard, SlowAppends& slow, AppendItem item,
-                                          PartitionRef partition, Slice records, bool must_wait) {
-  auto appended = co_await append_in_turn(slow, *partition, std::move(records), item, must_wait);
+                                          PartitionRef partition, Slice records, bool must_wait,
+                                          std::optional<SchemaCheck> check = std::nullopt) {
+  Appended appended;
+  {
+    const auto turn = co_await slow.turn({item.connection, item.id});
+    if (check) {
+      if (auto rejected = co_await std::move(*check)) co_return std::move(*rejected);
+      check.reset();  // frees its buffers
+    }
+    appended = co_await append_with_turn(*partition, std::move(records), item, must_wait);
+  }
   auto answered = answer(shard, item, *partition, std::move(appended));
   if (answered.is_ready()) co_return answered.take_value();
   co_return co_await answered.take_task();
 }
 
 // A mirror topic takes records only from the mirror of its source, and any other topic takes none from a mirror.
-std::optional<AppendOutcome> check_writer(BrokerShard& shard, const AppendItem& item, const std::string& topic) {
-  const std::string_view source = mirror_source_of(*shard.image(), topic);
+std::optional<AppendOutcome> check_writer(const metadata::ConfigMap& configs, const AppendItem& item,
+                                          const std::string& topic) {
+  const std::string_view source = mirror_source_of(configs);
   if (item.mirror ? !source.empty() && source == item.mirror->source : source.empty()) return std::nullopt;
   AppendOutcome out = refuse(ErrorCode::kPolicyViolation);
   out.error_message =
@@ -144,7 +164,8 @@ runtime::Task<std::expected<storage::AppendInfo, AppendOutcome>> write_mirrored(
     if (*is_done) break;
     co_await runtime::yield();
   }
-  if (auto outcome = check_writer(shard, item, partition.topic())) co_return std::unexpected(std::move(*outcome));
+  const metadata::ConfigMap& configs = topic_configs_of(*shard.image(), partition.topic());
+  if (auto outcome = check_writer(configs, item, partition.topic())) co_return std::unexpected(std::move(*outcome));
   batches.set_leader_epoch(partition.leader_epoch());
   const auto appended =
       co_await partition.append_waiting(std::move(records), true, {.origin = storage::AppendOrigin::kReplication});
@@ -172,7 +193,8 @@ runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& sl
 
 }  // namespace
 
-runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow) {
+runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow,
+                                                      SchemaValidation& validation) {
   Slice records = Slice::adopt(std::move(item.records));
   const auto found = shard.leader_of(item.id);
   if (!found) return refuse(found.error());
@@ -180,7 +202,17 @@ runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, Append
   if (item.mirror) {
     return append_mirrored(shard, slow, std::move(item), partition.shared_from_this(), std::move(records));
   }
-  if (auto rejected = check_writer(shard, item, partition.topic())) return std::move(*rejected);
+  const metadata::ConfigMap& configs = topic_configs_of(*shard.image(), partition.topic());
+  if (auto rejected = check_writer(configs, item, partition.topic())) return std::move(*rejected);
+  if (may_validate_schemas(configs)) [[unlikely]] {
+    auto checked = slow.has({item.connection, item.id}) ? check_schemas_later(validation, partition, records.bytes())
+                                                        : validation.check(partition, records.bytes());
+    if (!checked.is_ready()) {
+      return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), false,
+                          checked.take_task());
+    }
+    if (auto rejected = checked.take_value()) return std::move(*rejected);
+  }
   if (slow.has({item.connection, item.id})) {
     return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), false);
   }

@@ -18,6 +18,7 @@
 namespace dohle::broker {
 
 class BrokerShard;
+class SchemaValidation;
 
 // Of a mirror's append; see protocol/mirror_produce.h.
 struct MirrorAppend {
@@ -45,9 +46,9 @@ struct AppendOutcome {
 };
 
 // Appends before it returns, or takes its place in the row when the task is started: calls that are made and started in
-// order append in order. One that has to wait, for a slow disk or because it takes long to validate, holds up only what
+// order append in order. One that has to wait, for a slow disk, a schema or a long validation, holds up only what
 // its connection sends to the partition afterwards.
 [[nodiscard]] runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item,
-                                                                    SlowAppends& slow);
+                                                                    SlowAppends& slow, SchemaValidation& validation);
 
 }  // namespace dohle::broker

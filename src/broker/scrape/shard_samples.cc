@@ -12,6 +12,7 @@
 #include "dispatch/handler_table.h"
 #include "fetch/fetch_session.h"
 #include "groups/shard_groups.h"
+#include "produce/schema_validation.h"
 #include "remote/shard_tiering.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
@@ -50,6 +51,17 @@ void add_traffic(const TopicTraffic& traffic, const std::string& labels, Samples
   out.add(Metric::kTopicFailedProduces, labels, static_cast<double>(traffic.failed_appends));
   out.add(Metric::kTopicFetches, labels, static_cast<double>(traffic.reads));
   out.add(Metric::kTopicFailedFetches, labels, static_cast<double>(traffic.failed_reads));
+  if (!traffic.has_schema_validation) return;
+  out.add(Metric::kSchemaViolations, labels, static_cast<double>(traffic.schema_violations));
+  out.add(Metric::kSchemaUnchecked, labels, static_cast<double>(traffic.unchecked_records));
+}
+
+void add_schema_lookups(const SchemaValidation& validation, Samples& out) {
+  if (validation.validator() == nullptr) return;
+  const auto [found, missing, failed] = validation.validator()->lookups();
+  for (const auto& [result, count] : {std::pair("found", found), {"missing", missing}, {"failed", failed}}) {
+    out.add(Metric::kSchemaLookups, label_text({{"result", result}}), static_cast<double>(count));
+  }
 }
 
 std::string max_lag_labels() { return label_text({{"clientId", "Replica"}}); }
@@ -170,6 +182,7 @@ runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services)
   out.add(Metric::kFetchSessionEvictions, static_cast<double>(sessions.evictions()));
   add_traffic(metrics.all(), {}, out);
   co_await add_topics(metrics, image, out);
+  add_schema_lookups(services.get<SchemaValidation>(shard.index()), out);
   add_replication(shard, services.get<replication::Replicator>(shard.index()), out);
   services.get<ShardShares>(shard.index()).add_samples(out);
   add_share_coordinator(services.get<ShardShareCoordinator>(shard.index()), out);

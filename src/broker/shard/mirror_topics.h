@@ -8,12 +8,17 @@
 
 namespace dohle::broker {
 
-// The topic's mirror.source, as a view of `image`. Empty for an ordinary topic.
-[[nodiscard]] inline std::string_view mirror_source_of(const metadata::MetadataImage& image, std::string_view topic) {
+// The settings of the topic itself, in `image`.
+[[nodiscard]] inline const metadata::ConfigMap& topic_configs_of(const metadata::MetadataImage& image,
+                                                                 std::string_view topic) {
   // Every append calls this, so the key keeps its buffer.
   thread_local metadata::ConfigResource key{metadata::ConfigResourceType::kTopic, {}};
   key.name = topic;
-  const metadata::ConfigMap& configs = image.configs().of(key);
+  return image.configs().of(key);
+}
+
+// The topic's mirror.source, as a view of `configs`. Empty for an ordinary topic.
+[[nodiscard]] inline std::string_view mirror_source_of(const metadata::ConfigMap& configs) {
   const auto found = configs.find(protocol::kMirrorSourceConfig);
   return found == configs.end() ? std::string_view() : found->second;
 }

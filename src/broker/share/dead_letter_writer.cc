@@ -233,7 +233,8 @@ Task<ErrorCode> DeadLetterWriter::produce(std::string topic, std::int32_t source
   if (registration->leader == here_.broker().id().value() && !authorizer_.is_enabled()) {
     std::vector<AppendItem> items;
     items.push_back({.id = id, .records = batch.share(), .acks = -1, .timeout_ms = timeout_ms, .connection = this});
-    const auto outcomes = co_await call_partitions(here_, std::move(items), &append_on_partition, slow_appends_);
+    const auto outcomes =
+        co_await call_partitions(here_, std::move(items), &append_on_partition, slow_appends_, validations_);
     co_return outcomes.front().error;
   }
   const auto peer = peers_.to(registration->leader);

@@ -14,6 +14,7 @@
 #include <runtime/task.h>
 #include <security/authorizer.h>
 
+#include "produce/append_call.h"
 #include "produce/slow_appends.h"
 #include "shard/broker_shard.h"
 #include "share/in_flight_records.h"
@@ -37,8 +38,13 @@ struct DeadLetterCounts {
 class DeadLetterWriter {
  public:
   DeadLetterWriter(BrokerShard& here, security::Authorizer& authorizer,
-                   const runtime::PerShard<SlowAppends>& slow_appends)
-      : here_(here), authorizer_(authorizer), slow_appends_(slow_appends), peers_(here, "dead-letters") {}
+                   const runtime::PerShard<SlowAppends>& slow_appends,
+                   const runtime::PerShard<SchemaValidation>& validations)
+      : here_(here),
+        authorizer_(authorizer),
+        slow_appends_(slow_appends),
+        validations_(validations),
+        peers_(here, "dead-letters") {}
 
   // Writes one batch with acks=all, and returns how many of the first `letters` are done. 0 after a failure that may
   // pass: try again, which can write a record twice. Letters that the configuration can never accept are logged and
@@ -59,6 +65,7 @@ class DeadLetterWriter {
   BrokerShard& here_;
   security::Authorizer& authorizer_;
   const runtime::PerShard<SlowAppends>& slow_appends_;
+  const runtime::PerShard<SchemaValidation>& validations_;
   DeadLetterCounts counts_;
   replication::BrokerPeers peers_;
   runtime::MonotonicTime next_denial_log_{};

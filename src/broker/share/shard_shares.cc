@@ -16,12 +16,13 @@ using runtime::Task;
 using runtime::Unit;
 
 ShardShares::ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>& all, ShareStateClient& state,
-                         security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends)
+                         security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends,
+                         const runtime::PerShard<SchemaValidation>& validations)
     : here_(here),
       all_(all),
       state_(state),
       sessions_(static_cast<std::size_t>(max_share_sessions(here.broker().config().from_file().values()))),
-      dead_letters_(here, authorizer, slow_appends) {}
+      dead_letters_(here, authorizer, slow_appends, validations) {}
 
 ShardShares& ShardShares::session_owner() const { return all_.at(0); }
 

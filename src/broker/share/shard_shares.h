@@ -41,7 +41,8 @@ class ShardShares final : public replication::LeadershipListener {
  public:
   // On the shard of `here`. The arguments must outlive this object.
   ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>& all, ShareStateClient& state,
-              security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends);
+              security::Authorizer& authorizer, const runtime::PerShard<SlowAppends>& slow_appends,
+              const runtime::PerShard<SchemaValidation>& validations);
 
   // Sessions, from any shard; see ShareSessions. A session that is opened ends with `connection` at the latest.
   using SessionPartitions = std::expected<std::vector<SessionPartition>, protocol::ErrorCode>;

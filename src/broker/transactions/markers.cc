@@ -65,7 +65,7 @@ runtime::Task<ErrorCode> append_marker(BrokerShard& shard, MarkerItem item, coor
   const auto is_open = [&item](const storage::ProducerInfo& producer) {
     return producer.id == item.end.producer_id && producer.current_txn_first_offset != kNoOffset;
   };
-  if (!mirror_source_of(*shard.image(), partition->topic()).empty() &&
+  if (!mirror_source_of(topic_configs_of(*shard.image(), partition->topic())).empty() &&
       std::ranges::none_of(partition->log().producer_states(), is_open)) {
     // This may be the retry of a marker that has not been replicated yet.
     const auto replicated = co_await partition->wait_high_watermark(partition->log().log_end(), timeout);

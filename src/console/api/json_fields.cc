@@ -15,8 +15,8 @@ using client::Answer;
 
 namespace {
 
-constexpr std::array<std::string_view, kMeters> kMeterNames{"recordsIn",     "bytesIn",       "bytesOut",
-                                                            "bytesRejected", "failedFetches", "failedProduces"};
+constexpr std::array<std::string_view, kMeters> kMeterNames{
+    "recordsIn", "bytesIn", "bytesOut", "bytesRejected", "failedFetches", "failedProduces", "schemaViolations"};
 
 bool is_name(const Json& value) {
   return value.is_string() && !value.as_string().empty() && value.as_string().size() <= INT16_MAX;

@@ -131,6 +131,17 @@ Json readers_json(const Snapshot& snapshot, const std::string& topic) {
   return groups;
 }
 
+Json schema_violations_json(const Snapshot& snapshot, const std::string& topic) {
+  std::int64_t total = kUnknown;
+  for (const auto& [id, broker] : snapshot.brokers) {
+    if (!broker.counters) continue;
+    const auto found = broker.counters->find(topic);
+    const double count = found == broker.counters->end() ? 0 : std::min(found->second[kSchemaViolations], 1e15);
+    total = std::max<std::int64_t>(total, 0) + static_cast<std::int64_t>(count);
+  }
+  return exact(total);
+}
+
 Reply get_topic(Call& call) {
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
   const std::string& name = call.parameter("topic");
@@ -163,6 +174,7 @@ Reply get_topic(Call& call) {
       "partitions", object({{"topic", summary_json(name, topic, summary, snapshot->brokers.size())},
                             {"id", topic.id.to_string()},
                             {"sumOfEndOffsets", exact(summary.end_offsets)},
+                            {"schemaViolations", schema_violations_json(*snapshot, name)},
                             {"brokers", shares_json(summary)},
                             {"groups", readers_json(*snapshot, name)},
                             {"rates", rates_json(history.topic(name))},

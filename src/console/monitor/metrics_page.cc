@@ -10,9 +10,10 @@ namespace dohle::console {
 namespace {
 
 constexpr std::string_view kMetricPrefix = "kafka_server_brokertopicmetrics_";
+constexpr std::string_view kViolationsMetric = "dohle_schema_violations_total";
 constexpr std::array<std::string_view, kMeters> kMetricNames{
-    "messagesin_total",           "bytesin_total", "bytesout_total", "bytesrejected_total", "failedfetchrequests_total",
-    "failedproducerequests_total"};
+    "messagesin_total",          "bytesin_total",               "bytesout_total", "bytesrejected_total",
+    "failedfetchrequests_total", "failedproducerequests_total", kViolationsMetric};
 
 // Topic names need no escapes.
 std::string_view topic_label(std::string_view labels) {
@@ -32,8 +33,11 @@ std::map<std::string, Counters, std::less<>> parse_metrics_page(std::string_view
   while (!page.empty()) {
     std::string_view line = page.substr(0, page.find('\n'));
     page.remove_prefix(std::min(line.size() + 1, page.size()));
-    if (!line.starts_with(kMetricPrefix)) continue;
-    line.remove_prefix(kMetricPrefix.size());
+    if (line.starts_with(kMetricPrefix)) {
+      line.remove_prefix(kMetricPrefix.size());
+    } else if (!line.starts_with(kViolationsMetric)) {
+      continue;
+    }
     const auto open = line.find('{');
     const auto close = line.rfind('}');
     if (close == std::string_view::npos || open > close) continue;

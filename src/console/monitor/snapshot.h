@@ -75,7 +75,16 @@ struct LogDirState {
 };
 
 // What brokers count on their metrics page. Records are also known from offsets.
-enum Meter : std::uint8_t { kRecordsIn, kBytesIn, kBytesOut, kBytesRejected, kFailedFetches, kFailedProduces, kMeters };
+enum Meter : std::uint8_t {
+  kRecordsIn,
+  kBytesIn,
+  kBytesOut,
+  kBytesRejected,
+  kFailedFetches,
+  kFailedProduces,
+  kSchemaViolations,
+  kMeters,
+};
 using Counters = std::array<double, kMeters>;
 
 struct BrokerState {

@@ -46,11 +46,38 @@ std::string_view type_of(const Json& value) {
   return "";
 }
 
+constexpr std::size_t kShownBytes = 100;
+
+// Appends at least the first kShownBytes of value.dump(), in a time that does not depend on the size of the rest.
+void dump_start(const Json& value, std::string& out) {
+  if (value.is_string()) return append_quoted(out, std::string_view(value.as_string()).substr(0, kShownBytes));
+  if (!value.is_array() && !value.is_object()) return value.dump_to(out);
+  out += value.is_array() ? '[' : '{';
+  for (std::size_t at = 0; at < value.items().size() + value.members().size() && out.size() < kShownBytes; ++at) {
+    if (at > 0) out += ',';
+    if (value.is_object()) {
+      append_quoted(out, std::string_view(value.members()[at].name).substr(0, kShownBytes));
+      out += ':';
+    }
+    dump_start(value.is_array() ? value.items()[at] : value.members()[at].value, out);
+  }
+  out += value.is_array() ? ']' : '}';
+}
+
 class Validator {
  public:
+  explicit Validator(std::size_t& work_left) : work_left_(work_left) {}
+
+  Result<> run(const Node& schema, const Json& value) {
+    auto out = check(schema, value);
+    // Under `not` or `if`, a check that was given up looks like a mismatch.
+    return steps_left_ == 0 || work_left_ == 0 ? too_complex() : out;
+  }
+
   Result<> check(const Node& schema, const Json& value) {
-    if (steps_left_ == 0 || depth_ > kMaxDepth) return refuse("the schema is too complex to validate against");
+    if (steps_left_ == 0 || work_left_ == 0 || depth_ > kMaxDepth) return too_complex();
     --steps_left_;
+    charge(1 + value.items().size() + value.members().size(), value.as_string().size() + place_.size());
     ++depth_;
     const Node& node = resolved(schema);
     auto out = node.source == nullptr ? check_kind(node, value) : check_in_scope(node, value);
@@ -95,6 +122,13 @@ class Validator {
     if (!scope_->evaluated.empty()) scope_->evaluated[at] = true;
   }
 
+  void charge(std::size_t values, std::size_t text_bytes) {
+    constexpr std::size_t kBytesPerStep = 16;
+    work_left_ -= std::min(work_left_, values + text_bytes / kBytesPerStep);
+  }
+  [[nodiscard]] std::unexpected<Error> too_complex() const {
+    return refuse("the schema is too complex to validate against");
+  }
   [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const {
     return fail(Errc::kMalformed, fmt::format("{}: {}", place_.empty() ? "the value" : place_, why));
   }
@@ -140,6 +174,8 @@ class Validator {
         return check_object(*schema.object, value);
       case Kind::kEnum: {
         const Json& allowed = *schema.values;
+        const std::size_t count = allowed.items().size();
+        if (ExactNumber::is_number(value)) charge(0, count * (16 + value.as_string().size()));
         const bool is_one = std::ranges::any_of(allowed.items(), [&](const Json& one) { return is_same(one, value); });
         return is_one ? Result<>() : refuse(fmt::format("{} is not one of {}", shown(value), shown(allowed)));
       }
@@ -160,7 +196,11 @@ class Validator {
     }
     return {};
   }
-  static std::string shown(const Json& value) { return value.dump().substr(0, 100); }
+  static std::string shown(const Json& value) {
+    std::string text;
+    dump_start(value, text);
+    return text.substr(0, kShownBytes);
+  }
 
   // The rules hold the limits as doubles, so the exact ones are read from the keywords.
   Result<> check_number(const NumberRules& rules, const Json& value) const {
@@ -238,7 +278,9 @@ class Validator {
     if (rules.is_unique) {
       std::set<std::string> seen;
       for (const Json& item : items) {
-        if (!seen.insert(sorted(item).dump()).second) return refuse(fmt::format("{} occurs twice", shown(item)));
+        std::string text = sorted(item).dump();
+        charge(text.size(), 0);
+        if (!seen.insert(std::move(text)).second) return refuse(fmt::format("{} occurs twice", shown(item)));
       }
     }
     if (rules.contains == nullptr) return {};
@@ -261,6 +303,7 @@ class Validator {
     const bool covers_rest = scope_->keywords->find("additionalProperties") != nullptr;
     for (std::size_t at = 0; at < value.members().size(); ++at) {
       const Json::Member& member = value.members()[at];
+      charge(rules.patterns.size(), member.name.size());
       const auto named = rules.by_name.find(member.name);
       bool is_known = named != rules.by_name.end();
       if (is_known) DOHLE_TRY(check_inner(named->second, member.value, member.name));
@@ -316,11 +359,19 @@ class Validator {
   Scope* scope_ = nullptr;
   std::string place_;
   std::size_t steps_left_ = 10'000'000;
+  std::size_t& work_left_;
   int depth_ = 0;
 };
 
 }  // namespace
 
-Result<> validate(const Node& schema, const Json& value) { return Validator().check(schema, value); }
+Result<> validate(const Node& schema, const Json& value) {
+  std::size_t unlimited = SIZE_MAX;
+  return validate(schema, value, unlimited);
+}
+
+Result<> validate(const Node& schema, const Json& value, std::size_t& work_left) {
+  return Validator(work_left).run(schema, value);
+}
 
 }  // namespace dohle::registry::json_schema

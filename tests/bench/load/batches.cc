@@ -44,7 +44,7 @@ std::string noise(std::mt19937& random, std::size_t bytes) {
 }  // namespace
 
 Batch make_batch(int records, int record_bytes, records::CompressionType codec, bool json, std::uint32_t seed,
-                 bool transactional) {
+                 bool transactional, Bytes value) {
   std::mt19937 random(seed);
   records::BuilderOptions options;
   options.compression.type = codec;
@@ -55,7 +55,8 @@ Batch make_batch(int records, int record_bytes, records::CompressionType codec, 
   const auto timestamp_ms = std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count();
   for (int i = 0; i < records; ++i) {
     const auto size = static_cast<std::size_t>(record_bytes);
-    builder.append(timestamp_ms, std::nullopt, as_bytes(json ? line_of_json(random, size) : noise(random, size)));
+    const std::string generated = json ? line_of_json(random, size) : noise(random, size);
+    builder.append(timestamp_ms, std::nullopt, value.empty() ? as_bytes(generated) : value);
   }
   Batch batch{.records = records, .uncompressed_bytes = builder.uncompressed_bytes()};
   const auto built = builder.build();

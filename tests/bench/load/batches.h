@@ -20,8 +20,9 @@ struct Batch {
 };
 
 // `json`: text as services log it, of many different lines; otherwise noise. Different for every `seed`.
+// A `value` that is not empty replaces both.
 [[nodiscard]] Batch make_batch(int records, int record_bytes, records::CompressionType codec, bool json,
-                               std::uint32_t seed, bool transactional = false);
+                               std::uint32_t seed, bool transactional = false, Bytes value = {});
 
 class ProduceFrame {
  public:

@@ -1,6 +1,7 @@
 // produce: batches with acks=all.
 //
 //   topic= connections=1 partitions=(connections) records=1 bytes=100 (of a record) codec=none json=0
+//   value=(of every record, in base64)
 //   in_flight=1 (requests on a connection) idempotent=0 check_offsets=1
 //   seconds=5, or requests=N in all; rate=0 (closed loop), or requests a second over all connections (open loop)
 //   settle=0 (seconds of the same load before, which do not count)
@@ -11,6 +12,7 @@
 #include <algorithm>
 #include <deque>
 
+#include <base/base64.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
@@ -32,6 +34,7 @@ struct Shape {
         records(static_cast<int>(options.number("records", 1))),
         bytes(static_cast<int>(options.number("bytes", 100))),
         json(options.number("json", 0) != 0),
+        value(base64_decode(options.text("value", "")).value()),
         in_flight(static_cast<std::size_t>(options.number("in_flight", 1))),
         idempotent(options.number("idempotent", 0) != 0),
         consumers(options.number("consume", 0) != 0 ? partitions : 0),
@@ -51,6 +54,7 @@ struct Shape {
   int records;
   int bytes;
   bool json;
+  std::vector<std::uint8_t> value;
   std::size_t in_flight;
   bool idempotent;
   int consumers;
@@ -94,8 +98,8 @@ class Producers final : public Load {
   Producers(Shape shape, const std::vector<Endpoint>& brokers)
       : shape_(std::move(shape)), wires_(*this, endpoints_of(shape_, brokers), shape_.connections + shape_.consumers) {
     for (int i = 0; i < shape_.connections; ++i) {
-      const auto batch =
-          make_batch(shape_.records, shape_.bytes, shape_.codec, shape_.json, static_cast<std::uint32_t>(i));
+      const auto batch = make_batch(shape_.records, shape_.bytes, shape_.codec, shape_.json,
+                                    static_cast<std::uint32_t>(i), false, shape_.value);
       uncompressed_bytes_ = batch.uncompressed_bytes;
       auto& producer = producers_.emplace_back(ProduceFrame(shape_.topic, batch));
       producer.partition = i % shape_.partitions;

@@ -1,6 +1,8 @@
 """The Schema Registry and its console tools."""
 import json
 
+import pytest
+from confluent_kafka import KafkaException
 from deployment import acls
 
 
@@ -25,3 +27,23 @@ def test_a_schema_evolves_and_survives_a_crash(production):
     printed = production.cluster.run('json-schema-console-consumer', *options, '--group', '회원팀', '--from-beginning', '--max-messages', 1, user=user)
     assert json.loads(printed) == {'이름': '서연'}
     assert len(production.partitions('_schemas')[0].replicas) == 3
+
+
+def test_a_broker_validates_through_the_proxy(production):
+    """The followers have no registry."""
+    broker, settings = production.brokers[0], {f'confluent.{name}': value for name, value in production.registry_settings.items()}
+    broker.stop()
+    broker.settings |= settings
+    broker.start()
+    config = {'confluent.value.schema.validation': 'true', 'schema.validation.payload': 'true'}
+    topic = production.create_topic('validated', replica_assignment=[[each.id for each in production.brokers]], config=config)
+    user = production.add_user('검증', acls.producer(topic))
+    schema_id = production.registry.call('POST', f'/subjects/{topic}-value/versions', {'schemaType': 'JSON', 'schema': schema(이름='string')})['id']
+    good, bad = (schema_id.to_bytes(5) + json.dumps({'이름': name}).encode() for name in ('서연', 7))
+
+    with pytest.raises(KafkaException, match='INVALID_RECORD'):
+        production.produce(topic, [bad], user=user)
+    production.produce(topic, [good], user=user)
+    assert [record.value() for record in production.read(topic)] == [good]
+    assert '이름: expected string, found number' in broker.log
+    production.delete_topic(topic)

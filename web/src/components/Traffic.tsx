@@ -32,6 +32,7 @@ const METERS: [keyof Rates, Text][] = [
   ['bytesRejected', 'Bytes rejected'],
   ['failedFetches', 'Failed fetch requests'],
   ['failedProduces', 'Failed produce requests'],
+  ['schemaViolations', 'Schema violations'],
 ];
 
 export function RatesCard({ rates }: { rates: Rates }) {

@@ -245,6 +245,8 @@ export const korean = {
   'Failed connectors: {count}': '실패한 커넥터: {count}',
   'Failed fetch requests': '실패한 Fetch 요청',
   'Failed produce requests': '실패한 Produce 요청',
+  'Schema violations': '스키마 위반',
+  'Since the brokers started': '브로커 시작 이후',
   'Floating point': '부동 소수점',
   Format: '형식',
   Free: '여유 공간',

@@ -21,6 +21,7 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <security/audit_log.h>
+#include <security/record_validator.h>
 #include <storage/log_manager.h>
 
 namespace dohle::broker {
@@ -54,6 +55,7 @@ struct NodeOptions {
   std::string working_directory = {};  // of relative log directories; empty: unknown
   // The IP addresses of a host name. Blocks; from any thread. May be empty.
   std::function<Result<std::vector<std::string>>(const std::string& host)> look_up_host = {};
+  security::RecordValidatorFactory make_record_validator = nullptr;  // for schema validation; may be null
 };
 
 class Node {

@@ -32,11 +32,12 @@ ConfigKeys policy_keys() {
        .about = "Consumer groups to leave out."},
       {.name = "config.properties.exclude",
        .type = kList,
-       // A copy with the source's limit on old timestamps would reject the older records.
+       // A copy with the source's limit on old timestamps would reject the older records. One with schema validation
+       // would look for its schemas under another subject.
        .otherwise = "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
                     "message.timestamp.difference.max.ms,message.timestamp.before.max.ms,"
                     "message.timestamp.type,unclean.leader.election.enable,"
-                    "min.insync.replicas",
+                    "min.insync.replicas,confluent.key.*,confluent.value.*,schema.validation.*",
        .about = "Topic settings not to copy."},
       {.name = "use.defaults.from",
        .otherwise = "target",

@@ -29,6 +29,7 @@ class RegistryClient : public RegistryConnection {
  public:
   [[nodiscard]] static Result<RegistryClient> open(runtime::Shard& shard, const std::string& urls,
                                                    const std::string& login = "", const PropertyMap& ssl = {});
+  explicit RegistryClient(RegistryConnection connection) : RegistryConnection(std::move(connection)) {}
 
   // `subject`, if known, selects the context in which the id is looked up.
   [[nodiscard]] runtime::Task<Result<RegisteredSchema>> schema(std::int32_t id, std::string subject = "");
@@ -36,7 +37,6 @@ class RegistryClient : public RegistryConnection {
   [[nodiscard]] runtime::Task<Result<RegisteredSchema>> latest(std::string subject);
 
  private:
-  explicit RegistryClient(RegistryConnection connection) : RegistryConnection(std::move(connection)) {}
   [[nodiscard]] Result<RegisteredSchema> parse(const RegisteredText& found, std::string id, std::string subject);
 
   std::map<std::pair<std::string, std::string>, RegisteredSchema> schemas_;  // by SchemaTag::id and subject

@@ -37,6 +37,8 @@ class RegistryConnection {
   // kInvalidConfig says what is wrong.
   [[nodiscard]] static Result<RegistryConnection> open(runtime::Shard& shard, const std::string& urls,
                                                        const std::string& login = "", const PropertyMap& ssl = {});
+  // The same from a serializer's settings: schema.registry.url, schema.registry.ssl.* and basic.auth.*.
+  [[nodiscard]] static Result<RegistryConnection> open(runtime::Shard& shard, const PropertyMap& settings);
 
   // Every call may fail with kClosed, kTimedOut or kWouldBlock, when it is worth another try; with kNotFound, and with
   // kInvalidRequest and the registry's own words.
@@ -58,6 +60,10 @@ class RegistryConnection {
   [[nodiscard]] runtime::Task<Result<std::int32_t>> look_up(Question question);
   // Which version of the subject has this id; 0: none.
   [[nodiscard]] runtime::Task<Result<std::int32_t>> version_of(std::string subject, std::int32_t id);
+  // Whether the schema is a version of the subject or of its alias, in any context. Soft-deleted versions count.
+  [[nodiscard]] runtime::Task<Result<bool>> is_in_subject(serde::SchemaTag tag, std::string subject);
+  // Fails the calls in flight and all later ones.
+  void cancel() { client_->cancel(); }
 
  private:
   RegistryConnection(std::shared_ptr<http::Client> client, std::vector<http::Url> servers, std::string login)
@@ -65,6 +71,10 @@ class RegistryConnection {
 
   [[nodiscard]] runtime::Task<Result<Json>> ask(std::string target, std::string body = "");
   [[nodiscard]] runtime::Task<Result<std::int32_t>> ask_id(std::string target, Question question);
+  // The id of `tag`, and the subject or context in which it is valid.
+  [[nodiscard]] runtime::Task<Result<std::pair<std::int32_t, std::string>>> locate(serde::SchemaTag tag,
+                                                                                   std::string subject);
+  [[nodiscard]] runtime::Task<Result<bool>> has_version_in(serde::SchemaTag tag, std::string subject);
   // From an answer that describes a schema.
   [[nodiscard]] runtime::Task<Result<RegisteredText>> with_references(std::int32_t id, Json answer);
 

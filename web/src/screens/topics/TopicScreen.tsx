@@ -18,7 +18,8 @@ import { sizeLabel, tieringColumns, TieringStats } from './tiering';
 import { TopicActions } from './TopicDialogs';
 import { TopicBadges } from './TopicsScreen';
 
-function Summary({ detail: { topic, id, sumOfEndOffsets, brokers, graphs, rates } }: { detail: TopicDetail }) {
+function Summary({ detail }: { detail: TopicDetail }) {
+  const { topic, id, sumOfEndOffsets, schemaViolations, brokers, graphs, rates } = detail;
   return (
     <>
       <Stats>
@@ -35,6 +36,11 @@ function Summary({ detail: { topic, id, sumOfEndOffsets, brokers, graphs, rates 
         <Stat label={t('Retention')} hint={t('The size applies to each partition')}>
           {formatRetention(topic)}
         </Stat>
+        {Number(schemaViolations) > 0 && (
+          <Stat label={t('Schema violations')} tone="warning" hint={t('Since the brokers started')}>
+            {formatCount(schemaViolations)}
+          </Stat>
+        )}
         {balanceFigures().map(({ figure, label, hint }) => (
           <Stat key={figure} label={label} hint={hint}>
             {topic[figure]}%

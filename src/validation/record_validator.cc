@@ -1,0 +1,153 @@
+#include <validation/record_validator.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+#include <formats/schema_parser.h>
+#include <registry/registry_connection.h>
+#include <runtime/io_thread.h>
+
+#include "batch_check.h"
+#include "deferred_batches.h"
+#include "schema_cache.h"
+
+namespace dohle::validation {
+namespace {
+
+using runtime::Task;
+using security::SchemaVerdict;
+
+constexpr std::size_t kCacheBytes = std::size_t{32} << 20U;
+// In units of BatchCheck::work().
+constexpr std::uint64_t kWorkOnShard = std::uint64_t{1} << 20U;
+constexpr std::uint64_t kWorkPerSlice = std::uint64_t{512} << 10U;
+
+class RegistryValidator final : public security::RecordValidator {
+ public:
+  RegistryValidator(runtime::Shards& shards, std::size_t shard, registry::RegistryConnection registry)
+      : clock_(shards.at(shard).clock()),
+        registry_(std::move(registry)),
+        cache_(
+            shards.at(shard), [this](SchemaQuery query) { return fetch(std::move(query)); }, kCacheBytes),
+        thread_(shards.make_io_thread(fmt::format("validate-{}", shard))) {}
+
+  runtime::ValueTask<SchemaVerdict> validate(const security::ProducedBatch& produced,
+                                             const security::SchemaRules& rules) override {
+    const records::BatchView batch = *records::BatchView::parse(produced.bytes);
+    const BatchPosition position{produced.partition, produced.leader_epoch, batch.producer_id(), batch.producer_epoch(),
+                                 batch.base_sequence()};
+    if (deferred_.is_behind_deferred(position, clock_.now())) {
+      return unchecked(batch, "an earlier batch of this producer is waiting for the Schema Registry");
+    }
+    auto decompressor = batch.is_compressed() ? std::move(spare_decompressor_) : nullptr;
+    if (batch.is_compressed() && decompressor == nullptr) decompressor = std::make_unique<records::Decompressor>();
+    records::Decompressor* const borrowed = decompressor.get();
+    Job job{batch, position, {produced.topic, rules.counts_only}, std::move(decompressor),
+            BatchCheck(produced.topic, batch, rules, borrowed)};
+    do {
+      job.check.advance(kWorkOnShard, BatchCheck::Scope::kIds);
+    } while (resolve_from_cache(job));
+    if (job.check.is_done()) return finish(job, job.check.take_verdict());
+    return continue_on_thread(std::move(job), gate_.enter());
+  }
+
+  [[nodiscard]] security::RegistryLookups lookups() const override { return cache_.lookups(); }
+
+  Task<void> close() override {
+    is_closed_ = true;
+    registry_.cancel();
+    co_await cache_.close();
+    co_await gate_.wait_empty();
+  }
+
+ private:
+  struct Job {
+    records::BatchView batch;
+    BatchPosition position;
+    Requester requester;
+    std::unique_ptr<records::Decompressor> decompressor;
+    BatchCheck check;
+  };
+
+  static SchemaVerdict unchecked(const records::BatchView& batch, std::string reason) {
+    return {.unchecked_records = std::max(batch.record_count().value_or(0), 1), .unchecked_reason = std::move(reason)};
+  }
+
+  // False if the check has no query, or needs a lookup for it.
+  bool resolve_from_cache(Job& job) {
+    const auto& query = job.check.query();
+    if (!query) return false;
+    if (const QueryResult* cached = cache_.find(*query, job.requester)) {
+      job.check.resolve(*cached);
+    } else if (job.check.has_failed_query()) {
+      job.check.resolve(fail(Errc::kWouldBlock, "the batch has several unknown schema ids"));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  Task<SchemaVerdict> continue_on_thread(Job job, runtime::Gate::Pass pass) {
+    const auto inside = std::move(pass);  // a parameter would live until the caller destroys the task
+    BatchCheck& check = job.check;
+    while (!check.is_done()) {
+      if (is_closed_) co_return finish(job, unchecked(job.batch, "the broker is stopping"));
+      if (const auto query = check.query(); query && !resolve_from_cache(job)) {
+        check.resolve(co_await cache_.look_up(*query, job.requester));
+      }
+      co_await runtime::run_on(*thread_, [&check] {
+        check.advance(check.work() + kWorkPerSlice, BatchCheck::Scope::kAll);
+        return runtime::Unit{};
+      });
+    }
+    co_return finish(job, check.take_verdict());
+  }
+
+  SchemaVerdict finish(Job& job, SchemaVerdict verdict) {
+    if (job.decompressor != nullptr) spare_decompressor_ = std::move(job.decompressor);
+    const bool is_deferred = !job.requester.counts_only && verdict.unchecked_records > 0 && verdict.invalid_records == 0;
+    deferred_.on_verdict(job.position, is_deferred, clock_.now());
+    return verdict;
+  }
+
+  Task<QueryResult> fetch(SchemaQuery query) {
+    const serde::SchemaTag tag{.id = query.id};
+    const auto missing = [&tag](std::string_view problem) {
+      return fail(Errc::kNotFound, fmt::format("schema {} {}", tag.text(), problem));
+    };
+    if (query.kind == SchemaQuery::Kind::kMembership) {
+      DOHLE_CO_ASSIGN(const bool is_member, co_await registry_.is_in_subject(tag, query.subject));
+      if (is_member) co_return FoundSchema{};
+      co_return missing("is not registered under the subject " + query.subject);
+    }
+    const auto text = co_await registry_.text_of(tag, query.subject);
+    if (!text) co_return text.error().code == Errc::kNotFound ? missing("is not registered") : fail(text.error());
+    const auto parsed = co_await runtime::run_on(
+        *thread_, [&text] { return registry::parse_schema(text->type, text->text, text->references, false); });
+    if (!parsed) co_return missing("cannot be parsed: " + parsed.error().message);
+    FoundSchema found{*parsed, text->text.size()};
+    for (const registry::NamedText& reference : text->references) found.text_bytes += reference.text.size();
+    co_return found;
+  }
+
+  runtime::Clock& clock_;
+  registry::RegistryConnection registry_;
+  SchemaCache cache_;
+  DeferredBatches deferred_;
+  std::unique_ptr<records::Decompressor> spare_decompressor_;
+  bool is_closed_ = false;
+  runtime::Gate gate_;
+  std::unique_ptr<runtime::IoThread> thread_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<security::RecordValidator>> make_record_validator(runtime::Shards& shards, std::size_t shard,
+                                                                         const PropertyMap& settings) {
+  DOHLE_ASSIGN(auto registry, registry::RegistryConnection::open(shards.at(shard), settings));
+  return std::make_unique<RegistryValidator>(shards, shard, std::move(registry));
+}
+
+}  // namespace dohle::validation

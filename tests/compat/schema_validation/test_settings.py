@@ -1,0 +1,109 @@
+"""The broker's settings for the registry, and the topic settings in mirrors and in Apache Kafka."""
+import json
+import socket
+
+import dohle
+import pytest
+from fixtures import JAVA, eventually, jars
+from fixtures.probes import outcome_of, request
+
+from .validated import IDS, INVALID, PAYLOADS, RETRIABLE, RawProducer, order, wait_for_leader
+
+
+def create(cluster, topic, config):
+    cluster.run('topics', '--create', '--topic', topic, *(word for name, value in config.items() for word in ('--config', f'{name}={value}')))
+    wait_for_leader(cluster, topic)
+
+
+def produce_after_restart(node, settings, values):
+    node.stop()
+    node.settings |= settings
+    node.start()
+    with RawProducer(node) as raw:
+        return raw.produce('orders', values)
+
+
+def test_https_and_logins_with_confluents_names(dohle_broker):
+    registry, node, ca = dohle_broker.start_registry(https=True, logins={'broker': 'secret'}), dohle_broker.nodes[0], dohle_broker.credentials.ca_file
+    schema = request(f'{registry.url}/subjects/orders-value/versions', 'POST', json={'schema': json.dumps('string')}, auth=('broker', 'secret'),
+                     verify=str(ca)).json()['id']
+    create(dohle_broker, 'orders', IDS)
+    values = [order(schema, 'tea')]
+    steps = [({}, 'the broker has no confluent.schema.registry.url'),
+             ({'confluent.schema.registry.url': 'no URL'}, 'its startup log says why'),
+             ({'confluent.schema.registry.url': registry.url}, 'certificate'),
+             ({'confluent.ssl.truststore.type': 'PEM', 'confluent.ssl.truststore.location': ca}, '401')]
+    for settings, reason in steps:
+        response = produce_after_restart(node, settings, values)
+        assert response.error == RETRIABLE and reason in response.message
+    for settings in ({'confluent.basic.auth.credentials.source': 'USER_INFO', 'confluent.basic.auth.user.info': 'broker:secret'},
+                     {'confluent.basic.auth.credentials.source': 'URL', 'confluent.schema.registry.url': registry.url.replace('//', '//broker:secret@')}):
+        produce_after_restart(node, settings, values)
+        with RawProducer(node) as raw:
+            assert raw.produce_with_retries('orders', values).error == 0
+    assert 'Schema validation is unavailable: schema.registry.url' in node.log and 'is not known and is ignored' not in node.log
+    assert 'secret@' not in node.log + dohle_broker.run('configs', '--describe', '--entity-type', 'brokers', '--entity-name', 0, '--all')
+
+
+def mirror_command(source, target, topic, *options):
+    return [dohle.binary(), 'mirror', '--from', source.bootstrap_servers, '--to', target.bootstrap_servers, '--topics', topic, *options]
+
+
+def topic_with_an_invalid_record(shared, raw, topic):
+    schema = shared.topic(topic, {})
+    assert raw.produce(topic, [b'old']).error == 0
+    shared.configure(topic, IDS)
+    assert raw.produce_with_retries(topic, [order(schema, 'new')]).error == 0
+
+
+def end_offset(cluster, topic):
+    return outcome_of(cluster.run, 'get-offsets', '--topic', topic)[1].strip().rpartition(':')[2]
+
+
+def test_a_mirror_that_keeps_offsets_is_not_validated(shared, raw, dohle_broker):
+    topic_with_an_invalid_record(shared, raw, 'kept')
+    dohle_broker.sandbox.spawn('mirror', mirror_command(shared.cluster, dohle_broker, 'kept', '--keep-offsets'))
+    eventually(lambda: end_offset(dohle_broker, 'kept') == '2')
+    assert 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'kept')
+
+
+def test_mirrormaker_does_not_copy_the_settings(shared, raw, dohle_broker):
+    topic_with_an_invalid_record(shared, raw, 'renamed-copy')
+    factors = {f'{topic}replication.factor': 1 for topic in ('', 'checkpoints.topic.', 'heartbeats.topic.', 'offset-syncs.topic.', 'offset.storage.',
+                                                             'status.storage.', 'config.storage.')}
+    file = dohle_broker.properties_file({'clusters': 'a,b', 'a.bootstrap.servers': shared.cluster.bootstrap_servers, 'a->b.enabled': True,
+                                         'b.bootstrap.servers': dohle_broker.bootstrap_servers, 'a->b.topics': 'renamed-copy', **factors})
+    dohle_broker.sandbox.spawn('mirror', [dohle.binary(), 'connect-mirror-maker', file])
+    eventually(lambda: end_offset(dohle_broker, 'a.renamed-copy') == '2')
+
+
+@pytest.mark.long
+def test_a_mirror_to_apache_kafka_names_the_setting_to_exclude(shared, raw, kafka):
+    topic_with_an_invalid_record(shared, raw, 'to-kafka')
+    command = mirror_command(shared.cluster, kafka, 'to-kafka')
+    status, output = outcome_of(kafka.sandbox.run, [*command, '--plan'])
+    assert status == 1 and 'confluent.value.schema.validation' in output, output
+    mirror = kafka.sandbox.spawn('mirror', [*command, '--exclude-configs', 'confluent.*,schema.validation.*'])
+    eventually(lambda: end_offset(kafka, 'to-kafka') == '2')
+    mirror.stop()
+    status, output = outcome_of(kafka.sandbox.run, [*command, '--verify'])
+    assert status == 1 and 'setting:confluent.value.schema.validation:to-kafka' in output, output
+
+
+@pytest.mark.long
+def test_apache_kafka_opens_the_directory_and_does_not_validate(dohle_broker):
+    node, sandbox = dohle_broker.nodes[0], dohle_broker.sandbox
+    create(dohle_broker, 'orders', {**PAYLOADS, 'confluent.value.subject.name.strategy': 'RecordNameStrategy', 'schema.validation.mode': 'reject'})
+    assert produce_after_restart(node, {'confluent.schema.registry.url': f'http://127.0.0.1:{sandbox.reserve_port()}'}, [b'text']).error == INVALID
+    node.stop()
+
+    kafka = sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file], cwd=sandbox.directory)
+    kafka.wait_until(lambda: socket.create_connection(node.addresses['PLAINTEXT'].split(':')))
+    dohle_broker.run('console-producer', '--topic', 'orders', input='text\n')
+    dohle_broker.run('configs', '--alter', '--topic', 'orders', '--add-config', 'retention.ms=86400000')
+    assert end_offset(dohle_broker, 'orders') == '1'
+    assert 'validation' not in dohle_broker.run('topics', '--describe', '--topic', 'orders')
+    kafka.stop()
+
+    node.start()
+    assert end_offset(dohle_broker, 'orders') == '1'
