@@ -167,7 +167,8 @@ Result<> BatchCheck::check_payload(const Part& part) {
   if (part.match == nullptr) return {};
   DOHLE_ASSIGN(const serde::SchemaTag tag, serde::read_schema_tag(part.name, part.field, part.header));
   const registry::ParsedSchema& schema = *part.match->schema;
-  const std::size_t granted = std::min({kRecordSteps + kStepsPerByte * part.field.size(), kMaxRecordSteps, steps_left_});
+  const std::size_t granted =
+      std::min({kRecordSteps + kStepsPerByte * part.field.size(), kMaxRecordSteps, steps_left_});
   std::size_t left = granted;
   std::vector<std::uint8_t> buffer;
   const Result<> result = registry::validate_payload(schema, tag.body(schema, part.field, buffer), left);

@@ -44,7 +44,10 @@ class RegistryValidator final : public security::RecordValidator {
     auto decompressor = batch.is_compressed() ? std::move(spare_decompressor_) : nullptr;
     if (batch.is_compressed() && decompressor == nullptr) decompressor = std::make_unique<records::Decompressor>();
     records::Decompressor* const borrowed = decompressor.get();
-    Job job{batch, position, {produced.topic, rules.counts_only}, std::move(decompressor),
+    Job job{batch,
+            position,
+            {produced.topic, rules.counts_only},
+            std::move(decompressor),
             BatchCheck(produced.topic, batch, rules, borrowed)};
     do {
       job.check.advance(kWorkOnShard, BatchCheck::Scope::kIds);
@@ -107,7 +110,8 @@ class RegistryValidator final : public security::RecordValidator {
 
   SchemaVerdict finish(Job& job, SchemaVerdict verdict) {
     if (job.decompressor != nullptr) spare_decompressor_ = std::move(job.decompressor);
-    const bool is_deferred = !job.requester.counts_only && verdict.unchecked_records > 0 && verdict.invalid_records == 0;
+    const bool is_deferred =
+        !job.requester.counts_only && verdict.unchecked_records > 0 && verdict.invalid_records == 0;
     deferred_.on_verdict(job.position, is_deferred, clock_.now());
     return verdict;
   }

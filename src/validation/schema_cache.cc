@@ -24,7 +24,7 @@ Task<QueryResult> SchemaCache::look_up(SchemaQuery query, Requester requester) {
   for (bool has_waited = false;; has_waited = true) {
     const auto lookup = join_or_start(query, requester.topic);
     const auto queue = queues_.find(requester.topic);
-    if (unreachable_) co_return fail(*unreachable_);
+    if (shard_.clock().now() < unreachable_until_) co_return fail(unreachable_);
     if (lookup == nullptr || (requester.counts_only && queue != queues_.end() && queue->second.has_failed)) {
       co_return fail(Errc::kWouldBlock, "too many schema ids of this topic are waiting for a lookup");
     }
@@ -67,14 +67,20 @@ Task<QueryResult> SchemaCache::fetch_in_turn(SchemaQuery query, Lookup& lookup) 
   const auto connection = co_await connections_.at(next_connection_++ % kMaxInFlight).lock();
   if (stop_.stopped()) co_return fail(Errc::kCancelled, "the broker is stopping");
   lookup.has_started = true;
+  const runtime::MonotonicTime start = shard_.clock().now();
   QueryResult result = co_await fetch_(std::move(query));
   if (result) {
     ++counts_.found;
   } else {
     ++(is_missing(result) ? counts_.missing : counts_.failed);
   }
-  unreachable_.reset();
-  if (!result && result.error().code == Errc::kClosed) unreachable_ = result.error();
+  unreachable_until_ = {};
+  if (!result && result.error().code == Errc::kClosed) {
+    // Long enough for the next lookup to fail in the same way.
+    const runtime::MonotonicTime now = shard_.clock().now();
+    unreachable_until_ = now + (2 * (now - start) + kPauseAfterFailure);
+    unreachable_ = result.error();
+  }
   co_return result;
 }
 

@@ -88,7 +88,9 @@ class SchemaCache {
   std::map<std::string, TopicQueue, std::less<>> queues_;
   std::array<runtime::Mutex, kMaxInFlight> connections_;
   std::size_t next_connection_ = 0;
-  std::optional<Error> unreachable_;  // set while the last lookup has failed that way
+  // Until then, nobody waits for a lookup: the last one has found the registry unreachable.
+  runtime::MonotonicTime unreachable_until_;
+  Error unreachable_;
   security::RegistryLookups counts_;
   runtime::StopSource stop_;
   runtime::Gate gate_;

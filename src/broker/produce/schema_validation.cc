@@ -28,7 +28,8 @@ Result<std::unique_ptr<security::RecordValidator>> open_validator(BrokerShard& h
     return fail(Errc::kInvalidConfig, "the broker has no confluent.schema.registry.url");
   }
   PropertyMap settings{{"schema.registry.url", url}};
-  settings.emplace("basic.auth.credentials.source", setting_text(texts, "confluent.basic.auth.credentials.source", "URL"));
+  settings.emplace("basic.auth.credentials.source",
+                   setting_text(texts, "confluent.basic.auth.credentials.source", "URL"));
   settings.emplace("basic.auth.user.info", setting_text(texts, "confluent.basic.auth.user.info"));
   for (const auto& [name, value] : settings_under(texts, "confluent.ssl.")) {
     settings.emplace("schema.registry.ssl." + name, value);
@@ -70,7 +71,8 @@ AppendOutcome rejection_for(SchemaVerdict verdict) {
   const security::SchemaViolation& first = verdict.violations.front();
   out.error = protocol::ErrorCode::kInvalidRecord;
   out.error_message = fmt::format("Record {} of the batch failed schema validation. {}", first.index, first.reason);
-  for (auto& violation : verdict.violations) out.record_errors.push_back({violation.index, std::move(violation.reason)});
+  for (auto& violation : verdict.violations)
+    out.record_errors.push_back({violation.index, std::move(violation.reason)});
   return out;
 }
 
@@ -106,7 +108,8 @@ SchemaValidation::Rejection SchemaValidation::apply_verdict(SchemaVerdict verdic
   const bool is_valid = verdict.invalid_records == 0 && verdict.unchecked_records == 0;
   // The log rejects a damaged batch with an error that producers retry.
   if (!is_valid && !records::BatchView::parse(batch.bytes)->crc_ok()) return std::nullopt;
-  here_.metrics().validated(batch.partition.topic, verdict.invalid_records, counts_only ? verdict.unchecked_records : 0);
+  here_.metrics().validated(batch.partition.topic, verdict.invalid_records,
+                            counts_only ? verdict.unchecked_records : 0);
   if (is_valid) return std::nullopt;
   log_problem(verdict, batch);
   if (counts_only) return std::nullopt;

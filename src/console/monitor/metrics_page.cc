@@ -11,9 +11,13 @@ namespace {
 
 constexpr std::string_view kMetricPrefix = "kafka_server_brokertopicmetrics_";
 constexpr std::string_view kViolationsMetric = "dohle_schema_violations_total";
-constexpr std::array<std::string_view, kMeters> kMetricNames{
-    "messagesin_total",          "bytesin_total",               "bytesout_total", "bytesrejected_total",
-    "failedfetchrequests_total", "failedproducerequests_total", kViolationsMetric};
+constexpr std::array<std::string_view, kMeters> kMetricNames{"messagesin_total",
+                                                             "bytesin_total",
+                                                             "bytesout_total",
+                                                             "bytesrejected_total",
+                                                             "failedfetchrequests_total",
+                                                             "failedproducerequests_total",
+                                                             kViolationsMetric};
 
 // Topic names need no escapes.
 std::string_view topic_label(std::string_view labels) {

@@ -60,14 +60,16 @@ void for_each_valid_mutation(const ParsedSchema& schema, std::string_view json, 
 TEST(PayloadValidation, AcceptsOnlyAvroThatDecodes) {
   const auto schema = parse_schema("AVRO", kAvroOrder).value();
   for_each_valid_mutation(
-      *schema, R"({"id":70000,"paid":true,"lines":[{"sku":{"string":"tea"},"prices":{"eur":1.5}},{"sku":null,"prices":{}}]})",
+      *schema,
+      R"({"id":70000,"paid":true,"lines":[{"sku":{"string":"tea"},"prices":{"eur":1.5}},{"sku":null,"prices":{}}]})",
       [&schema](Bytes body) { EXPECT_TRUE(schema->encode(schema->decode(body).value())); });
 }
 
 TEST(PayloadValidation, AcceptsOnlyProtobufThatTheLibraryParses) {
   const auto parsed = parse_schema("PROTOBUF", kProtobufOrder).value();
   const auto& schema = static_cast<const ProtobufSchema&>(*parsed);
-  const char* order = R"({"id":7,"lines":[{"sku":"tea","next":{"sku":"x"},"prices":{"eur":1.5}}],"codes":[1,-300],"total":2})";
+  const char* order =
+      R"({"id":7,"lines":[{"sku":"tea","next":{"sku":"x"},"prices":{"eur":1.5}}],"codes":[1,-300],"total":2})";
   for_each_valid_mutation(schema, order, [&schema](Bytes body) {
     const auto* type = read_message_indexes(schema.file(), body).value();
     const std::unique_ptr<google::protobuf::Message> message(schema.factory().GetPrototype(type)->New());

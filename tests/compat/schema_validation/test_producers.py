@@ -34,11 +34,13 @@ def test_a_transactional_producer_aborts_and_continues(shared):
     producer.init_transactions(WAIT_S)
     for bad_index in range(3):
         producer.begin_transaction()
-        with pytest.raises(KafkaException) as failure:
+        errors = []
+        with contextlib.suppress(KafkaException):  # The rejection may arrive before the last record is queued.
             for index in range(3):
-                producer.produce('transactional', b'text' if index == bad_index else order(schema, 'aborted'))
-            producer.commit_transaction(WAIT_S)
-        assert not failure.value.args[0].fatal()
+                producer.produce('transactional', b'text' if index == bad_index else order(schema, 'aborted'), on_delivery=lambda error, _: errors.append(error))
+        # librdkafka's commit would wait for the batches behind the rejected one until they expire.
+        eventually(lambda: (producer.poll(0), any(errors))[1])
+        assert next(filter(None, errors)).code() == INVALID
         producer.abort_transaction(WAIT_S)
         producer.begin_transaction()
         producer.produce('transactional', order(schema, str(bad_index)))

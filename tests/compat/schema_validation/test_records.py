@@ -35,7 +35,7 @@ def test_confluents_serializers_with_each_format_strategy_and_place_of_the_id(sh
     for index, case in enumerate(cases):
         good = record_of(case)
         assert bool(good['headers']) == case['topic'].endswith('header')
-        broken = good['value'].replace('커피'.encode(), b'\xff' * 6) if case['format'] != 'json_schema' else good['value'].partition(b'{')[0] + b'{"note":1}'
+        broken = good['value'].replace('커피'.encode(), b'\xff' * 6) if case['format'] != 'json_schema' else good['value'].rpartition(b'{')[0] + b'{"note":1}'
         records = [good, {**good, 'value': None}, {**good, 'key': None}, {**good, 'value': broken}, {**good, 'key': b'text'}, {'value': b'text'},
                    record_of(cases[index - 6])]  # The last has the same strategy, and belongs to another topic.
         codes = [error and error.code() for error in send(producer, case['topic'], records)]

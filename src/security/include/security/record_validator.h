@@ -66,7 +66,8 @@ class RecordValidator {
   [[nodiscard]] virtual runtime::Task<void> close() = 0;
 };
 
-// On `shard`. `settings` are those of a registry's client, such as schema.registry.url. Blocks while it reads TLS files.
+// On `shard`. `settings` are those of a registry's client, such as schema.registry.url. Blocks while it reads TLS
+// files.
 using RecordValidatorFactory = Result<std::unique_ptr<RecordValidator>> (*)(runtime::Shards& shards, std::size_t shard,
                                                                             const PropertyMap& settings);
 
