@@ -10,7 +10,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Sends valid and truncated Avro values, and prints the rejections: Producers.java BOOTSTRAP SCHEMA_ID SCHEMA_ID. */
+/** Sends valid and truncated Avro values, and prints the result of each: Producers.java BOOTSTRAP SCHEMA_ID SCHEMA_ID. */
 public class Producers {
   static ProducerRecord<byte[], byte[]> order(String topic, String schemaId, String note, boolean isValid) {
     ByteBuffer value = ByteBuffer.allocate(6 + note.length()).put((byte) 0).putInt(Integer.parseInt(schemaId));
@@ -27,6 +27,7 @@ public class Producers {
   static void await(Future<?> sent) throws InterruptedException {
     try {
       sent.get();
+      System.out.println("stored");
     } catch (ExecutionException error) {
       System.out.println("rejected: " + error.getCause().getClass().getSimpleName() + ": " + error.getCause().getMessage());
     }

@@ -28,24 +28,36 @@ def test_an_idempotent_producer_stores_exactly_what_was_acknowledged(shared, con
     assert shared.stored(topic) == [value for value in values if value != b'text']
 
 
-def test_a_transactional_producer_aborts_and_continues(shared):
-    schema = shared.topic('transactional', PAYLOADS)
-    producer = shared.producer({'transactional.id': 'orders', 'batch.num.messages': 1})
+def commits(producer, topic, value):
+    producer.begin_transaction()
+    producer.produce(topic, value, key=value)
+    while True:
+        try:
+            producer.commit_transaction(0.5)
+            return True
+        except KafkaException as failure:
+            error = failure.args[0]
+            assert error.retriable() or error.txn_requires_abort(), error
+            if error.txn_requires_abort():
+                producer.abort_transaction(WAIT_S)
+                return False
+
+
+@pytest.mark.parametrize('topic', ['validated', 'compacted'])
+def test_a_transactional_producer_aborts_and_continues(shared, topic):
+    """librdkafka needs the same steps as after a record without a key on a compacted topic."""
+    schema = shared.topic(topic, PAYLOADS if topic == 'validated' else {'cleanup.policy': 'compact'})
+    producer = shared.producer({'transactional.id': topic, 'batch.num.messages': 1})
     producer.init_transactions(WAIT_S)
     for bad_index in range(3):
         producer.begin_transaction()
-        errors = []
-        with contextlib.suppress(KafkaException):  # The rejection may arrive before the last record is queued.
-            for index in range(3):
-                producer.produce('transactional', b'text' if index == bad_index else order(schema, 'aborted'), on_delivery=lambda error, _: errors.append(error))
-        # librdkafka's commit would wait for the batches behind the rejected one until they expire.
-        eventually(lambda: (producer.poll(0), any(errors))[1])
-        assert next(filter(None, errors)).code() == INVALID
+        # No batch follows the rejected one: librdkafka would queue it again, and may wait until it expires.
+        errors = send(producer, topic, [{'value': order(schema, 'aborted'), 'key': 'key'}] * bad_index + [b'text'])
+        assert [error and error.code() for error in errors] == [None] * bad_index + [INVALID]
         producer.abort_transaction(WAIT_S)
-        producer.begin_transaction()
-        producer.produce('transactional', order(schema, str(bad_index)))
-        producer.commit_transaction(WAIT_S)
-    eventually(lambda: shared.stored('transactional'), lambda stored: stored == [order(schema, str(index)) for index in range(3)])
+        # librdkafka finds the gap in its sequence only in the next transaction.
+        assert commits(producer, topic, order(schema, str(bad_index))) or commits(producer, topic, order(schema, str(bad_index)))
+    eventually(lambda: shared.stored(topic), lambda stored: stored == [order(schema, str(index)) for index in range(3)])
 
 
 @pytest.mark.long
@@ -54,7 +66,10 @@ def test_javas_producers_continue(shared):
     printed = shared.cluster.sandbox.run([*JAVA, '-cp', jars() / '*', ROOT / 'tests/compat/schema_validation/Producers.java', shared.cluster.bootstrap_servers,
                                           *schemas])
     assert printed.count('rejected: InvalidRecordException') == 4 and printed.count('note: the value ends too early') == 4, printed
-    assert shared.stored('java-idempotent') == [order(schemas[0], str(index)) for index in range(30) if index % 10]
+    # A valid record fails too if it shares a batch with an invalid one.
+    acknowledged = [index for index, line in enumerate(printed.splitlines()[:30]) if line == 'stored']
+    assert len(acknowledged) > 20 and all(index % 10 for index in acknowledged), printed
+    assert shared.stored('java-idempotent') == [order(schemas[0], str(index)) for index in acknowledged]
     eventually(lambda: shared.stored('java-transactional'), lambda stored: stored == [order(schemas[1], 'committed')])
 
 

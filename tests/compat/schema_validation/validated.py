@@ -7,8 +7,8 @@ import struct
 from typing import NamedTuple
 
 import dohle
-from confluent_kafka import KafkaError, Producer, admin
-from deployment.clients import Clients, results
+from confluent_kafka import KafkaError, Producer
+from deployment.clients import Clients
 from fixtures import WAIT_S, eventually
 from fixtures.probes import request
 from node import wire
@@ -50,8 +50,7 @@ class Validated(Clients):
         return self.register(f'{name}-value')
 
     def configure(self, topic, settings):
-        entries = [admin.ConfigEntry(name, value, incremental_operation=admin.AlterConfigOpType.SET) for name, value in settings.items()]
-        results(self.admin.incremental_alter_configs([admin.ConfigResource('topic', topic, incremental_configs=entries)]))
+        self.cluster.run('configs', '--alter', '--topic', topic, '--add-config', ','.join(f'{name}={value}' for name, value in settings.items()))
         self.wait_for_metadata()
 
     def producer(self, settings=None):
