@@ -795,7 +795,7 @@ components:
       description: Per second; the latest sample, and averages over 1, 5 and 15 minutes.
       type: object
       properties:
-        now: { type: number }
+        now: { type: [number, 'null'] }
         m1: { type: number }
         m5: { type: number }
         m15: { type: number }
@@ -809,15 +809,15 @@ components:
         failedFetches: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
         failedProduces: { oneOf: [{ $ref: '#/components/schemas/Rate' }, { type: 'null' }] }
     Graphs:
-      description: Each series has a value for each of the times (Unix milliseconds).
+      description: Each series has a value for each of the times (Unix milliseconds); null is a missing sample.
       type: object
       required: [times]
       properties:
         times: { type: array, items: { type: integer } }
-        recordsIn: { oneOf: [{ type: array, items: { type: number } }, { type: 'null' }] }
-        bytesIn: { oneOf: [{ type: array, items: { type: number } }, { type: 'null' }] }
-        bytesOut: { oneOf: [{ type: array, items: { type: number } }, { type: 'null' }] }
-        lag: { type: array, items: { type: number } }
+        recordsIn: { oneOf: [{ type: array, items: { type: [number, 'null'] } }, { type: 'null' }] }
+        bytesIn: { oneOf: [{ type: array, items: { type: [number, 'null'] } }, { type: 'null' }] }
+        bytesOut: { oneOf: [{ type: array, items: { type: [number, 'null'] } }, { type: 'null' }] }
+        lag: { type: array, items: { type: [number, 'null'] } }
     LogDir:
       type: object
       properties:
@@ -882,7 +882,17 @@ components:
         tiering: { oneOf: [{ $ref: '#/components/schemas/Tiering' }, { type: 'null' }] }
         rates: { $ref: '#/components/schemas/Rates' }
         graphs: { $ref: '#/components/schemas/Graphs' }
+        masks: { type: array, items: { $ref: '#/components/schemas/MaskedField' } }
         gaps: { type: array, items: { $ref: '#/components/schemas/Gap' } }
+    MaskedField:
+      description: One field of a mask, and what it has matched in the records that the console has read for its users.
+      type: object
+      properties:
+        mask: { type: string }
+        field: { type: string }
+        topics: { type: [integer, 'null'], description: The number of topics that the mask applies to. }
+        foundIn: { type: array, items: { type: string } }
+        notFoundIn: { type: array, items: { type: string } }
     BrokerList:
       type: object
       properties:

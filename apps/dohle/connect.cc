@@ -8,7 +8,7 @@
 #include <base/log.h>
 #include <base/properties.h>
 #include <base/property_lists.h>
-#include <base/text_encoding.h>
+#include <base/settings_file.h>
 #include <base/trim.h>
 #include <connect/worker.h>
 #include <runtime/live/system.h>
@@ -51,9 +51,7 @@ Result<PropertyMap> read_properties(const std::string& path) {
   const auto files = runtime::make_system_files();
   const auto text = runtime::read_file(*files, path);
   if (!text) return fail(text.error().code, "cannot read " + path + ": " + text.error().message);
-  // Java reads Latin-1 alone, and garbles the names of tables and files that were typed in UTF-8.
-  const auto encoding = looks_like_utf8(*text) ? PropertiesEncoding::kUtf8 : PropertiesEncoding::kLatin1;
-  auto properties = parse_java_properties(*text, encoding);
+  auto properties = parse_settings_file(*text);
   if (!properties) return fail(properties.error().code, path + ": " + properties.error().message);
   return with_trimmed_values(std::move(*properties));
 }

@@ -7,11 +7,13 @@
 #include <string>
 #include <utility>
 
+#include <base/settings_file.h>
 #include <base/trim.h>
 #include <broker/config/properties.h>
 #include <client/audit_topic.h>
 #include <console/server.h>
 #include <fmt/format.h>
+#include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 
@@ -32,7 +34,7 @@ constexpr const char* kConsoleUsage =
     "  --connect URL                 its Connect workers\n"
     "  --listen HOST:PORT            where the console listens (default 127.0.0.1:9000)\n"
     "  --port PORT                   the same on 127.0.0.1; 0 takes a free port\n"
-    "  --read-only                   reject all changes\n"
+    "  --read-only                   reject all changes, in every cluster\n"
     "  --override property=value     any other setting\n\n"
     "Variables override the file: CONSOLE_BOOTSTRAP_SERVERS is bootstrap.servers.\n";
 
@@ -45,40 +47,55 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kConsoleO
      {"--port", "listeners=127.0.0.1:"},
      {"--override", ""}}};
 
-Result<> add_settings_file(const std::string& path, PropertyMap& settings) {
+// In a file of Kafka's clients, logins and the passwords of stores are Latin-1, as they are for the tools.
+Result<> add_settings_file(const std::string& path, bool is_client_file, PropertyMap& settings) {
   const auto text = runtime::read_file(*runtime::make_system_files(), path);
   if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
-  const auto parsed = broker::config::parse_properties(*text);
+  std::vector<std::string> replaced;
+  const auto parsed = parse_settings_file(*text, &replaced);
   if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", path, parsed.error().message));
+  for (const std::string& key : replaced) {
+    if (!('.' + key).contains(".mask.")) continue;
+    return fail(Errc::kInvalidConfig, fmt::format("{}: {} is set twice; give each mask its own name", path, key));
+  }
   for (const auto& [key, value] : *parsed) settings[key] = value;
+  if (!is_client_file) return {};
+  for (const auto& [key, value] : parse_java_properties(*text).value_or(PropertyMap())) {
+    if (key.starts_with("sasl.") || key.starts_with("ssl.")) settings[key] = value;
+  }
   return {};
 }
 
 Result<PropertyMap> read_console_settings(const Arguments& arguments) {
   PropertyMap settings;
   std::vector<std::string> overrides;
+  bool is_read_only = false;
   for (std::size_t at = 0; at < arguments.size(); ++at) {
     const std::string& argument = arguments[at];
     const std::string name = argument.substr(0, argument.find('='));
     const auto* const option =
         std::ranges::find_if(kConsoleOptions, [&](const auto& one) { return one.first == name; });
     if (!argument.starts_with("--")) {
-      DOHLE_TRY(add_settings_file(argument, settings));
+      DOHLE_TRY(add_settings_file(argument, false, settings));
     } else if (argument == "--read-only") {
-      overrides.emplace_back("read.only=true");
+      is_read_only = true;
     } else if (option == kConsoleOptions.end() && name != "--command-config") {
       return fail(Errc::kInvalidConfig, "there is no option " + name + "; `dohle console --help` lists them");
     } else if (name == argument && at + 1 == arguments.size()) {
       return fail(Errc::kInvalidConfig, name + " needs a value");
     } else if (const std::string value = name == argument ? arguments[++at] : argument.substr(name.size() + 1);
                option == kConsoleOptions.end()) {
-      DOHLE_TRY(add_settings_file(value, settings));
+      DOHLE_TRY(add_settings_file(value, true, settings));
     } else {
       overrides.push_back(std::string(option->second) + value);
     }
   }
   settings = with_variables(std::move(settings), "CONSOLE_");
   for (const std::string& text : overrides) DOHLE_TRY(broker::config::apply_override(settings, text));
+  if (is_read_only) {
+    std::erase_if(settings, [](const auto& entry) { return entry.first.ends_with(".read.only"); });
+    settings["read.only"] = "true";
+  }
   return resolve_variables(std::move(settings));
 }
 
@@ -122,7 +139,10 @@ int run_console(const Arguments& arguments) {
                                 end_within(std::chrono::seconds(5), 0);
                                 stopped.stop();
                               }});
-  return shards.run([&]() { return serve_console(shards, std::move(*settings), stopped); });
+  return shards.run([&]() {
+    runtime::start_expiry_warnings(shards.at(0));
+    return serve_console(shards, std::move(*settings), stopped);
+  });
 }
 
 }  // namespace dohle::app

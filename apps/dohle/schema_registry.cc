@@ -8,11 +8,12 @@
 #include <client/audit_topic.h>
 #include <fmt/format.h>
 #include <registry/server.h>
+#include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
-#include <runtime/live/system.h>
 #include <security/jaas.h>
 
 #include "dohle/command.h"
+#include "dohle/connect.h"
 #include "dohle/environment.h"
 #include "dohle/schema_registry.h"
 #include "dohle/server_process.h"
@@ -33,13 +34,7 @@ Result<registry::RegistryConfig> read_config(const Arguments& arguments) {
   broker::config::TextMap properties;
   std::size_t at = 0;
   if (!arguments.empty() && !arguments.front().starts_with("--")) {
-    const std::string& path = arguments[at++];
-    const auto files = runtime::make_system_files();
-    auto text = runtime::read_file(*files, path);
-    if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
-    auto parsed = broker::config::parse_properties(*text);
-    if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", path, parsed.error().message));
-    properties = std::move(*parsed);
+    DOHLE_ASSIGN(properties, read_properties(arguments[at++]));
   }
   properties = with_variables(std::move(properties), "SCHEMA_REGISTRY_");
   for (; at < arguments.size(); at += 2) {
@@ -108,7 +103,10 @@ int run_schema_registry(const Arguments& arguments) {
                                 end_within(kLongestStop, 0);
                                 stopped.stop();
                               }});
-  return shards.run([&]() { return serve_schema_registry(shards, std::move(*config), stopped, {}); });
+  return shards.run([&]() {
+    runtime::start_expiry_warnings(shards.at(0));
+    return serve_schema_registry(shards, std::move(*config), stopped, {});
+  });
 }
 
 }  // namespace dohle::app

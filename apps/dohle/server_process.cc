@@ -13,6 +13,7 @@
 #include <runtime/live/allocator.h>
 #include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/host_addresses.h>
+#include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 #include <storage/log_manager.h>
@@ -106,6 +107,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   // By default the memory of a large request would return to the system before the next one needs it.
   runtime::retain_free_memory(std::chrono::seconds(1));
   look_after(shards.at(0).executor(), options.memory_bytes, process.log_file.get());
+  runtime::start_expiry_warnings(shards.at(0));
   options.jvm_options = jvm_options();
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;

@@ -193,6 +193,12 @@ groups:
         annotations:
           summary: "A certificate in the {{ $labels.store }} of {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: Renew it. A node reloads a store file by itself, but needs a restart for a certificate from a config provider, as in the Helm chart without tls.combinedPem.
+      - alert: DohleRenewalOverdue
+        expr: time() > dohle_expiry_warning_timestamp_seconds
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} of {{ $labels.source }} on {{ $labels.instance }} is about to expire, or has expired"
+          description: Renew it, or repair the server that it is loaded from. The log of the process has the date.
       - alert: DohleAuthenticationFailures
         expr: rate(kafka_server_socket_server_metrics_failed_authentication_total[5m]) > 0.1
         for: 10m

@@ -27,7 +27,7 @@ bundle() {
 bundle "$(readelf -l "$build/dohle" | sed -n 's/.*interpreter: \(.*\)]$/\1/p')" "$lib/loader/dohle"
 # The libraries that the program loads on first use, and the modules that libraries load.
 ldap=$(readelf -d "$system/libldap.so" | sed -n 's/.*(SONAME).*\[\(.*\)]$/\1/p') # Its name differs between Debian 12 and 13.
-for library in libcurl.so.4 libgssapi_krb5.so.2 "$ldap" libmariadb.so.3 libodbc.so.2 libodbcinst.so.2 libpq.so.5 libsqlite3.so.0; do
+for library in libcrypt.so.1 libcurl.so.4 libgssapi_krb5.so.2 "$ldap" libmariadb.so.3 libodbc.so.2 libodbcinst.so.2 libpq.so.5 libsqlite3.so.0; do
   bundle "$system/$library"
 done
 bundle "$system/gconv"

@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string_view rest = first_line;
   if (const auto path = take_field_path(rest, PathUse::kRead)) search.columns.push_back(*path);
   if (const auto path = parse_field_path(first_line, PathUse::kRead); path && path->root <= FieldPath::Root::kHeaders)
-    masking.paths.push_back(*path);
+    masking.fields.push_back({*path});
   const RecordView view(search, masking, {});
   const dohle::records::Header header{"h", dohle::as_bytes(value)};
   for (const std::string_view topic : {"t", "__consumer_offsets"}) {

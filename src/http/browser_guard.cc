@@ -29,13 +29,19 @@ bool is_private_name(std::string_view host) {
 
 bool is_allowed_host(const BrowserGuard& guard, std::string_view header) {
   const auto url = parse_url(header, UrlForm::kSchemeOptional);
-  return is_listed(guard.allowed_hosts, url ? url->host : header) || (url && is_private_name(url->host));
+  return is_listed(guard.allowed_hosts, header) ||
+         (url && (is_listed(guard.allowed_hosts, url->host) || is_private_name(url->host)));
 }
 
-// A page that a reverse proxy serves under the same name as the API.
-bool is_same_origin(std::string_view origin, std::string_view host) {
+// Whether the page is served under the same name as the API. A reverse proxy may have replaced the Host header. Over
+// HTTPS a browser then says so itself, in a header that no page can set; otherwise the name must be listed.
+bool is_same_origin(const BrowserGuard& guard, const Request& request, std::string_view origin, std::string_view host) {
   const auto url = parse_url(origin);
-  return url && is_same_name(url->authority(), host);
+  if (!url) return false;
+  const auto is_origin = [&url](std::string_view name) { return is_same_name(url->authority(), name); };
+  const std::string* site = request.find_header("Sec-Fetch-Site");
+  return is_origin(host) ||
+         (site != nullptr ? *site == "same-origin" : std::ranges::any_of(guard.allowed_hosts, is_origin));
 }
 
 }  // namespace
@@ -56,9 +62,13 @@ std::optional<std::string> BrowserGuard::check(const Request& request, bool is_l
     return fmt::format("The host {} is not allowed on a loopback listener; see the setting rest.allowed.hosts", *host);
   }
   const std::string* origin = request.find_header("Origin");
-  if (origin == nullptr || (host != nullptr && has_allowed_host && is_same_origin(*origin, *host))) return std::nullopt;
+  if (origin == nullptr || (host != nullptr && has_allowed_host && is_same_origin(*this, request, *origin, *host)))
+    return std::nullopt;
   if (!is_listed(allowed_origins, *origin)) {
-    return fmt::format("The origin {} is not allowed; see the setting access.control.allow.origin", *origin);
+    return fmt::format(
+        "The origin {} is not allowed; see the setting access.control.allow.origin, or behind a proxy "
+        "rest.allowed.hosts",
+        *origin);
   }
   const std::string& method = is_preflight(request) ? *request.find_header(kRequestMethodHeader) : request.method;
   if (is_listed(allowed_methods, method)) return std::nullopt;

@@ -1,70 +1,27 @@
 #include <http/password_file.h>
 
 #include <algorithm>
-#include <array>
-#include <cctype>
-#include <charconv>
-#include <span>
 #include <utility>
 
-#include <base/check.h>
-#include <base/hex.h>
-#include <base/properties.h>
 #include <base/property_lists.h>
+#include <base/settings_file.h>
 #include <base/trim.h>
 #include <fmt/format.h>
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
+#include <runtime/live/io_threads.h>
 
 namespace dohle::http {
-namespace {
-
-std::string password_digest(std::string_view password, bool is_md5) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  const EVP_MD* algorithm = is_md5 ? EVP_md5() : EVP_sha256();
-  DOHLE_CHECK(EVP_Digest(password.data(), password.size(), digest.data(), &size, algorithm, nullptr) == 1);
-  return hex_encode(std::span(digest).first(size));
-}
-
-// Each byte is four digits in base 36, after a U if it is not ASCII.
-Result<std::string> deobfuscated(std::string_view text) {
-  std::string password;
-  while (!text.empty()) {
-    const bool is_high = text.starts_with('U');
-    const std::string_view digits = text.substr(is_high ? 1 : 0, 4);
-    unsigned number = 0;
-    if (digits.size() != 4 || std::from_chars(digits.begin(), digits.end(), number, 36).ptr != digits.end()) {
-      return fail(Errc::kInvalidConfig, "a password that begins with OBF: is not valid");
-    }
-    password += static_cast<char>(is_high ? number >> 8U : ((number >> 8U) + (number & 0xFFU) - 254) / 2);
-    text.remove_prefix(is_high ? 5 : 4);
-  }
-  return password;
-}
-
-}  // namespace
 
 Result<PasswordFile> PasswordFile::parse(std::string_view text, Format format) {
-  DOHLE_ASSIGN(const PropertyMap lines, parse_java_properties(text, PropertiesEncoding::kUtf8));
+  DOHLE_ASSIGN(const PropertyMap lines, parse_settings_file(text));
   PasswordFile file;
-  const bool is_jetty = format == Format::kJetty;
   for (const auto& [name, line] : lines) {
-    const std::size_t comma = is_jetty ? std::min(line.find(','), line.size()) : line.size();
-    std::string password(trimmed(std::string_view(line).substr(0, comma)));
-    User& user = file.users_[name];
-    user.roles = list_items(std::string_view(line).substr(comma));
-    if (is_jetty && password.starts_with("CRYPT:"))
-      return fail(Errc::kInvalidConfig, "CRYPT: passwords are not supported");
-    if (is_jetty && password.starts_with("OBF:")) {
-      DOHLE_ASSIGN(password, deobfuscated(password.substr(4)));
-    } else if (is_jetty && password.starts_with("MD5:")) {
-      user.is_md5 = true;
-      password.erase(0, 4);
-      for (char& digit : password) digit = static_cast<char>(std::tolower(static_cast<unsigned char>(digit)));
-    }
-    if (password.empty()) return fail(Errc::kInvalidConfig, "a line has no password; write `user: password`");
-    user.digest = user.is_md5 ? std::move(password) : password_digest(password, false);
+    const std::size_t comma = format == Format::kJetty ? std::min(line.find(','), line.size()) : line.size();
+    auto hash = PasswordHash::parse(trimmed(std::string_view(line).substr(0, comma)));
+    // A line without a separator may be a password.
+    if (!hash && line.empty()) return fail(Errc::kInvalidConfig, "a line has no password; write `user: password`");
+    if (!hash) return fail(Errc::kInvalidConfig, fmt::format("user {}: {}", name, hash.error().message));
+    if (hash->scheme > file.decoy_.scheme) file.decoy_ = *hash;
+    file.users_[name] = {std::move(*hash), list_items(std::string_view(line).substr(comma))};
   }
   if (file.users_.empty()) return fail(Errc::kInvalidConfig, "it names no user");
   return file;
@@ -76,11 +33,22 @@ void PasswordFile::keep_roles(const std::vector<std::string>& roles) {
   });
 }
 
-bool PasswordFile::matches(std::string_view user, std::string_view password) const {
-  const auto found = users_.find(user);
-  const std::string given = password_digest(password, found != users_.end() && found->second.is_md5);
-  return found != users_.end() && given.size() == found->second.digest.size() &&
-         CRYPTO_memcmp(given.data(), found->second.digest.data(), given.size()) == 0;
+runtime::Task<bool> PasswordVerifier::matches(const PasswordFile& file, std::string_view user,
+                                              std::string_view password) {
+  const auto found = file.users_.find(user);
+  const bool exists = found != file.users_.end();
+  const PasswordHash& hash = exists ? found->second.hash : file.decoy_;
+  if (!hash.is_slow()) co_return hash.matches(password) && exists;
+  const auto is_remembered = [&] { return exists && accepted_[hash.value].matches(password); };
+  if (is_remembered()) co_return true;
+  const auto turn = co_await turn_.lock();
+  if (is_remembered()) co_return true;  // by a request that was ahead of this one
+  if (is_cancelled_) co_return false;
+  if (!thread_) thread_ = runtime::make_live_io_thread("password-hash");
+  const bool is_right = co_await runtime::run_on(*thread_, [&] { return hash.matches(password); });
+  if (!is_right || !exists) co_return false;
+  accepted_[hash.value] = PasswordHash::of_plain(password);
+  co_return true;
 }
 
 }  // namespace dohle::http

@@ -79,6 +79,16 @@ TEST_F(RestServerTest, RejectsRequestsOfWebPages) {
   EXPECT_EQ(status("POST", "Host: page.example:8083\r\nOrigin: http://page.example:8083"), 403);
 }
 
+TEST_F(RestServerTest, AllowsItsOwnPagesBehindAProxyThatReplacesTheHost) {
+  start("127.0.0.1", {{"rest.allowed.hosts", "public.example:8080"}});
+  const std::string proxied = "Host: 127.0.0.1:8083\r\nOrigin: ";
+  EXPECT_EQ(status("POST", proxied + "https://any.example\r\nSec-Fetch-Site: same-origin"), 200);
+  EXPECT_EQ(status("POST", proxied + "https://any.example\r\nSec-Fetch-Site: same-site"), 403);
+  EXPECT_EQ(status("POST", proxied + "http://public.example:8080"), 200);
+  EXPECT_EQ(status("POST", proxied + "http://public.example:3000"), 403);
+  EXPECT_EQ(status("POST", "Host: page.example\r\nOrigin: https://page.example\r\nSec-Fetch-Site: same-origin"), 403);
+}
+
 TEST_F(RestServerTest, AllowsConfiguredOrigins) {
   start("", {{"access.control.allow.origin", "https://a.example, https://ui.example"}});
   const std::string page = "Host: h\r\nOrigin: https://ui.example";

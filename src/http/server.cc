@@ -144,7 +144,7 @@ bool Server::is_over_memory_limit(const Peer& peer) const {
          request_bytes_ > kMaxBufferedBodies * (options_.limits.body_bytes + kSmallRequestBytes);
 }
 
-Task<Response> Server::respond(Peer& peer, Request& request) const {
+Task<Response> Server::respond(Peer& peer, Request& request) {
   const auto& guard = options_.guard;
   const auto& basic = options_.security.basic;
   AccessObserver* observer = options_.security.observer.get();
@@ -157,7 +157,8 @@ Task<Response> Server::respond(Peer& peer, Request& request) const {
   Response response;
   // A browser sends a preflight without credentials.
   const bool needs_handler = !guard || !is_preflight(request);
-  const auto login = needs_handler && basic ? basic->check(request) : BasicAuthentication::Verdict{.is_admitted = true};
+  BasicAuthentication::Verdict login{.is_admitted = true};
+  if (needs_handler && basic) login = co_await basic->check(request, verifier_);
   if (login.user && login.is_admitted) request.user = *login.user;
   if (observer != nullptr && login.user && (!login.is_admitted || std::exchange(peer.basic_user, *login.user) != *login.user)) {
     observer->on_login({*login.user, request.peer_host, "BASIC", login.is_admitted ? "" : "wrong user name or password"});
@@ -254,6 +255,7 @@ Task<bool> Server::answer_one(Peer& peer) {
 
 Task<void> Server::stop() {
   stopping_ = true;
+  verifier_.cancel();
   if (listener_) listener_->close();
   for (Peer* const peer : connections_) peer->close();
   co_await gate_.wait_empty();

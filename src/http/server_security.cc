@@ -6,10 +6,12 @@
 
 #include <base/base64.h>
 #include <base/log.h>
+#include <base/settings_file.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 #include <http/crl_download.h>
 #include <http/url.h>
+#include <tls/store_expiry.h>
 #include <tls/tls_context.h>
 
 #include "text.h"
@@ -20,6 +22,7 @@ Result<std::shared_ptr<ServerKeys>> ServerKeys::load(PropertyMap settings, runti
   auto keys = std::make_shared<ServerKeys>();
   keys->digest_ = tls::store_files_digest(settings, files);
   DOHLE_ASSIGN(keys->context_, tls::TlsContext::load(settings, tls::TlsRole::kServer, files, download_crl));
+  keys->expiries_ = tls::watch_stores(keys->context_);
   keys->settings_ = std::move(settings);
   return keys;
 }
@@ -32,6 +35,7 @@ std::shared_ptr<const tls::TlsContext> ServerKeys::current(runtime::FileSystem& 
   digest_ = std::move(digest);
   if (auto loaded = tls::TlsContext::load(settings_, tls::TlsRole::kServer, files, download_crl)) {
     context_ = std::move(*loaded);
+    expiries_ = tls::watch_stores(context_);
     log::info("http", "Reloaded the certificates of HTTPS");
   } else {
     log::warn("http", "Keeping the previous certificates of HTTPS: {}", loaded.error().message);
@@ -39,19 +43,23 @@ std::shared_ptr<const tls::TlsContext> ServerKeys::current(runtime::FileSystem& 
   return context_;
 }
 
-BasicAuthentication::Verdict BasicAuthentication::check(const Request& request) const {
+runtime::Task<BasicAuthentication::Verdict> BasicAuthentication::check(const Request& request,
+                                                                       PasswordVerifier& verifier) const {
   const auto is_open = [&request](std::string_view path) {
     return path.ends_with("/*") ? request.path.starts_with(path.substr(0, path.size() - 1)) : request.path == path;
   };
-  if (std::ranges::any_of(open_paths, is_open)) return {.is_admitted = true};
+  if (std::ranges::any_of(open_paths, is_open)) co_return Verdict{.is_admitted = true};
   constexpr std::string_view kScheme = "Basic ";
   const std::string* header = request.find_header("Authorization");
-  if (header == nullptr || !is_same_name(std::string_view(*header).substr(0, kScheme.size()), kScheme)) return {};
+  if (header == nullptr || !is_same_name(std::string_view(*header).substr(0, kScheme.size()), kScheme))
+    co_return Verdict{};
   const auto decoded = base64_decode(trimmed(std::string_view(*header).substr(kScheme.size())));
-  const std::string_view login = decoded ? as_text(*decoded) : std::string_view();
+  const std::string login = decoded ? utf8_or_latin1(as_text(*decoded)) : "";
   const auto colon = login.find(':');
-  if (colon == std::string_view::npos) return {.user = ""};  // the text may be a password
-  return {users.matches(login.substr(0, colon), login.substr(colon + 1)), std::string(login.substr(0, colon))};
+  if (colon == std::string::npos) co_return Verdict{.user = ""};  // the text may be a password
+  const std::string user = login.substr(0, colon);
+  const bool is_admitted = co_await verifier.matches(users, user, std::string_view(login).substr(colon + 1));
+  co_return Verdict{is_admitted, user};
 }
 
 Header BasicAuthentication::challenge() const {

@@ -109,6 +109,7 @@ CertificateInfo describe_certificate(const X509& certificate) {
     std::string text = alternative_name_text(*sk_GENERAL_NAME_value(names.get(), i));
     if (!text.empty()) out.alternative_names.insert(std::move(text));
   }
+  out.not_before_ms = epoch_ms(*X509_get0_notBefore(&certificate));
   out.not_after_ms = epoch_ms(*X509_get0_notAfter(&certificate));
   return out;
 }

@@ -51,6 +51,7 @@ class Crl {
   [[nodiscard]] bool covers(const ChainLink& link) const;
   [[nodiscard]] bool is_current(std::int64_t now_ms) const;
   [[nodiscard]] std::int64_t this_update_ms() const { return this_update_ms_; }
+  [[nodiscard]] std::int64_t next_update_ms() const { return next_update_ms_; }
 
  private:
   void read_scope();

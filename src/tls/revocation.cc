@@ -35,6 +35,7 @@ constexpr std::size_t kMaxIssuersOfSource = 64;
 constexpr std::size_t kDownloadThreads = 8;
 constexpr Duration kCrlFileInterval = std::chrono::seconds(1);
 constexpr Duration kCrlRetryInterval = std::chrono::seconds(5);
+constexpr Duration kPointIdleTime = std::chrono::days(7);
 
 struct CrlOptions {
   std::vector<std::string> files;
@@ -78,6 +79,7 @@ struct LoadedCrls {
   CrlSet lists;  // of the latest attempt that succeeded
   std::string digest;
   MonotonicTime loaded_at;
+  std::int64_t loaded_at_ms = 0;  // the same on the wall clock
   std::optional<MonotonicTime> attempted_at;
   std::string failure;
 };
@@ -182,6 +184,23 @@ class CachingChecker final : public RevocationChecker {
     return worst;
   }
 
+  std::vector<Expiry> refresh() override {
+    const MonotonicTime now = clock_->now();
+    std::vector<Expiry> expiries;
+    for (const auto& [source, loaded] : sources_in_use(now)) {
+      if (is_reload_overdue(*source, *loaded, now)) start_reload(source, loaded);
+      for (const auto& list : loaded->lists) {
+        Expiry expiry = Expiry::of_lifetime("CRL", source->location, list->this_update_ms(), list->next_update_ms());
+        if (!loaded->failure.empty()) {
+          expiry.expires_at_ms = std::min(expiry.expires_at_ms, loaded->loaded_at_ms + options_.expiry_ms);
+          expiry.warn_at_ms = std::min(expiry.warn_at_ms, loaded->loaded_at_ms);
+        }
+        expiries.push_back(std::move(expiry));
+      }
+    }
+    return expiries;
+  }
+
   // An intermediate authority's list is loaded before that of its certificates.
   [[nodiscard]] MonotonicTime wait_deadline() const override {
     return clock_->now() + std::chrono::milliseconds((2 * options_.timeout_ms) + 1000);
@@ -198,6 +217,23 @@ class CachingChecker final : public RevocationChecker {
     std::unique_ptr<runtime::IoThread> thread;
     std::size_t jobs = 0;
   };
+
+  // The files, and the distribution points that a peer has needed lately.
+  using SourceStates = std::vector<std::pair<std::shared_ptr<CrlSource>, std::shared_ptr<const LoadedCrls>>>;
+  SourceStates sources_in_use(MonotonicTime now) {
+    SourceStates states;
+    const ShortLock lock(lock_);
+    for (const auto& file : files_) states.emplace_back(file, file->loaded);
+    for (const auto& [key, point] : points_) {
+      if (now - point->used_at < kPointIdleTime) states.emplace_back(point, point->loaded);
+    }
+    return states;
+  }
+
+  [[nodiscard]] bool is_reload_overdue(const CrlSource& source, const LoadedCrls& loaded, MonotonicTime now) const {
+    const Duration interval = source.link ? std::chrono::milliseconds(options_.refresh_ms) : kCrlFileInterval;
+    return !loaded.attempted_at || now - *loaded.attempted_at >= interval;
+  }
 
   std::shared_ptr<CrlSource> find_point(const std::string& url, const ChainLink& link, bool may_add) {
     const std::string key = link.issuer_id + url;
@@ -241,8 +277,7 @@ class CachingChecker final : public RevocationChecker {
       problem = "has one that has expired or is not valid yet";
     }
     const Duration age = loaded->attempted_at ? now - *loaded->attempted_at : Duration::max();
-    const bool is_overdue =
-        is_unverified || age >= (source->link ? std::chrono::milliseconds(options_.refresh_ms) : kCrlFileInterval);
+    const bool is_overdue = is_unverified || is_reload_overdue(*source, *loaded, now);
     const bool is_due =
         is_overdue || (age >= kCrlRetryInterval && ((!is_covered && !is_partial) || !loaded->failure.empty()));
     if (is_unverified) add_issuer(*source, link);
@@ -313,7 +348,10 @@ class CachingChecker final : public RevocationChecker {
     const Result<> updated = update(source, state);
     state.failure = updated ? "" : updated.error().message;
     state.attempted_at = clock_->now();
-    if (updated) state.loaded_at = *state.attempted_at;
+    if (updated) {
+      state.loaded_at = *state.attempted_at;
+      state.loaded_at_ms = clock_->wall_ms();
+    }
     return std::make_shared<const LoadedCrls>(std::move(state));
   }
 

@@ -242,6 +242,7 @@ Result<> TlsContext::load_keys(const PropertyMap& settings, runtime::FileSystem&
     const KeyEntry& entry = store.content.keys[i];
     bool ok = SSL_CTX_use_cert_and_key(native_, entry.chain.front().get(), entry.key.get(), nullptr, 1) == 1;
     for (std::size_t k = 1; ok && k < entry.chain.size(); ++k) {
+      own_issuers_.push_back(describe_certificate(*entry.chain[k]));
       ok = SSL_CTX_add1_chain_cert(native_, entry.chain[k].get()) == 1;
     }
     if (!ok) return invalid_tls(fmt::format("cannot use the key of {}: {}", key_source_, take_openssl_error()));

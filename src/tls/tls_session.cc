@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include <base/check.h>
+#include <base/expiry.h>
 
 #include "certificate.h"
 #include "crl.h"
@@ -20,16 +21,6 @@ namespace {
 // A fatal unexpected_message. OpenSSL sends no alert to a peer that does not speak TLS; Java does, and clients
 // recognize the wrong protocol by it.
 constexpr std::array<std::uint8_t, 7> kNotTlsAlert{0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x0A};
-
-std::string utc_date(std::int64_t ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(time - day);
-  return fmt::format("{}-{:02}-{:02} {:02}:{:02} UTC", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), clock.hours().count(),
-                     clock.minutes().count());
-}
 
 class CollectedOutput final : public TlsSession::Output {
  public:

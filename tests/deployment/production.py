@@ -101,6 +101,6 @@ class Production(Clients):
         """The API of the console, or of one at another public URL, as this user's browser calls it."""
         url = url or self.network.publish(self.console.url, KEEP_HOST)
         api = Api(self.network, f'{url}/api/v1/clusters/local')
-        api.session.headers['Origin'] = url
+        api.session.headers.update({'Origin': url, 'Sec-Fetch-Site': 'same-origin'})
         api.call('POST', '/login', {'user': user, 'password': self.cluster.credentials.passwords[user]})
         return api

@@ -17,6 +17,7 @@
 #include <security/rest_security.h>
 
 #include "cli/config_providers.h"
+#include "doctor/expiry_report.h"
 
 namespace dohle::app {
 namespace {
@@ -36,6 +37,7 @@ struct ConfigReport {
   std::vector<std::string> warnings;
   std::vector<std::string> stops;
   std::vector<std::string> certificates;
+  std::vector<Expiry> expiries;
   std::vector<std::string> not_checked = {
       "dynamic broker settings, which are stored in the cluster (kafka-configs.sh --describe --entity-type brokers)",
       "changes to the JDK's own files, such as java.security and cacerts, which Dohle does not read"};
@@ -91,6 +93,8 @@ runtime::Task<int> add_security_review(runtime::Shards& shards, const broker::co
                             config.originals().at("metrics.listener").starts_with("https:");
   const auto metrics = security::metrics_security({config.originals(), serves_https, shards.at(0).files()});
   if (!metrics) report.stops.push_back(metrics.error().message);
+  report.expiries = current_expiries();
+  report.expiries.insert(report.expiries.end(), review.expiries.begin(), review.expiries.end());
   for (const Result<>& checked : {*review.loaded, broker::config::check_served(config)}) {
     if (!checked) report.stops.push_back(checked.error().message);
   }
@@ -146,15 +150,18 @@ int run_config_doctor(const Arguments& arguments) {
   if (!report.warnings.empty()) print_report_section("Warnings of the start, about all settings", report.warnings);
   print_report_section("Problems that stop the start", report.stops);
   print_report_section("Certificates that OpenSSL rejects, although Java may accept them", report.certificates);
+  const bool has_expired = print_expiries(report.expiries, runtime::make_system_clock()->wall_ms());
   print_report_section("Not checked", report.not_checked);
   if (!report.stops.empty()) {
     fmt::print("The node will not start with this file and environment.\n");
   } else if (!report.certificates.empty()) {
     fmt::print("Connections that depend on the listed certificates will fail.\n");
+  } else if (has_expired) {
+    fmt::print("Connections that depend on what has expired will fail.\n");
   } else {
     fmt::print("No obstacle was found in this file and environment.\n");
   }
-  return report.stops.empty() && report.certificates.empty() ? 0 : 1;
+  return report.stops.empty() && report.certificates.empty() && !has_expired ? 0 : 1;
 }
 
 }  // namespace dohle::app

@@ -7,6 +7,8 @@
 
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <protocol/messages/describe_delegation_token_request.h>
+#include <protocol/messages/describe_delegation_token_response.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/metadata_request.h>
@@ -14,6 +16,7 @@
 #include <protocol/messages/sasl_handshake_response.h>
 
 #include "cli/tool.h"
+#include "doctor/expiry_report.h"
 #include "doctor/tiering_doctor.h"
 
 namespace dohle::app {
@@ -177,6 +180,19 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
   co_return reply ? Verdict() : "The group's coordinator is not available: " + reply.error().message;
 }
 
+// Those that the client may describe.
+Task<void> add_delegation_tokens(client::Admin& admin, std::vector<Expiry>& expiries) {
+  protocol::DescribeDelegationTokenRequest request;
+  request.owners.reset();
+  const auto reply = co_await admin.cluster().send_any(std::move(request));
+  if (!reply) co_return;
+  for (const auto& token : reply->body.tokens) {
+    expiries.push_back(Expiry::of_token(fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get()),
+                                        token.issue_timestamp, token.expiry_timestamp, token.max_timestamp));
+    expiries.back().subject = token.token_id.str();
+  }
+}
+
 Task<int> diagnose_connection(client::Admin& admin, const Properties& properties, const ParsedOptions& options) {
   Verdict verdict = co_await check_bootstrap(admin.cluster(), properties);
   if (!verdict && options.has("delete-unknown-segments"))
@@ -187,6 +203,9 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
   if (!verdict && options.has("topic"))
     verdict = co_await check_topic(admin, *options.text("topic"), options.has("group"));
   if (!verdict && options.has("group")) verdict = co_await check_group(admin, *options.text("group"));
+  std::vector<Expiry> expiries = current_expiries();
+  if (!verdict) co_await add_delegation_tokens(admin, expiries);
+  print_expiries(std::move(expiries), admin.cluster().shard().clock().wall_ms());
   const bool has_checked_acls = options.has("topic") || options.has("group");
   fmt::print("{}\n", verdict.value_or(fmt::format(
                          "This client can connect to every broker{}.",

@@ -201,6 +201,7 @@ runtime::Task<Result<>> NodeSecurity::load() {
     if (listener.use().mechanism_key == kInterBrokerMechanism) to_brokers_ = listener.client();
   }
   if (!config.is_broker() && to_brokers_ == nullptr) to_brokers_ = to_controllers_;
+  co_await refresher_.refresh();
   co_return Result<>{};
 }
 
@@ -250,6 +251,15 @@ Result<> NodeSecurity::follow_listeners(Listen listen) {
   return opened;
 }
 
+CredentialRefresher::Servers NodeSecurity::sasl_servers() const {
+  CredentialRefresher::Servers servers;
+  for (const Entry& entry : entries_) {
+    const auto server = entry.listener->server() != nullptr ? entry.listener->server()->get() : nullptr;
+    if (server != nullptr && !server->sasl.empty()) servers.push_back(server->sasl.at(0));
+  }
+  return servers;
+}
+
 Result<> NodeSecurity::update_ports() {
   if (!listen_ || metadata_ == nullptr) return {};
   auto loaded = endpoints_;
@@ -286,6 +296,7 @@ runtime::Task<void> NodeSecurity::stop() {
   if (metadata_ != nullptr) std::exchange(metadata_, nullptr)->remove_listener(this);
   if (pause_ != nullptr) pause_->stop();
   co_await gate_.wait_empty();
+  co_await refresher_.stop();
   for (const Entry& entry : entries_) co_await entry.listener->cancel();
 }
 
@@ -322,6 +333,7 @@ void NodeSecurity::use_dynamic_settings(const metadata::MetadataImage& image) {
 
 runtime::Task<void> NodeSecurity::watch([[maybe_unused]] runtime::Gate::Pass pass) {
   while (metadata_ != nullptr) {
+    refresher_.start(*metadata_);
     if (!config_changed_) {
       runtime::StopSource pause;
       pause_ = &pause;

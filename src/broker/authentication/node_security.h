@@ -18,6 +18,7 @@
 #include <security/options.h>
 #include <transport/connection_security.h>
 
+#include "authentication/credential_refresher.h"
 #include "authentication/dynamic_settings.h"
 #include "authentication/secured_listener.h"
 #include "metrics/samples.h"
@@ -98,6 +99,7 @@ class NodeSecurity final : public metadata::MetadataListener {
                                                                const std::string& name, ListenerUse use);
   [[nodiscard]] runtime::Task<void> add_and_remove_entries();
   [[nodiscard]] Result<> update_ports();
+  [[nodiscard]] CredentialRefresher::Servers sasl_servers() const;
   // The listeners in use that `after` keeps, and unloaded ones for those that it adds.
   [[nodiscard]] SecuredListeners listeners_for(const config::NodeConfig& after) const;
   [[nodiscard]] Source source_of(const ListenerSettings& settings) const;
@@ -132,6 +134,7 @@ class NodeSecurity final : public metadata::MetadataListener {
   bool config_changed_ = false;
   runtime::TimerId stall_timer_{};  // runs while a reload reads files
   runtime::Gate gate_;
+  CredentialRefresher refresher_{[this] { return sasl_servers(); }};
   std::unique_ptr<runtime::IoThread> file_thread_;
 };
 

@@ -7,6 +7,7 @@
 #include <base/log.h>
 #include <http/crl_download.h>
 #include <security/options.h>
+#include <tls/store_expiry.h>
 #include <transport/sasl_runtime.h>
 
 namespace dohle::broker {
@@ -101,6 +102,7 @@ void SecuredListener::apply(Prepared prepared) {
   const auto make_thread = [&shards](std::string name) { return shards.make_io_thread(std::move(name)); };
   transport::ListenerSecurity server{.tls = std::move(prepared.server_tls)};
   transport::ClientSecurity client{.tls = std::move(prepared.client_tls)};
+  expiries_ = {tls::watch_stores(server.tls), tls::watch_stores(client.tls)};
   if (prepared.mapper) {
     server.user_of_subject = [mapper = *prepared.mapper](std::string_view subject) { return mapper.map(subject); };
   }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/expiry.h>
 #include <base/result.h>
 #include <runtime/shard.h>
 #include <tls/tls_context.h>
@@ -89,6 +90,7 @@ class SecuredListener {
   std::shared_ptr<transport::Reloadable<transport::ListenerSecurity>> server_;
   std::shared_ptr<transport::Reloadable<transport::ListenerSecurity>> loaded_;
   bool is_closed_ = false;
+  std::vector<ExpiryWatch> expiries_;  // of the stores in use
   std::shared_ptr<transport::Reloadable<transport::ClientSecurity>> client_;
 };
 

@@ -44,6 +44,7 @@ runtime::Task<SecurityReview> review_security(runtime::Shards& shards, config::S
   review.certificates = review_listener_stores(config, security::parse_system_properties(jvm_options), shards.at(0));
   if (std::ranges::count(review.options, security::OptionSupport::kStops, &security::OptionFinding::support) == 0) {
     review.loaded = co_await node.load();
+    review.expiries = current_expiries();
     co_await node.stop();
   }
   co_return review;

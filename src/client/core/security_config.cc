@@ -8,6 +8,7 @@
 #include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
 #include <security/options.h>
+#include <tls/store_expiry.h>
 
 namespace dohle::client {
 namespace {
@@ -34,6 +35,7 @@ Result<SecurityConfig> SecurityConfig::from(const Properties& properties, runtim
   if (has_tls) {
     const PropertyMap ssl = security::with_jvm_tls_defaults(properties, java.properties);
     DOHLE_ASSIGN(out.tls, tls::TlsContext::load(ssl, tls::TlsRole::kClient, files, http::download_crl));
+    out.tls = tls::with_watched_stores(out.tls);
   }
   if (has_sasl) {
     const auto lookup = [&properties](std::string_view name) {

@@ -12,6 +12,7 @@
 #include <base/property_lists.h>
 #include <connect/plugins.h>
 #include <http/server.h>
+#include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 #include <runtime/start_all.h>
@@ -302,6 +303,7 @@ runtime::Task<int> serve_or_stop_all(runtime::Shards& shards, WorkerOptions opti
 }
 
 runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers, runtime::StopSource& stopped) {
+  runtime::start_expiry_warnings(shards.at(0));
   std::vector<runtime::Task<int>> served;
   served.reserve(workers.size());
   for (WorkerOptions& options : workers) served.push_back(serve_or_stop_all(shards, std::move(options), stopped));

@@ -144,7 +144,8 @@ std::optional<http::Response> reject_foreign(const ConsoleConfig& config, const 
   // Unlike the other REST APIs, the console checks the Host on every listener: its clients are browsers.
   if (!config.server.guard || !config.server.guard->check(request, true)) return std::nullopt;
   return error_response(403, "FORBIDDEN",
-                        "The request's Host or Origin is not allowed; see the setting rest.allowed.hosts.");
+                        "The request's Host or Origin is not allowed. Add the name in the browser's address, with its "
+                        "port if it has one, and the name that a proxy connects to, to rest.allowed.hosts.");
 }
 
 Api::Api(http::Routes& routes, const ConsoleConfig& config, Sessions& sessions, security::AuditLog* audit_log)

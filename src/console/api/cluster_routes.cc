@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "api/api.h"
 #include "api/connector_secrets.h"
@@ -108,6 +109,29 @@ Json cluster_tiering_json(const Snapshot& snapshot) {
   return object({{"remoteBytes", known(total.remote_bytes)}, {"uploadLagBytes", known(total.upload_lag_bytes)}});
 }
 
+// One row for each field of each mask. Only topics that the snapshot has are named.
+Json masks_json(const Snapshot& snapshot, Monitor& monitor) {
+  Json rows = Json::array();
+  for (const MaskConfig& mask : monitor.config().masks) {
+    const re2::RE2 pattern(mask.topics);
+    const std::int64_t topics = std::ranges::count_if(
+        snapshot.topics, [&pattern](const auto& entry) { return re2::RE2::FullMatch(entry.first, pattern); });
+    for (const std::string& field : mask.fields) {
+      Json found_in = Json::array();
+      Json not_found_in = Json::array();
+      for (const auto& [topic, has_matched] : monitor.mask_usage()[{mask.name, field}]) {
+        if (snapshot.topics.contains(topic)) (has_matched ? found_in : not_found_in).add(topic);
+      }
+      rows.add(object({{"mask", mask.name},
+                       {"field", field},
+                       {"topics", lower_bound_json(topics, snapshot.is_complete("topics"))},
+                       {"foundIn", std::move(found_in)},
+                       {"notFoundIn", std::move(not_found_in)}}));
+    }
+  }
+  return rows;
+}
+
 Reply get_overview(Call& call) {
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
   const History& history = call.monitor.history();
@@ -135,6 +159,7 @@ Reply get_overview(Call& call) {
                     {"tiering", cluster_tiering_json(*snapshot)},
                     {"rates", rates_json(history.cluster())},
                     {"graphs", std::move(graphs)},
+                    {"masks", masks_json(*snapshot, call.monitor)},
                     {"gaps", gaps_json(*snapshot, {"topics", "offsets", "log_dirs", "groups", "quorum", "health",
                                                    "metrics", "transactions", "connect", "connector_progress",
                                                    "group_progress", "upload_progress"})}});

@@ -11,6 +11,7 @@
 #include "api/connector_secrets.h"
 #include "api/json_fields.h"
 #include "api/masks.h"
+#include "records/masks.h"
 
 namespace dohle::console {
 namespace {
@@ -130,7 +131,13 @@ Reply forward_to_connect(Call& call, Forwarded route) {
   }
   DOHLE_CO_ASSIGN(Body response, co_await send(service, route.method, std::move(target), std::move(body)));
   if (route.path.ends_with("/offsets")) co_return response;
-  response.text = with_hidden_secrets(parse_json(response.text).value_or(Json())).dump();
+  const std::vector<MaskConfig>& masks = call.monitor.config().masks;
+  Json settings;
+  if (!masks.empty() && route.path.ends_with("/status")) {
+    DOHLE_CO_ASSIGN(settings, co_await stored_settings(service, name));
+  }
+  const Json shown = with_masked_errors(parse_json(response.text).value_or(Json()), settings, masks);
+  response.text = with_hidden_secrets(shown).dump();
   co_return response;
 }
 

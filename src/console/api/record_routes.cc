@@ -126,8 +126,12 @@ Task<Answer<Cursor>> first_cursor(Call& call, const ScanRequest& scan, std::int3
 }
 
 RecordView view_of_topic(Call& call, const std::string& topic, Search search = {}) {
+  const std::vector<MaskConfig>& masks = call.monitor.config().masks;
+  // Connect's status topic has the errors of all connectors.
+  const auto with_hidden_traces = +[](const Json& value) { return with_hidden_errors(with_hidden_secrets(value)); };
   return {std::move(search),
-          {masks_of_topic(call.monitor.config().masks, topic), with_hidden_secrets},
+          {masks_of_topic(masks, topic, call.monitor.mask_usage()),
+           masks.empty() ? with_hidden_secrets : with_hidden_traces},
           {call.monitor.registry(), topic}};
 }
 

@@ -93,6 +93,7 @@ Result<> Sessions::start() {
 
 Task<void> Sessions::close() {
   stop_.stop();
+  verifier_.cancel();
   while (!logins_.empty()) end(logins_.begin()->second);
   if (oidc_ != nullptr) oidc_->cancel();
   for (auto& [name, monitor] : std::exchange(shared_monitors_, {}))
@@ -196,19 +197,20 @@ Task<void> Sessions::verify(LoginRef login, runtime::MonotonicTime not_before, r
   } else if (login->kind == LoginKind::kOidc) {
     login->verification = co_await check_oidc_login(*login);
   } else {
-    login->verification = check_password_file(*login);
+    login->verification = co_await check_password_file(*login);
   }
   if (login->verification || login->verification.error().is_retriable()) co_return;
   log::info("console", "Ended a session of user {}: {}", Json(login->user).dump(), login->verification.error().message);
   end(login);
 }
 
-Answer<> Sessions::check_password_file(const Login& login) {
+Task<Answer<>> Sessions::check_password_file(const Login& login) {
   const auto users =
       http::load_password_file(config_->password_file, http::PasswordFile::Format::kPlain, shard_->files());
-  if (users) return users->matches(login.user, login.password) ? Answer<>() : wrong_credentials();
+  if (users)
+    co_return co_await verifier_.matches(*users, login.user, login.password) ? Answer<>() : wrong_credentials();
   log::warn("console", "{}", users.error().message);
-  return client::failure(ErrorCode::kNetworkException, "The console cannot read its password file.");
+  co_return client::failure(ErrorCode::kNetworkException, "The console cannot read its password file.");
 }
 
 // Only a new connection authenticates again.
@@ -255,7 +257,7 @@ void Sessions::start_monitor(Monitor& monitor, const Login& login) {
 }
 
 Task<Answer<>> Sessions::authenticate(const ClusterConfig& cluster, Login& login) {
-  if (cluster.login == LoginKind::kPasswordFile) co_return check_password_file(login);
+  if (cluster.login == LoginKind::kPasswordFile) co_return co_await check_password_file(login);
   if (cluster.login != LoginKind::kKafka) co_return wrong_credentials();
   auto client_config = client::ClientConfig::from(with_credentials(cluster, login.user, login.password));
   if (!client_config) co_return wrong_credentials();

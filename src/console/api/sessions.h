@@ -12,6 +12,7 @@
 
 #include <console/config.h>
 #include <http/message.h>
+#include <http/password_file.h>
 
 #include "api/rights.h"
 #include "core/oidc_client.h"
@@ -79,7 +80,7 @@ class Sessions {
   using Principal = std::pair<std::string, std::string>;  // a cookie's or cluster's name, and the user
 
   [[nodiscard]] runtime::Task<client::Answer<>> authenticate(const ClusterConfig& cluster, Login& login);
-  [[nodiscard]] client::Answer<> check_password_file(const Login& login);
+  [[nodiscard]] runtime::Task<client::Answer<>> check_password_file(const Login& login);
   [[nodiscard]] runtime::Task<client::Answer<>> check_kafka_login(const Login& login);
   [[nodiscard]] runtime::Task<client::Answer<>> check_oidc_login(Login& login);
   // Unless a verification has begun since `not_before`. Ends a login that is no longer valid.
@@ -101,6 +102,7 @@ class Sessions {
   runtime::Shard* shard_;
   const ConsoleConfig* config_;
   std::unique_ptr<OidcClient> oidc_;
+  http::PasswordVerifier verifier_;
   std::map<std::string, Throttles> throttles_;  // by cluster
   std::map<std::string, std::shared_ptr<Monitor>> shared_monitors_;
   std::map<std::string, LoginRef, std::less<>> logins_;            // by token

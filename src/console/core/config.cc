@@ -15,6 +15,7 @@
 
 #include "core/field_path.h"
 #include "core/oidc_rules.h"
+#include "core/protective_settings.h"
 #include "core/timeouts.h"
 
 namespace dohle::console {
@@ -55,6 +56,40 @@ Result<std::map<std::int32_t, http::Url>> read_metrics(const PropertyMap& settin
   return urls;
 }
 
+// Nobody means "any number of dashes" by payments-*, so a star after a plain character also stands for any text.
+std::string with_wildcards(std::string pattern) {
+  static const re2::RE2 kStar(R"((^|[|(]|(?:^|[^\\])[\w-])\*)");
+  re2::RE2::GlobalReplace(&pattern, kStar, R"(\1.*)");
+  return pattern;
+}
+
+// `prefix` is "mask.NAME.".
+Result<MaskConfig> read_mask(const PropertyMap& settings, const std::string& prefix) {
+  const std::string pattern(setting_text(settings, prefix + "topics", ".*"));
+  MaskConfig mask{prefix.substr(0, prefix.size() - 1), with_wildcards(pattern),
+                  list_items(setting_text(settings, prefix + "fields"))};
+  static const re2::RE2 kRepetition(R"(\{\d*,\d*\})");
+  static const re2::RE2 kNotInTopicNames(R"([ ,;#"'/[:^ascii:]])");
+  std::string outside_braces = pattern;
+  re2::RE2::GlobalReplace(&outside_braces, kRepetition, "");
+  if (pattern.empty() || re2::RE2::PartialMatch(outside_braces, kNotInTopicNames) ||
+      !re2::RE2(mask.topics, re2::RE2::Quiet).ok()) {
+    return invalid(prefix + "topics must be one regular expression, such as orders|payments-.*");
+  }
+  if (mask.topics != pattern && re2::RE2(pattern, re2::RE2::Quiet).ok()) mask.topics += '|' + pattern;
+  if (mask.fields.empty()) return invalid(prefix + "fields is empty; list the fields, or write value to hide all");
+  for (const std::string& field : mask.fields) {
+    const auto path = parse_field_path(field, PathUse::kMask);
+    if (!path) return invalid(fmt::format("{}fields: {}: {}", prefix, field, path.error().message));
+    // Text from a web page or a word processor has no-break spaces and other quotes and commas.
+    static const re2::RE2 kUnquotedSymbol(R"(^[^"']*[^[:ascii:]\pL\pM\pN])");
+    if (!re2::RE2::PartialMatch(field, kUnquotedSymbol)) continue;
+    return invalid(fmt::format("{}fields: {} has an invisible character or a symbol; retype it, or quote the name",
+                               prefix, field));
+  }
+  return mask;
+}
+
 // A typing error must not leave a field unmasked, so every setting under mask. is checked.
 Result<std::vector<MaskConfig>> read_masks(const PropertyMap& settings) {
   std::vector<MaskConfig> masks;
@@ -64,18 +99,7 @@ Result<std::vector<MaskConfig>> read_masks(const PropertyMap& settings) {
     if (key == prefix + "topics" && settings.contains(prefix + "fields")) continue;
     if (key != prefix + "fields")
       return invalid(key + ": a mask has mask.<name>.fields, and may have mask.<name>.topics");
-    MaskConfig mask{std::string(setting_text(settings, prefix + "topics", ".*")), list_items(value)};
-    static const re2::RE2 kRepetition(R"(\{\d*,\d*\})");
-    std::string outside_braces = mask.topics;
-    re2::RE2::GlobalReplace(&outside_braces, kRepetition, "");
-    if (mask.topics.empty() || outside_braces.find_first_of(", ") != std::string::npos ||
-        !re2::RE2(mask.topics, re2::RE2::Quiet).ok()) {
-      return invalid(prefix + "topics must be one regular expression, such as orders|payments-.*");
-    }
-    for (const std::string& field : mask.fields) {
-      const auto path = parse_field_path(field, PathUse::kMask);
-      if (!path) return invalid(fmt::format("{}: {}: {}", key, field, path.error().message));
-    }
+    DOHLE_ASSIGN(MaskConfig mask, read_mask(settings, prefix));
     masks.push_back(std::move(mask));
   }
   return masks;
@@ -94,7 +118,7 @@ Result<std::map<std::string, Role>> read_roles(const PropertyMap& settings) {
     const auto* const role = std::ranges::find(kRoles, name, [](Role one) { return to_string(one); });
     if (role == kRoles.end())
       return invalid(fmt::format("oidc.role.{}: the roles are viewer, operator and administrator", name));
-    for (const std::string& value : list_items(values)) roles[value] = std::max(roles[value], *role);
+    for (const std::string& value : parse_group_names(values)) roles[value] = std::max(roles[value], *role);
   }
   return roles;
 }
@@ -158,28 +182,6 @@ PropertyMap settings_of(const PropertyMap& all, const std::string& name) {
   return settings;
 }
 
-// Unknown settings are left to the client, but a typing error in one that restricts users must not pass unnoticed.
-// A cluster that has its own bootstrap.servers may be left out of `clusters`.
-Result<> check_restrictions(const PropertyMap& settings, const std::vector<ClusterConfig>& clusters) {
-  static const re2::RE2 kRestriction(
-      R"((?i)(?:(.*?)\.)??(read[._-]?only|kafka[._-]login|masks?\..*fields|oidc\.roles?\.(?:viewer|operator|admin\w*)))");
-  static const re2::RE2 kSpelling(R"(read\.only|kafka\.login|mask\..*|oidc\.role\..*)");
-  for (const auto& [key, value] : settings) {
-    std::string prefix;
-    std::string name;
-    if (key.starts_with("oidc.parameter.") || key.starts_with("config.providers.") ||
-        !re2::RE2::FullMatch(key, kRestriction, &prefix, &name)) {
-      continue;
-    }
-    if (!re2::RE2::FullMatch(name, kSpelling)) return invalid(fmt::format("{} is not a setting of the console", key));
-    if (!prefix.empty() && std::ranges::count(clusters, prefix, &ClusterConfig::name) == 0 &&
-        !settings.contains(prefix + ".bootstrap.servers")) {
-      return invalid(fmt::format("{} would have no effect: the setting clusters does not list '{}'", key, prefix));
-    }
-  }
-  return {};
-}
-
 Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings, LoginKind console_login) {
   std::vector<ClusterConfig> clusters;
   for (const std::string& name : list_items(setting_text(settings, "clusters", "local"))) {
@@ -194,7 +196,7 @@ Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings, Lo
     clusters.push_back(std::move(*cluster));
   }
   if (clusters.empty()) return invalid("clusters is empty");
-  DOHLE_TRY(check_restrictions(settings, clusters));
+  DOHLE_TRY(check_protective_settings(settings, clusters));
   return clusters;
 }
 
@@ -245,7 +247,11 @@ Result<std::optional<OidcConfig>> read_oidc(const PropertyMap& settings, const s
 
 Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings) {
   constexpr std::string_view kSetting = "allow.remote.access.without.login";
-  for (const char* key : {"rest.password.file", "rest.extension.classes", "authentication.method"}) {
+  const std::string client_auth = ascii_upper(setting_text(config.https, "ssl.client.auth"));
+  if (!config.listener.is_https && !client_auth.empty() && client_auth != "NONE") {
+    return invalid("listeners.https.ssl.client.auth would have no effect: listeners does not begin with https://");
+  }
+  for (const char* key : {"rest.extension.classes", "authentication.method"}) {
     const std::string value = ascii_upper(setting_text(settings, key));
     if (value.empty() || value == "NONE" || !config.password_file.empty() || config.oidc) continue;
     return invalid(fmt::format("{} does not protect the console; use password.file", key));
@@ -316,7 +322,10 @@ Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {
       return invalid("password.file cannot be combined with oidc.issuer.url: its users have no roles");
     login = LoginKind::kOidc;
     const auto public_url = http::parse_url(config.oidc->redirect_uri);
-    if (public_url && config.server.guard) config.server.guard->allowed_hosts.push_back(public_url->host);
+    if (public_url && config.server.guard) {
+      config.server.guard->allowed_hosts.push_back(public_url->host);
+      config.server.guard->allowed_hosts.push_back(public_url->authority());
+    }
   }
   DOHLE_ASSIGN(config.clusters, read_clusters(settings, login));
   DOHLE_TRY(check_exposure(config, settings));

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/oidc_rules.h"
+
 namespace dohle::console {
 namespace {
 
@@ -47,6 +49,17 @@ TEST(ConsoleConfigTest, RejectsARestrictionThatWouldHaveNoEffect) {
   }
   for (const char* key : {"read.only", "prod-eu.read.only", "old.read.only"}) EXPECT_EQ(with(key, "true"), "");
   for (const char* key : {"mask.a.fields", "prod-eu.mask.a.mask.b.fields"}) EXPECT_EQ(with(key, "value"), "");
+}
+
+TEST(ConsoleConfigTest, GroupsMayBeDistinguishedNames) {
+  const std::vector<std::string> names = parse_group_names(
+      R"(staff, CN=Kafka Users, CN=Users, DC=shop, DC=com,cn=Doe\, J,ou=운영,o=shop; "a, b",/team=a,cn=x,cn=y)");
+  EXPECT_THAT(names, testing::ElementsAre("staff", "cn=kafka users,cn=users,dc=shop,dc=com",
+                                          R"(cn=doe\,j,ou=운영,o=shop)", "a, b", "/team=a", "cn=x", "cn=y"));
+  RoleClaim claim;
+  const Json token = parse_json(R"({"groups": ["CN=Kafka Users,CN=Users,DC=shop,DC=com", "Staff"]})").value();
+  ASSERT_TRUE(claim.update({.id_token = token}, "groups"));
+  EXPECT_THAT(claim.values(), testing::ElementsAre(names[1], "Staff"));
 }
 
 TEST(ConsoleConfigTest, ErrorsNameTheSetting) {

@@ -4,10 +4,13 @@
 #include <array>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <base/check.h>
+#include <base/trim.h>
 #include <http/browser_guard.h>
 #include <openssl/evp.h>
+#include <re2/re2.h>
 
 namespace dohle::console {
 namespace {
@@ -24,7 +27,30 @@ bool is_local_path(std::string_view path) {
          std::ranges::all_of(path, [](char c) { return c > ' ' && c <= '~' && c != '\\'; });
 }
 
+// An LDAP name such as CN=Kafka Users,OU=Groups,DC=example,DC=com (RFC 4514). A further CN begins the next name.
+constexpr std::string_view kDistinguishedName =
+    R"((?i:(?:(?:cn|uid)=(?:\\.|[^,;\\])+,\s*)+(?:ou?|l|st|dc|c)=(?:\\.|[^,;\\])+)"
+    R"((?:,\s*(?:ou?|l|st|dc|c)=(?:\\.|[^,;\\])+)*))";
+
+// Directories compare distinguished names without case, and without the spaces after commas.
+std::string canonical_group_name(std::string name) {
+  static const re2::RE2 kWhole{std::string(kDistinguishedName)};
+  static const re2::RE2 kSeparator(R"(,\s+)");
+  if (!re2::RE2::FullMatch(name, kWhole)) return name;
+  re2::RE2::GlobalReplace(&name, kSeparator, ",");
+  return ascii_lower(name);
+}
+
 }  // namespace
+
+std::vector<std::string> parse_group_names(std::string_view list) {
+  static const re2::RE2 kItem(R"re([\s,;]*(?:"([^"]+)"|()re" + std::string(kDistinguishedName) + R"(|[^\s,;][^,]*)))");
+  std::vector<std::string> names;
+  re2::StringPiece rest(list.data(), list.size());
+  for (std::string quoted, plain; re2::RE2::Consume(&rest, kItem, &quoted, &plain);)
+    names.push_back(canonical_group_name(quoted + std::string(trimmed(plain))));
+  return names;
+}
 
 std::string OidcAttempt::challenge() const { return encoded_sha256(verifier); }
 std::string OidcAttempt::state() const { return encoded_sha256("state " + verifier); }
@@ -90,6 +116,7 @@ bool RoleClaim::update(const ClaimSources& sources, std::string_view name) {
   if (!sources.id_token.is_null()) is_in_id_token_ = claim_values(sources.id_token, name).has_value();
   const auto found = is_in_user_info_ ? claim_values(sources.user_info, name) : sources.values(name);
   values_ = found.value_or(std::vector<std::string>());
+  for (std::string& value : values_) value = canonical_group_name(std::move(value));
   return found || is_in_user_info_ || !is_in_id_token_;
 }
 

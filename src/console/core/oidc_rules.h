@@ -12,6 +12,10 @@
 
 namespace dohle::console {
 
+// The groups of a role's setting, separated by commas, in the form that RoleClaim gives them. A distinguished name or
+// a name in double quotes keeps its commas.
+[[nodiscard]] std::vector<std::string> parse_group_names(std::string_view list);
+
 // A login in progress. The browser keeps it in a cookie, so one that never returns costs the console nothing.
 struct OidcAttempt {
   std::string verifier;     // the random secret of PKCE (RFC 7636), from which the other values derive

@@ -1,6 +1,8 @@
 #include "monitor/history.h"
 
 #include <algorithm>
+#include <cmath>
+#include <random>
 
 #include <gtest/gtest.h>
 
@@ -48,6 +50,42 @@ TEST(HistoryTest, ABurstCountsOnlyOnceInTheAverages) {
     }
     EXPECT_NEAR(history.topic("t").rates[kRecordsIn]->averages[2], 10, 0.01) << burst_at;
     EXPECT_NEAR(history.cluster().rates[kRecordsIn]->averages[1], 10, 0.01) << burst_at;
+  }
+}
+
+TEST(HistoryTest, EachPointIsTrueOrMissingWhateverFails) {
+  std::mt19937 random(80);
+  History history;
+  for (std::int64_t seconds = 10; seconds < 20'000; seconds += 10) {
+    auto snapshot = snapshot_at(seconds);
+    snapshot->brokers[1].counters.emplace()["t"][kBytesIn] = static_cast<double>(seconds * 100);
+    const auto fault = random() % 16;
+    if (fault == 0) {
+      snapshot->groups.clear();
+      snapshot->add_gap("groups", 1, "timed out");
+    } else if (fault == 1) {
+      snapshot->topics["t"].partitions[0].end_offset = snapshot->groups["g"].offsets[{"t", 0}].lag = kUnknown;
+    } else if (fault == 2) {
+      snapshot->brokers[1].counters.reset();
+      snapshot->add_gap("metrics", 1, "timed out");
+    } else if (fault == 3) {
+      history = history.paused();
+    }
+    fault == 4 ? history.add_gap(snapshot->time_ms) : history.add(snapshot);
+  }
+  const auto check = [&history](const Series& series, const auto& truth) {
+    ASSERT_EQ(series.size(), history.times().size());
+    const auto missing = std::ranges::count_if(series, [](float value) { return std::isnan(value); });
+    EXPECT_GT(missing, 0);
+    EXPECT_LT(missing, std::ssize(series) / 2);
+    for (std::size_t at = 0; at < series.size(); ++at) {
+      if (!std::isnan(series[at])) ASSERT_FLOAT_EQ(series[at], truth(history.times()[at])) << at;
+    }
+  };
+  for (const Series& lag : {history.lag("g"), history.total_lag()}) check(lag, [](auto ms) { return ms / 500; });
+  for (const Traffic* traffic : {&history.cluster(), &history.broker(1), &history.topic("t")}) {
+    check(traffic->series[kRecordsIn], [](auto) { return 10; });
+    check(traffic->series[kBytesIn], [](auto) { return 100; });
   }
 }
 

@@ -10,8 +10,6 @@
 namespace dohle::console {
 namespace {
 
-// A lag up to this size may consist of markers alone.
-constexpr std::int64_t kSmallLag = 16;
 constexpr std::int32_t kProbeBytes = 32 << 10;
 // These bound the load on a broker. What is left over is probed with a later snapshot.
 constexpr int kMaxFetches = 8;
@@ -120,22 +118,22 @@ runtime::Task<void> LagProbe::probe(const Snapshot& snapshot, Positions position
 
 runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
   Positions wanted;
+  Positions moved;
   std::map<Position, NextRecord> still_used;
   for (auto& [id, group] : snapshot.groups) {
     if (group.type == "share") continue;
-    set_lag(snapshot, group);
-    std::optional<Position> furthest;
-    std::int64_t largest_lag = kSmallLag;
     for (const auto& [partition, offset] : group.offsets) {
       auto position = position_of(snapshot, partition, offset);
-      if (!position) continue;
-      still_used.insert(known_.extract(*position));
-      if (offset.lag > 0 && offset.lag <= kSmallLag) wanted.push_back(*position);
-      if (offset.lag > largest_lag) furthest = std::move(position);
-      largest_lag = std::max(largest_lag, offset.lag);
+      if (!position || position->offset >= snapshot.partition(partition.topic, partition.partition)->end_offset)
+        continue;
+      const auto known = known_.find(*position);
+      const bool is_new = known == known_.end();
+      if (!still_used.try_emplace(*position, is_new ? NextRecord{position->offset} : known->second).second) continue;
+      (is_new ? moved : wanted).push_back(std::move(*position));
     }
-    if (furthest) wanted.push_back(std::move(*furthest));
   }
+  // Positions that have not moved come first, so that busy partitions cannot use up the fetches of a stuck one.
+  wanted.insert(wanted.end(), moved.begin(), moved.end());
   known_ = std::move(still_used);
   co_await probe(snapshot, std::move(wanted));
   for (auto& [id, group] : snapshot.groups) set_lag(snapshot, group);

@@ -92,6 +92,7 @@ Task<void> Monitor::run(runtime::Gate::Pass pass) {
 Task<void> Monitor::refresh() {
   auto snapshot = std::make_shared<Snapshot>();
   if (const auto reached = co_await collect_metadata(cluster_, *snapshot); !reached) {
+    history_.add_gap(cluster_.shard().clock().wall_ms());
     // A principal that can no longer authenticate sees nothing.
     if (!latest_ || !reached.error().is_retriable()) {
       latest_ = std::unexpected(reached.error());
@@ -157,14 +158,15 @@ Task<Unit> Monitor::collect_metrics(std::int32_t broker, Snapshot& snapshot) {
 }
 
 Task<Unit> Monitor::collect_connectors(Snapshot& snapshot, Json& statuses) {
+  const std::string target = fmt::format("/connectors?expand=status{}", config_->masks.empty() ? "" : "&expand=info");
   const auto response = co_await connect_api_.send(
-      {.target = "/connectors?expand=status", .timeout = std::chrono::milliseconds(collect_timeout_ms(cluster_))});
+      {.target = target, .timeout = std::chrono::milliseconds(collect_timeout_ms(cluster_))});
   if (!response || response->status != 200) {
     snapshot.add_gap("connect", -1,
                      response ? fmt::format("HTTP status {}", response->status) : response.error().message);
     co_return Unit{};
   }
-  statuses = parse_json(response->body).value_or(Json());
+  statuses = with_masked_errors(parse_json(response->body).value_or(Json()), Json(), config_->masks);
   if (!statuses.is_object()) snapshot.add_gap("connect", -1, "The response is not a list of connectors.");
   co_return Unit{};
 }

@@ -17,6 +17,7 @@
 #include "monitor/lag_probe.h"
 #include "monitor/snapshot.h"
 #include "reassignment/throttles.h"
+#include "records/masks.h"
 
 namespace dohle::console {
 
@@ -42,6 +43,7 @@ class Monitor {
   [[nodiscard]] client::Admin& admin() { return admin_; }
   [[nodiscard]] const History& history() const { return history_; }
   [[nodiscard]] LagProbe& lag_probe() { return lag_probe_; }
+  [[nodiscard]] MaskUsage& mask_usage() { return mask_usage_; }
   [[nodiscard]] RestClient& connect_api() { return connect_api_; }
   [[nodiscard]] RestClient& registry_api() { return registry_api_; }
   [[nodiscard]] Throttles& throttles() { return *throttles_; }
@@ -65,6 +67,7 @@ class Monitor {
   RestClient metrics_pages_{config_->metrics_service, cluster_.shard().files()};
   std::optional<registry::RegistryClient> registry_;
   History history_;
+  MaskUsage mask_usage_;
 
   client::Answer<std::shared_ptr<const Snapshot>> latest_ = client::failure(protocol::ErrorCode::kRequestTimedOut);
   runtime::MonotonicTime fresh_until_;

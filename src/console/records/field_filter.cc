@@ -117,7 +117,7 @@ class FilterParser {
     if (node.op >= kContains && !node.is_string) return fail(Errc::kMalformed, "contains and matches need a string");
     if (node.op >= kLess && !node.is_string && !node.number)
       return fail(Errc::kMalformed, "true, false and null have no order");
-    if (node.path.root > FieldPath::Root::kHeaders && !node.number)
+    if (node.path.root > FieldPath::Root::kHeaders && (node.is_string || !node.number))
       return fail(Errc::kMalformed, "partition, offset and timestamp (Unix milliseconds) are numbers");
     if (node.op != kMatches) return node;
     re2::RE2::Options options(re2::RE2::Quiet);
@@ -132,6 +132,7 @@ class FilterParser {
     node.is_string = rest_.starts_with('"') || rest_.starts_with('\'');
     if (node.is_string) {
       DOHLE_ASSIGN(node.literal, take_quoted(rest_));
+      node.number = DecimalNumber::parse(node.literal);
       return {};
     }
     node.literal = ascii_lower(rest_.substr(0, rest_.find_first_of(" \t\r\n)")));
@@ -148,12 +149,13 @@ class FilterParser {
 
 // Strings may hold numbers and booleans: headers do, and Protobuf's JSON quotes 64-bit integers.
 std::partial_ordering order_to_literal(const FilterNode& node, std::string_view token, std::string_view text) {
-  if (node.number) {
-    const auto number = DecimalNumber::parse(text);
-    if (number) return number->compare(*node.number);
-    return std::partial_ordering::unordered;
+  const bool are_strings = node.is_string && token.starts_with('"');
+  // Two strings are equal only as text: "007" is another id than "7".
+  if (node.number && (!are_strings || node.op >= FilterOperator::kLess)) {
+    if (const auto number = DecimalNumber::parse(text)) return number->compare(*node.number);
+    if (!are_strings) return std::partial_ordering::unordered;
   }
-  if (node.is_string && token.starts_with('"')) return text <=> node.literal;
+  if (are_strings) return text <=> node.literal;
   const bool is_equal = text == node.literal && (token == "null") == (!node.is_string && node.literal == "null");
   return is_equal ? std::partial_ordering::equivalent : std::partial_ordering::unordered;
 }

@@ -27,6 +27,8 @@ TEST(FieldFilterTest, ComparesFields) {
       "items": [{"sku": "A", "n": 1}, {"sku": "B", "n": 2e1}], "inner": {"amount": 1}})");
   for (const char* text : {"",
                            "value.amount > 100",
+                           "value.amount > \"100\" and value.amount = '100.5'",
+                           "value.long < '100' and value.long != '042'",
                            "value.amount = 1.005e2",
                            "value.amount<=100.5 AND value.amount >= 100.5",
                            "value.big > 9007199254740992",

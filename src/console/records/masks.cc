@@ -1,53 +1,177 @@
 #include "records/masks.h"
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <ranges>
 #include <string>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <re2/re2.h>
 
 #include "records/json_text.h"
 
 namespace dohle::console {
+namespace {
 
-std::vector<FieldPath> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic) {
-  std::vector<FieldPath> paths;
-  for (const MaskConfig& mask : masks) {
-    if (!re2::RE2::FullMatch({topic.data(), topic.size()}, re2::RE2(mask.topics))) continue;
-    for (const std::string& field : mask.fields) paths.push_back(parse_field_path(field, PathUse::kMask).value());
-  }
-  return paths;
+using StepKind = PathStep::Kind;
+
+bool applies_to(const MaskConfig& mask, std::string_view topic) {
+  return re2::RE2::FullMatch({topic.data(), topic.size()}, re2::RE2(mask.topics));
 }
 
-bool mask_selects(const PathStep& step, std::string_view name) {
-  const auto folded = [](std::string_view text) {
-    std::string out = ascii_lower(text);
-    std::erase_if(out, [](char c) { return c == '_' || c == '-'; });
-    return out;
+std::string folded_name(std::string_view name) {
+  std::string out = ascii_lower(name);
+  std::erase_if(out, [](char c) { return c == '_' || c == '-'; });
+  return out;
+}
+
+// The ways in which a path may have led to a value. Bit N is set if N steps can have been taken.
+class PathPositions {
+ public:
+  explicit PathPositions(PathSteps steps, std::uint64_t taken = 1) : steps_(steps), taken_(taken) {
+    skip(StepKind::kAnyDepth);
+  }
+
+  [[nodiscard]] bool empty() const { return taken_ == 0; }
+  [[nodiscard]] bool has(std::size_t count) const { return (taken_ >> count & 1U) != 0; }
+  [[nodiscard]] bool is_at_end() const { return has(steps_.size()); }
+  void merge(const PathPositions& other) { taken_ |= other.taken_; }
+
+  // Adds the positions after steps of this kind, and after `**`, which then stand for no level.
+  void skip(StepKind kind) {
+    for (std::size_t at = 0; at < steps_.size(); ++at) {
+      if (has(at) && (steps_[at].kind == kind || steps_[at].kind == StepKind::kAnyDepth)) taken_ |= bit(at + 1);
+    }
+  }
+
+  // A step that names a member applies to each item.
+  [[nodiscard]] PathPositions in_item(std::size_t index) const {
+    std::uint64_t next = 0;
+    for (std::size_t at = 0; at < steps_.size(); ++at) {
+      const PathStep& step = steps_[at];
+      if (!has(at) || (step.kind == StepKind::kItem && step.index != index)) continue;
+      next |= bit(step.selects_items() ? at + 1 : at);
+    }
+    return PathPositions(steps_, next);
+  }
+
+  [[nodiscard]] PathPositions in_member(std::string_view name) const {
+    PathPositions next = in_whole_name(name);
+    if (!name.contains('.')) return next;
+    PathPositions nested = *this;
+    for (const auto part : std::views::split(name, '.')) {
+      if (nested.empty() || nested.is_at_end()) break;
+      nested = nested.in_whole_name(std::string_view(part.begin(), part.end()));
+    }
+    next.merge(nested);
+    return next;
+  }
+
+ private:
+  static std::uint64_t bit(std::size_t count) { return std::uint64_t{1} << count; }
+
+  [[nodiscard]] PathPositions in_whole_name(std::string_view name) const {
+    std::uint64_t next = 0;
+    for (std::size_t at = 0; at < steps_.size(); ++at) {
+      const PathStep& step = steps_[at];
+      if (!has(at) || step.selects_items()) continue;
+      if (step.kind == StepKind::kMember && folded_name(step.name) != folded_name(name)) continue;
+      next |= bit(step.kind == StepKind::kAnyDepth ? at : at + 1);
+    }
+    return PathPositions(steps_, next);
+  }
+
+  PathSteps steps_;  // at most 32
+  std::uint64_t taken_;
+};
+
+Json masked_value(const Json& value, PathPositions positions, const DeclaredNames& declared, bool& has_matched) {
+  if (positions.empty()) return value;
+  if (value.is_array()) positions.skip(StepKind::kAnyMember);  // `*` also stands for an item
+  if (positions.is_at_end() || (value.is_string() && looks_like_json(value.as_string()))) {
+    has_matched = has_matched || positions.is_at_end() || value.as_string() != kMaskText;
+    return kMaskText;
+  }
+  if (!value.is_array() && !value.is_object()) return value;
+  Json out = value.is_array() ? Json::array() : Json::object();
+  for (const Json& item : value.items())
+    out.add(masked_value(item, positions.in_item(out.items().size()), declared, has_matched));
+  const bool is_envelope = value.find("schema") != nullptr;
+  for (const auto& [name, member] : value.members()) {
+    PathPositions next = positions.in_member(name);
+    for (auto [alias, end] = declared.equal_range(name); alias != end; ++alias)
+      next.merge(positions.in_member(alias->second));
+    if (is_envelope && name == "payload") next.merge(positions);
+    out.add(name, masked_value(member, next, declared, has_matched));
+  }
+  return out;
+}
+
+// A source's topics, and those of a pattern, cannot be told from the settings.
+bool reads_only_unmasked_topics(const Json& config, std::span<const MaskConfig> masks) {
+  const std::vector<std::string> topics = list_items(config.text_of("topics"));
+  const auto is_masked = [masks](const std::string& topic) {
+    return std::ranges::any_of(masks, [&topic](const MaskConfig& mask) { return applies_to(mask, topic); });
   };
-  return step.kind == PathStep::Kind::kMember ? folded(step.name) == folded(name) : !step.selects_items();
+  const bool is_sink = config.text_of("connector.class").contains("Sink");
+  return is_sink && !topics.empty() && std::ranges::none_of(topics, is_masked);
 }
 
-Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared) {
-  if (steps.empty() || (value.is_string() && looks_like_json(value.as_string()))) return kMaskText;
-  const PathStep& step = steps.front();
-  const bool is_any_depth = step.kind == PathStep::Kind::kAnyDepth;
-  // `**` stands for no level at all, and then for one more. `*` stands for an item, and then for its members.
-  const bool has_two_meanings = is_any_depth || (step.kind == PathStep::Kind::kAnyMember && value.is_array());
-  const Json here = has_two_meanings ? with_mask(value, steps.subspan(1), declared) : Json();
-  const Json& source = has_two_meanings ? here : value;
-  if (!source.is_array() && !source.is_object()) return source;
-  Json out = source.is_array() ? Json::array() : Json::object();
-  for (const Json& item : source.items()) {
-    const bool is_selected = step.kind != PathStep::Kind::kItem || step.index == out.items().size();
-    out.add(is_selected ? with_mask(item, steps.subspan(step.selects_items() ? 1 : 0), declared) : item);
+}  // namespace
+
+std::vector<FieldMask> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic, MaskUsage& usage) {
+  std::vector<FieldMask> fields;
+  for (const MaskConfig& mask : masks) {
+    if (!applies_to(mask, topic)) continue;
+    for (const std::string& field : mask.fields)
+      fields.push_back({parse_field_path(field, PathUse::kMask).value(), &usage[{mask.name, field}]});
   }
-  for (const auto& [name, member] : source.members()) {
-    const auto [first, last] = declared.equal_range(name);
-    const bool is_selected = mask_selects(step, name) || std::any_of(first, last, [&step](const auto& entry) {
-                               return mask_selects(step, entry.second);
-                             });
-    out.add(name, is_selected ? with_mask(member, steps.subspan(is_any_depth ? 0 : 1), declared) : member);
+  return fields;
+}
+
+std::vector<PathSteps> steps_below(PathSteps steps, std::string_view name) {
+  const PathPositions positions = PathPositions(steps).in_member(name);
+  std::vector<PathSteps> rests;
+  for (std::size_t count = 0; count <= steps.size(); ++count) {
+    if (positions.has(count)) rests.push_back(steps.subspan(count));
+  }
+  return rests;
+}
+
+Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared, bool& has_matched) {
+  return masked_value(value, PathPositions(steps), declared, has_matched);
+}
+
+Json with_hidden_errors(const Json& status) {
+  constexpr std::array<std::string_view, 4> kTexts{"trace", "warning", "waits_for", "health_reason"};
+  constexpr std::string_view kReplacement = "[hidden] It may quote a masked field; see the worker's log.";
+  if (!status.is_array() && !status.is_object()) return status;
+  Json out = status.is_array() ? Json::array() : Json::object();
+  for (const Json& item : status.items()) out.add(with_hidden_errors(item));
+  for (const auto& [name, value] : status.members()) {
+    const bool is_text = value.is_string() && !value.as_string().empty() && std::ranges::count(kTexts, name) > 0;
+    if (is_text) {
+      out.add(name, kReplacement);
+    } else {
+      out.add(name, name == "config" ? value : with_hidden_errors(value));
+    }
+  }
+  return out;
+}
+
+Json with_masked_errors(const Json& response, const Json& config, std::span<const MaskConfig> masks) {
+  if (masks.empty() || reads_only_unmasked_topics(config, masks)) return response;
+  if (!response.is_object()) return with_hidden_errors(response);
+  Json out = Json::object();
+  for (const auto& [name, entry] : response.members()) {
+    const Json* info = entry.find("info");
+    const Json* own = info == nullptr ? nullptr : info->find("config");
+    const bool is_settings = name == "config" && entry.find("status") == nullptr;  // a connector may have that name
+    const bool is_shown = is_settings || (own != nullptr && reads_only_unmasked_topics(*own, masks));
+    out.add(name, is_shown ? entry : with_hidden_errors(entry));
   }
   return out;
 }

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/bytes.h>
@@ -18,17 +19,35 @@ namespace dohle::console {
 
 inline constexpr std::string_view kMaskText = "[hidden]";
 
-// The paths of the masks that apply to `topic`.
-[[nodiscard]] std::vector<FieldPath> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic);
+// For one field of a mask: the topics whose records it has been applied to, and whether it has hidden anything there.
+using MaskedTopics = std::map<std::string, bool>;
+using MaskUsage = std::map<std::pair<std::string, std::string>, MaskedTopics>;  // by the mask's name and the field
 
-// Ignores case, '_' and '-', because Protobuf's JSON renames card_number to cardNumber.
-[[nodiscard]] bool mask_selects(const PathStep& step, std::string_view name);
+struct FieldMask {
+  FieldPath path;
+  MaskedTopics* usage = nullptr;  // may be null
+};
+
+// The fields of the masks that apply to `topic`. They refer to `usage`.
+[[nodiscard]] std::vector<FieldMask> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic,
+                                                    MaskUsage& usage);
+
+// What remains of a path below the member or header `name`; empty if the path does not lead there. Case, '_' and '-'
+// are ignored, because Protobuf's JSON renames card_number to cardNumber. A name with dots also counts as nested names.
+[[nodiscard]] std::vector<PathSteps> steps_below(PathSteps steps, std::string_view name);
 
 // The names of fields in their schema, by their names in JSON. A mask selects a field by either.
 using DeclaredNames = std::multimap<std::string, std::string>;
 
-// Replaces the values at the path with kMaskText, and also a string that holds JSON into which the path leads.
-[[nodiscard]] Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared = {});
+// Replaces the values at the path with kMaskText, and also a string that holds JSON into which the path leads. In the
+// envelope of Connect's JSON converter, the path also begins at "payload". Sets `has_matched` if it replaces a value.
+[[nodiscard]] Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared, bool& has_matched);
+
+// Hides the texts of errors and warnings in a status from Connect, which may quote records.
+[[nodiscard]] Json with_hidden_errors(const Json& status);
+// The same for a response about the connector with the settings `config`, or for the expanded list of connectors,
+// unless the settings show that the connector reads only topics without masks.
+[[nodiscard]] Json with_masked_errors(const Json& response, const Json& config, std::span<const MaskConfig> masks);
 
 // Whether a record may be a connector's or task's settings, or the session key, in the config topic of Connect or
 // MirrorMaker, or a trace in their status topic. Those topics can have any name.

@@ -49,11 +49,17 @@ struct RecordView::Content {
   }
 
   // What cannot be decoded completely may contain a masked field, and is hidden as a whole.
-  void mask(const std::vector<PathSteps>& paths, Json (*hide_secrets)(const Json&),
+  void mask(const std::vector<PartMask>& masks, std::string_view topic, Json (*hide_secrets)(const Json&),
             const DeclaredNames& declared = {}) {
-    if (paths.empty() && hide_secrets == nullptr) return;
+    if (masks.empty() && hide_secrets == nullptr) return;
     has_masks = true;
-    if (std::ranges::any_of(paths, &PathSteps::empty)) return hide();
+    const auto note_match = [topic](const PartMask& one) {
+      if (one.usage != nullptr) (*one.usage)[std::string(topic)] = true;
+    };
+    if (const auto whole = std::ranges::find_if(masks, &PartMask::is_whole); whole != masks.end()) {
+      note_match(*whole);
+      return hide();
+    }
     if (text().empty()) return;
     // The parser would stop at a zero byte.
     const auto json = read_json_tree(text(), {}, RepeatedKeys::kKeepAll);
@@ -63,9 +69,14 @@ struct RecordView::Content {
     Json masked = *json;
     if (hide_secrets != nullptr) {
       static const PathStep kSessionKey{.name = "key"};
-      masked = with_mask(hide_secrets(masked), {&kSessionKey, 1});
+      bool has_key = false;
+      masked = with_mask(hide_secrets(masked), {&kSessionKey, 1}, {}, has_key);
     }
-    for (const PathSteps steps : paths) masked = with_mask(masked, steps, declared);
+    for (const PartMask& one : masks) {
+      bool has_matched = false;
+      masked = with_mask(masked, one.steps, declared, has_matched);
+      if (has_matched) note_match(one);
+    }
     if (masked == *json) return;
     decoded.text = masked.dump();
     if (format.empty()) format = "json";
@@ -158,7 +169,7 @@ class RecordView::Fields final : public FieldSource {
     const PathStep& name = path.steps.front();
     return std::ranges::any_of(record_.headers, [&](const records::Header& header) {
       return (name.kind == PathStep::Kind::kAnyMember || header.key == name.name) &&
-             visit_in(view_.read(header), PathSteps(path.steps).subspan(1));
+             visit_in(view_.read(header, record_.topic), PathSteps(path.steps).subspan(1));
     });
   }
 
@@ -192,12 +203,15 @@ class RecordView::Fields final : public FieldSource {
 RecordView::RecordView(Search search, Masking masking, SchemaSource schemas)
     : search_(std::move(search)), masking_(std::move(masking)), schemas_(std::move(schemas)) {}
 
-std::vector<PathSteps> RecordView::masks_of(FieldPath::Root root, std::string_view header) const {
-  std::vector<PathSteps> found;
-  const bool is_header = root == FieldPath::Root::kHeaders;
-  for (const FieldPath& path : masking_.paths) {
-    if (path.root != root || (is_header && !mask_selects(path.steps.front(), header))) continue;
-    found.push_back(PathSteps(path.steps).subspan(is_header ? 1 : 0));
+std::vector<RecordView::PartMask> RecordView::masks_of(FieldPath::Root root, std::string_view header) const {
+  std::vector<PartMask> found;
+  for (const auto& [path, usage] : masking_.fields) {
+    if (path.root != root) continue;
+    if (root != FieldPath::Root::kHeaders) {
+      found.push_back({path.steps, usage});
+      continue;
+    }
+    for (const PathSteps rest : steps_below(path.steps, header)) found.push_back({rest, usage});
   }
   return found;
 }
@@ -218,7 +232,7 @@ std::optional<SchemaTag> RecordView::tag_of(const client::ConsumerRecord& record
   const auto tag = bytes ? serde::find_schema_tag(part, *bytes, record.headers) : std::nullopt;
   if (!tag || format_of(record, part) != FieldFormat::kAuto || is_coordinator_topic(record.topic)) return std::nullopt;
   // What looks like an id may be a part of the secret, and would show in the registry's errors.
-  if (std::ranges::any_of(masks_of(root_of(part)), &PathSteps::empty)) return std::nullopt;
+  if (std::ranges::any_of(masks_of(root_of(part)), &PartMask::is_whole)) return std::nullopt;
   return tag;
 }
 
@@ -260,7 +274,8 @@ RecordView::Content RecordView::decode(const client::ConsumerRecord& record, Rec
 
 const DeclaredNames& RecordView::declared_names(const Content& content) const {
   static const DeclaredNames kNone;
-  if (masking_.paths.empty() || content.schema == nullptr || content.schema->parsed->type() != "PROTOBUF") return kNone;
+  if (masking_.fields.empty() || content.schema == nullptr || content.schema->parsed->type() != "PROTOBUF")
+    return kNone;
   const auto [entry, is_new] = declared_names_.try_emplace({content.tag.part, std::string(content.tag.id)});
   if (is_new)
     entry->second = declared_field_names(static_cast<const registry::ProtobufSchema&>(*content.schema->parsed));
@@ -270,15 +285,15 @@ const DeclaredNames& RecordView::declared_names(const Content& content) const {
 std::optional<RecordView::Content> RecordView::read(const client::ConsumerRecord& record, RecordPart part) const {
   if (!bytes_of(record, part)) return std::nullopt;
   Content content = decode(record, part);
-  content.mask(masks_of(root_of(part)), has_secrets(record, part) ? masking_.hide_secrets : nullptr,
+  content.mask(masks_of(root_of(part)), record.topic, has_secrets(record, part) ? masking_.hide_secrets : nullptr,
                declared_names(content));
   return content;
 }
 
-std::optional<RecordView::Content> RecordView::read(const records::Header& header) const {
+std::optional<RecordView::Content> RecordView::read(const records::Header& header, std::string_view topic) const {
   if (!header.value) return std::nullopt;
   Content content{*header.value};
-  content.mask(masks_of(FieldPath::Root::kHeaders, header.key), nullptr);
+  content.mask(masks_of(FieldPath::Root::kHeaders, header.key), topic, nullptr);
   return content;
 }
 
@@ -307,29 +322,30 @@ bool RecordView::matches(const client::ConsumerRecord& record, std::string* filt
   if (search_.text.empty()) return true;
   if (search_.in_value && contains_text(fields.get(RecordPart::kValue))) return true;
   if (search_.in_key && contains_text(fields.get(RecordPart::kKey))) return true;
-  return search_.in_headers && std::ranges::any_of(record.headers, [this](const records::Header& header) {
-           return contains_text(Content{as_bytes(header.key)}) || contains_text(read(header));
+  return search_.in_headers && std::ranges::any_of(record.headers, [&](const records::Header& header) {
+           return contains_text(Content{as_bytes(header.key)}) || contains_text(read(header, record.topic));
          });
 }
 
 bool RecordView::has_masks(const client::ConsumerRecord& record) const {
-  return !masking_.paths.empty() || has_secrets(record, RecordPart::kValue);
+  return !masking_.fields.empty() || has_secrets(record, RecordPart::kValue);
 }
 
 bool RecordView::is_masked(const client::ConsumerRecord& record) const {
   const auto is_hidden = [](const std::optional<Content>& content) { return content && content->hides_anything(); };
   return has_masks(record) &&
          (is_hidden(read(record, RecordPart::kKey)) || is_hidden(read(record, RecordPart::kValue)) ||
-          std::ranges::any_of(record.headers, [&](const records::Header& header) { return is_hidden(read(header)); }));
+          std::ranges::any_of(record.headers,
+                              [&](const records::Header& header) { return is_hidden(read(header, record.topic)); }));
 }
 
-Json RecordView::describe_headers(std::span<const records::Header> headers) const {
+Json RecordView::describe_headers(std::span<const records::Header> headers, std::string_view topic) const {
   constexpr std::size_t kMaxShownHeaders = 1'000;
   Json out = Json::array();
   std::size_t room = search_.max_field_bytes;  // for all headers together
   const auto take = [&room](std::size_t size) { return std::exchange(room, room - std::min(room, size)); };
   for (const records::Header& header : headers.first(std::min(headers.size(), kMaxShownHeaders))) {
-    const auto value = read(header);
+    const auto value = read(header, topic);
     Json one = Json::object();
     one.add("key", describe_bytes(as_bytes(header.key), take(header.key.size())));
     one.add("value", value ? value->describe(take(value->text().size()), search_.is_plain) : Json());
@@ -340,6 +356,9 @@ Json RecordView::describe_headers(std::span<const records::Header> headers) cons
 
 Json RecordView::describe(const client::ConsumerRecord& record) const {
   Fields fields(*this, record);
+  for (const FieldMask& field : masking_.fields) {
+    if (field.usage != nullptr) field.usage->try_emplace(std::string(record.topic), false);
+  }
   Json out = Json::object();
   out.add("partition", record.partition).add("offset", std::to_string(record.offset));
   out.add("timestamp", record.timestamp_ms < 0 ? Json() : Json(std::to_string(record.timestamp_ms)));
@@ -349,7 +368,7 @@ Json RecordView::describe(const client::ConsumerRecord& record) const {
     out.add(std::string(part_name(part)),
             content ? content->describe(search_.max_field_bytes, search_.is_plain) : Json());
   }
-  out.add("headers", describe_headers(record.headers));
+  out.add("headers", describe_headers(record.headers, record.topic));
   out.add("headerCount", static_cast<std::int64_t>(record.headers.size()));
   Json columns = Json::array();
   for (const FieldPath& path : search_.columns) columns.add(fields.column(path));

@@ -40,7 +40,7 @@ struct Search {
 };
 
 struct Masking {
-  std::vector<FieldPath> paths;
+  std::vector<FieldMask> fields;
   // Hides the secrets among a connector's settings. If null, records of Connect's config topic are not masked.
   Json (*hide_secrets)(const Json&) = nullptr;
 };
@@ -69,17 +69,23 @@ class RecordView {
  private:
   struct Content;
   class Fields;
+  // What remains of a mask in a key, value or header.
+  struct PartMask {
+    PathSteps steps;
+    MaskedTopics* usage;
+    [[nodiscard]] bool is_whole() const { return steps.empty(); }
+  };
 
   [[nodiscard]] FieldFormat format_of(const client::ConsumerRecord& record, RecordPart part) const;
-  [[nodiscard]] std::vector<PathSteps> masks_of(FieldPath::Root root, std::string_view header = {}) const;
+  [[nodiscard]] std::vector<PartMask> masks_of(FieldPath::Root root, std::string_view header = {}) const;
   [[nodiscard]] bool has_secrets(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] std::optional<SchemaTag> tag_of(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] Content decode(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] const DeclaredNames& declared_names(const Content& content) const;
   [[nodiscard]] std::optional<Content> read(const client::ConsumerRecord& record, RecordPart part) const;
-  [[nodiscard]] std::optional<Content> read(const records::Header& header) const;
+  [[nodiscard]] std::optional<Content> read(const records::Header& header, std::string_view topic) const;
   [[nodiscard]] bool contains_text(const std::optional<Content>& content) const;
-  [[nodiscard]] Json describe_headers(std::span<const records::Header> headers) const;
+  [[nodiscard]] Json describe_headers(std::span<const records::Header> headers, std::string_view topic) const;
 
   Search search_;
   Masking masking_;

@@ -56,7 +56,7 @@ RecordView view_with(Search search = {}, const std::vector<std::string>& masks =
   SchemaSource schemas;
   for (std::int32_t id = kAvro; id <= kOldProtobuf; ++id) schemas.add({.id = framed(id, "")}, schema_with_id(id));
   Masking masking{.hide_secrets = [](const Json&) { return Json("no secrets"); }};
-  for (const std::string& mask : masks) masking.paths.push_back(parse_field_path(mask, PathUse::kMask).value());
+  for (const std::string& mask : masks) masking.fields.push_back({parse_field_path(mask, PathUse::kMask).value()});
   return {std::move(search), std::move(masking), std::move(schemas)};
 }
 

@@ -1,14 +1,20 @@
 #include <security/rest_security.h>
 
 #include <algorithm>
+#include <array>
+#include <initializer_list>
 #include <string>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
+#include <base/settings_file.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <security/jaas.h>
 #include <security/options.h>
+
+#include "options/option_table.h"
 
 namespace dohle::security {
 namespace {
@@ -22,6 +28,27 @@ JavaEnvironment process_java(const RestSecurityInput& input) {
 Result<> check_rest_options(const RestSecurityInput& input) {
   return check_options(input.settings, process_java(input),
                        {.program = OptionScope::Program::kRestServer, .uses_tls = input.has_https_listener});
+}
+
+// A server without a login must not have a setting that was meant to give it one. `names` are the correct settings.
+Result<> check_open_server(const PropertyMap& settings, std::initializer_list<std::string_view> names) {
+  for (const auto& [key, value] : settings) {
+    if (trimmed_setting(value).empty() || ascii_lower(value) == "none" || key.starts_with("config.providers.") ||
+        key.contains("converter.") || std::ranges::count(names, key) > 0) {
+      continue;
+    }
+    const auto resembles = [&key](std::string_view name) { return resembles_setting(key, name); };
+    // Files with a single secret have such names too, as in DB_PASSWORD_FILE.
+    const bool is_about_login =
+        matches_pattern("pas*|user*|ht*|rest*|listener*|auth*|basic*|metric*", ascii_lower(key));
+    if (std::ranges::any_of(names, resembles) ||
+        (is_about_login && std::ranges::any_of(std::array{"password.file", "passwd.file", "users.file"}, resembles))) {
+      return fail(Errc::kInvalidConfig, fmt::format("{} is not a setting of this server, which would have no login; "
+                                                    "use {}",
+                                                    key, fmt::join(names, " or ")));
+    }
+  }
+  return {};
 }
 
 Result<http::ServerSecurity> keys_and_passwords(const RestSecurityInput& input, PropertyMap ssl,
@@ -78,6 +105,7 @@ Result<http::ServerSecurity> connect_rest_security(const RestSecurityInput& inpu
       !security.basic) {
     DOHLE_ASSIGN(security.basic.emplace().users, jaas_passwords(input, "KAFKA_OPTS", "KafkaConnect"));
   }
+  if (!security.basic) DOHLE_TRY(check_open_server(input.settings, {"rest.password.file", "rest.extension.classes"}));
   return security;
 }
 
@@ -112,6 +140,7 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
     if (!admits_all) users.keep_roles(roles);
     security.basic = {std::move(users), std::string(text("authentication.realm"))};
   }
+  if (!security.basic) DOHLE_TRY(check_open_server(input.settings, {"rest.password.file", "authentication.method"}));
   if (security.basic) security.basic->open_paths = list_items(text("authentication.skip.paths"));
   return security;
 }
@@ -133,7 +162,11 @@ Result<http::ServerSecurity> metrics_security(const RestSecurityInput& input) {
   // What the brokers' listeners demand of their clients is not demanded of Prometheus.
   ssl.try_emplace("ssl.client.auth", "none");
   ssl.insert(input.settings.begin(), input.settings.end());
-  return keys_and_passwords(input, std::move(ssl), "metrics.password.file");
+  DOHLE_ASSIGN(auto security, keys_and_passwords(input, std::move(ssl), "metrics.password.file"));
+  PropertyMap own = input.settings;
+  std::erase_if(own, [](const auto& entry) { return !ascii_lower(entry.first).contains("metric"); });
+  if (!security.basic) DOHLE_TRY(check_open_server(own, {"metrics.password.file"}));
+  return security;
 }
 
 }  // namespace dohle::security

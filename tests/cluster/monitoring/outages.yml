@@ -64,6 +64,15 @@ tests:
           - {labels: '{alertname="DohleConnectTaskHealthUnknown", connector="b"}', value: 1}
       - {eval_time: 25m, expr: ALERTS, exp_samples: []}
 
+  - name: a CRL is due after ten minutes, and is replaced after twenty
+    interval: 1m
+    input_series:
+      - {series: 'dohle_expiry_warning_timestamp_seconds{job="dohle", instance="a", kind="CRL", source="ca.crl"}', values: 600x20 90000x10}
+    promql_expr_test:
+      - {eval_time: 5m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 15m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleRenewalOverdue"}', value: 1}]}
+      - {eval_time: 25m, expr: ALERTS, exp_samples: []}
+
   - name: uploads to the object store fail for half an hour, and then reads do
     interval: 1m
     input_series:

@@ -29,7 +29,8 @@ ALERTS = {
 CASES = [(fault, alert) for fault, alerts in ALERTS.items() for alert in alerts]
 # These get recorded series in outages.yml.
 RECORDED = ['DohleSlowProduceRequests', 'DohleListenerClosed', 'DohleStuckMoves', 'DohleConnectTaskStalled', 'DohleConnectTaskHealthUnknown',
-            'DohleRemoteUploadsFailing', 'DohleRemoteReadsFailing', 'DohleRemoteUploadLagGrowing', 'DohleRemoteDeletionsFailing']
+            'DohleRemoteUploadsFailing', 'DohleRemoteReadsFailing', 'DohleRemoteUploadLagGrowing', 'DohleRemoteDeletionsFailing',
+            'DohleRenewalOverdue']
 
 
 @pytest.fixture(scope='module')

@@ -3,9 +3,9 @@ import json
 
 import pytest
 from deployment import acls
-from deployment.network import KEEP_HOST, Api
+from deployment.network import Api
 from deployment.traffic import CLICKS, GROUP, ORDERS
-from fixtures import eventually, expected_failure
+from fixtures import eventually
 
 
 @pytest.fixture(scope='module')
@@ -43,8 +43,10 @@ def test_an_editor_creates_a_topic_and_produces_with_a_schema(production):
 def test_the_console_works_behind_nginx_with_default_settings(production, viewer):
     url = production.network.publish(production.console.url)
     assert Api(production.network, url).get('/api/v1/clusters')
-    with expected_failure('The console rejects its own public Origin when nginx replaces the Host header'):
-        production.log_in(viewer, url)
+    console = production.log_in(viewer, url)
+    assert console.request('POST', f'/topics/{ORDERS}/records/search', {'limit': 1}).ok
+    console.session.headers.update({'Origin': 'https://page.example', 'Sec-Fetch-Site': 'cross-site'})
+    assert console.request('POST', f'/topics/{ORDERS}/records/search', {'limit': 1}).status_code == 403
 
 
 def test_a_mask_hides_a_korean_field(production, viewer, tmp_path):
@@ -55,8 +57,7 @@ def test_a_mask_hides_a_korean_field(production, viewer, tmp_path):
     edited.write_text(server.config_file.read_text() + 'mask.names.fields=value.고객\n', encoding='utf-8')
     server.command = [*server.command[:-1], edited]
     server.start()
-    console = production.log_in(viewer, production.network.publish(server.url, KEEP_HOST))
+    console = production.log_in(viewer, production.network.publish(server.url))
     [record] = eventually(lambda: console.call('POST', f'/topics/{ORDERS}/records/search', {'limit': 1})['records'])
     server.stop()
-    with expected_failure('The console reads its UTF-8 settings as Latin-1, so a mask with a Korean name hides nothing'):
-        assert json.loads(record['value']['text'])['고객'] == '[hidden]'
+    assert json.loads(record['value']['text'])['고객'] == '[hidden]'

@@ -16,9 +16,10 @@ const AXIS = { stroke: '#7d8796', font: '11px system-ui, sans-serif', ticks: { s
 interface ChartProps {
   title: string;
   times: number[];
-  series: [label: string, values: number[]][];
+  /** A null is a missing sample, and leaves a gap. */
+  series: [label: string, values: (number | null)[]][];
   /** Must keep its identity between renders. */
-  format: (value: number | undefined) => string;
+  format: (value: number | null | undefined) => string;
 }
 
 function plotOptions(count: number, format: ChartProps['format'], timeZone: string): Omit<uPlot.Options, 'width'> {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <base/expiry.h>
 #include <base/result.h>
 #include <broker/config/server_config.h>
 #include <runtime/shard.h>
@@ -20,6 +21,7 @@ struct SecurityReview {
   // node before that.
   std::optional<Result<>> loaded;
   tls::CertificateReview certificates;  // of all listeners; a store that cannot be read is a problem
+  std::vector<Expiry> expiries;         // of what was loaded
 };
 
 // On shard 0. Reads files and contacts the issuers of tokens; opens no listener and writes nothing.

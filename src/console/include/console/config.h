@@ -24,8 +24,9 @@ struct ServiceConfig {
 
 // Fields of records that users do not see.
 struct MaskConfig {
+  std::string name;
   std::string topics;               // a valid regular expression for whole names
-  std::vector<std::string> fields;  // valid paths
+  std::vector<std::string> fields;  // valid paths; at least one
 };
 
 enum class LoginKind : std::uint8_t { kNone, kPasswordFile, kKafka, kOidc };

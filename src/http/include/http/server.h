@@ -89,13 +89,14 @@ class Server {
   [[nodiscard]] runtime::Task<void> serve(std::unique_ptr<runtime::Connection> connection, runtime::Gate::Pass pass);
   [[nodiscard]] runtime::Task<bool> shake_hands(Peer& peer, tls::TlsConnection& connection);
   [[nodiscard]] runtime::Task<bool> answer_one(Peer& peer);
-  [[nodiscard]] runtime::Task<Response> respond(Peer& peer, Request& request) const;
+  [[nodiscard]] runtime::Task<Response> respond(Peer& peer, Request& request);
   [[nodiscard]] bool evict_idle_connection();
   [[nodiscard]] bool is_over_memory_limit(const Peer& peer) const;
 
   runtime::Shard& shard_;
   Routes routes_;
   ServerOptions options_;
+  PasswordVerifier verifier_;
   std::vector<std::uint8_t> scratch_;  // what was read; taken before anyone else reads
   std::unique_ptr<runtime::Listener> listener_;
   std::vector<Peer*> connections_;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/expiry.h>
 #include <base/properties.h>
 #include <base/result.h>
 #include <http/message.h>
@@ -31,6 +32,7 @@ class ServerKeys {
  private:
   PropertyMap settings_;
   std::shared_ptr<const tls::TlsContext> context_;
+  ExpiryWatch expiries_;
   std::string digest_;
   runtime::MonotonicTime next_check_;
 };
@@ -44,7 +46,8 @@ struct BasicAuthentication {
     bool is_admitted = false;
     std::optional<std::string> user;  // as the request gives it; none without credentials, or on an open path
   };
-  [[nodiscard]] Verdict check(const Request& request) const;
+  // The arguments outlive the task.
+  [[nodiscard]] runtime::Task<Verdict> check(const Request& request, PasswordVerifier& verifier) const;
   // For the 401 response.
   [[nodiscard]] Header challenge() const;
 };

@@ -9,7 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include <base/expiry.h>
 #include <base/result.h>
+#include <runtime/clock.h>
 #include <runtime/task.h>
 #include <security/jaas.h>
 #include <security/sasl.h>
@@ -96,6 +98,9 @@ class SaslServer {
   // Loads the JWKS and checks the keytab, so that a node with a wrong setting fails to start. Optional: an exchange
   // loads what is missing.
   [[nodiscard]] runtime::Task<Result<>> start();
+  // Reloads the key sets that are due, for the servers of all shards, and adds them to `expiries`, which outlives the
+  // task. Returns the time until the next one is due. The owner of one shard's server calls it on a timer.
+  [[nodiscard]] runtime::Task<runtime::Duration> refresh(std::vector<Expiry>& expiries);
   // Makes pending and later HTTP requests fail at once. For shutdown.
   void cancel();
 

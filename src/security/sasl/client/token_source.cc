@@ -99,6 +99,11 @@ runtime::Task<void> TokenSource::refresh() {
   token_ = std::move(*token);
   if (const auto jwt = parse_jwt(token_.value)) {
     token_.expires_at_ms = time_claim_ms(jwt->claims, "exp").value_or(token_.expires_at_ms);
+    if (settings_.source == OAuthLoginSettings::Source::kFixed && token_.expires_at_ms > 0 && !expiry_) {
+      const Expiry expiry = Expiry::of_lifetime("access token", "oauth.access.token",
+                                                time_claim_ms(jwt->claims, "iat").value_or(0), token_.expires_at_ms);
+      expiry_ = watch_expiries([expiry] { return std::vector{expiry}; });
+    }
   }
   if (settings_.max_lifetime_seconds > 0) {
     token_.expires_at_ms = std::min(token_.expires_at_ms, now_ms() + settings_.max_lifetime_seconds * 1000);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include <base/expiry.h>
 #include <runtime/sync.h>
 
 #include "sasl/client/oauth_login_settings.h"
@@ -42,6 +43,7 @@ class TokenSource {
   OAuthEndpointClient client_;
   runtime::Mutex refreshing_;
   Token token_;
+  ExpiryWatch expiry_;  // of a token that cannot be renewed
   std::int64_t refresh_at_ms_ = 0;
   std::optional<Error> failure_;  // of the last attempt; repeated until retry_at_
   runtime::MonotonicTime retry_at_;

@@ -10,6 +10,7 @@
 #include <http/crl_download.h>
 #include <runtime/shard.h>
 #include <security/ldap_stores.h>
+#include <tls/store_expiry.h>
 #include <tls/tls_context.h>
 
 #include "sasl/ldap/ldap_connection.h"
@@ -90,7 +91,7 @@ Result<tls::TlsContextRef> load_ldap_tls(const LdapSettings& settings, runtime::
   if (std::ranges::all_of(settings.servers, is_plaintext)) return nullptr;
   auto context = tls::TlsContext::load(settings.ssl, tls::TlsRole::kClient, files, http::download_crl);
   if (!context) return fail(Errc::kInvalidConfig, "ldap.ssl.*: " + context.error().message);
-  return context;
+  return tls::with_watched_stores(*context);
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ Result<std::int64_t> check_validity_period(const Json& claims, const ClaimRules&
     const bool is_required = name == "exp" || (name == "iat" && rules.requires_issued_at);
     const Json* claim = claims.find(name);
     if ((is_required || (claim != nullptr && !claim->is_null())) && !time_claim_ms(claims, name)) {
-      return fail(Errc::kPermissionDenied, fmt::format("the token has no valid '{}' claim", name));
+      return fail(Errc::kPermissionDenied,
+                  fmt::format("the token has no valid '{}' claim, which is a time in seconds", name));
     }
   }
   const std::int64_t expires_at_ms = *time_claim_ms(claims, "exp");
@@ -92,10 +93,11 @@ std::string jwt_signing_input(const Json& header, const Json& claims) {
 
 std::optional<std::int64_t> time_claim_ms(const Json& claims, std::string_view name) {
   constexpr double kMaxSeconds = 9e9;  // the year 2255: the difference to now still fits into 64 bits of nanoseconds
+  constexpr double kMinMilliseconds = 1e12;  // the year 2001, or in seconds 33658
   const Json* claim = claims.find(name);
   if (claim == nullptr || (!claim->is_integer() && claim->kind() != Json::Kind::kNumber)) return std::nullopt;
   const auto seconds = parse_number<double>(claim->dump());
-  if (!seconds || *seconds < 0) return std::nullopt;
+  if (!seconds || *seconds < 0 || *seconds >= kMinMilliseconds) return std::nullopt;
   return static_cast<std::int64_t>(std::min(*seconds, kMaxSeconds) * 1000);
 }
 

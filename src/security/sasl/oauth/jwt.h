@@ -25,7 +25,7 @@ struct Jwt {
 // Verifies nothing. Fails with kMalformed.
 [[nodiscard]] Result<Jwt> parse_jwt(std::string_view token);
 [[nodiscard]] std::string jwt_signing_input(const Json& header, const Json& claims);
-// A NumericDate claim in milliseconds. Nothing if it is absent, not a number or negative.
+// A NumericDate claim in milliseconds. Nothing if it is absent, not a number, negative or itself in milliseconds.
 [[nodiscard]] std::optional<std::int64_t> time_claim_ms(const Json& claims, std::string_view name);
 
 struct ClaimRules {

@@ -120,7 +120,7 @@ TEST_F(OAuth, Cve2026x33557RejectsForgedAndForeignTokens) {
   const Json header = Json::object().add("alg", "ES256").add("jku", url + "/keys");
   EXPECT_THAT(present(*sign_jwt(header, claims(), SigningKey("one").pem, "")), HasSubstr("signature is invalid"));
   for (const char* change : {R"({"iss":"x"})", R"({"aud":"x"})", R"({"aud":null})", R"({"exp":null})", R"({"nbf":8e9})",
-                             R"({"sub":" "})", R"({"iat":"x"})"}) {
+                             R"({"sub":" "})", R"({"iat":"x"})", R"({"exp":1800000000000})"}) {
     EXPECT_THAT(present(key.sign(claims(change))), HasSubstr("the token")) << change;
   }
   const std::string jwt = key.sign(claims());
@@ -302,6 +302,21 @@ TEST_F(StrimziOAuth, NeedsAKeyIdAndReadsAQuotedExpiry) {
               HasSubstr("no ES256 key"));
   EXPECT_EQ(present(key.sign(claims(R"({"exp":"4000000000"})"))), "anna");
   EXPECT_THAT(present(key.sign(claims(R"({"exp":"1"})"))), HasSubstr("expired"));
+  EXPECT_THAT(present(key.sign(claims(R"({"exp":1800000000000})"))), HasSubstr("in seconds"));
+}
+
+TEST_F(StrimziOAuth, RefreshedKeysOutlastAnOutageAfterAnIdleHour) {
+  start_validator("").value();
+  std::vector<Expiry> expiries;
+  const auto refresh = [&] { return shards.run(0, [&] { return server->refresh(expiries); }); };
+  for (int interval = 0; interval < 12; ++interval) shards.advance(refresh());
+  EXPECT_EQ(requests, 13);
+  EXPECT_GT(expiries.back().warn_at_ms, shards.clock().wall_ms());
+  status = 503;
+  EXPECT_EQ(refresh(), std::chrono::seconds(5));
+  EXPECT_LE(expiries.back().warn_at_ms, shards.clock().wall_ms());
+  EXPECT_NEAR(static_cast<double>(expiries.back().expires_at_ms - shards.clock().wall_ms()), 60'000, 1000);
+  EXPECT_EQ(present(key.sign(claims())), "anna");
 }
 
 TEST_F(StrimziOAuth, KeysExpireAndTheStartMayPrecedeTheIssuer) {

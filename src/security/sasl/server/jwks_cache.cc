@@ -35,6 +35,28 @@ void JwksCache::cancel() {
   stop_.stop();
 }
 
+runtime::Task<runtime::Duration> JwksCache::refresh() {
+  const auto time_left = [this] {
+    return adopted_ == nullptr ? runtime::Duration() : settings_.refresh_interval - (clock_.now() - loaded_at_);
+  };
+  adopt_latest();
+  if (time_left() <= runtime::Duration()) {
+    co_await reload(std::min(settings_.refresh_interval, settings_.min_reload_interval));
+  }
+  co_return time_left() > runtime::Duration() ? time_left() : kMinJwksReloadInterval;
+}
+
+std::optional<Expiry> JwksCache::expiry() const {
+  if (adopted_ == nullptr) return std::nullopt;
+  const auto after = [this](runtime::Duration age) {
+    return adopted_->loaded_at_ms + std::chrono::duration_cast<std::chrono::milliseconds>(age).count();
+  };
+  // The keys expire only while reloads fail, so a warning waits for the first failure.
+  const std::int64_t expires_at_ms = after(settings_.max_age);
+  return Expiry{"key set", settings_.endpoint.description, expires_at_ms,
+                last_attempt_ ? expires_at_ms : std::min(expires_at_ms, after(settings_.refresh_interval))};
+}
+
 void JwksCache::adopt_latest() {
   auto latest = settings_.latest->load();
   if (latest == adopted_) return;
@@ -73,7 +95,8 @@ runtime::Task<void> JwksCache::reload(runtime::Duration min_age) {
                 "{} has no signature key of type RSA (2048 bits or more), EC or Ed25519; all tokens are rejected",
                 settings_.endpoint.description);
     }
-    settings_.latest->store(std::make_shared<const LoadedJwks>(LoadedJwks{std::move(*keys), clock_.now()}));
+    settings_.latest->store(
+        std::make_shared<const LoadedJwks>(LoadedJwks{std::move(*keys), clock_.now(), clock_.wall_ms()}));
     adopt_latest();
     last_attempt_ = {};
     co_return;

@@ -1,5 +1,5 @@
-// The identity provider's keys on one shard. They are loaded again when a login finds them old or lacks its key, and
-// the shards of a listener share what any of them has loaded.
+// The identity provider's keys on one shard. They are loaded again by refresh(), and when a login finds them old or
+// lacks its key. The shards of a listener share what any of them has loaded.
 #pragma once
 
 #include <atomic>
@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include <base/expiry.h>
 #include <runtime/sync.h>
 
 #include "sasl/oauth/endpoint.h"
@@ -21,6 +22,7 @@ inline constexpr runtime::Duration kMinJwksReloadInterval = std::chrono::seconds
 struct LoadedJwks {
   std::vector<JsonWebKey> keys;
   runtime::MonotonicTime loaded_at;
+  std::int64_t loaded_at_ms = 0;  // the same on the wall clock
 };
 
 struct JwksSettings {
@@ -46,6 +48,10 @@ class JwksCache {
   // The first load, with retries.
   [[nodiscard]] runtime::Task<Result<>> start();
   void cancel();
+  // Reloads the keys if that is due, and returns the time until it is due again.
+  [[nodiscard]] runtime::Task<runtime::Duration> refresh();
+  // When the keys stop counting unless a reload succeeds; nothing before the first load.
+  [[nodiscard]] std::optional<Expiry> expiry() const;
   // kClosed if the last load failed, and the token's key is unknown or expired. `jwt` must outlive the task.
   [[nodiscard]] runtime::Task<Result<>> verify(const Jwt& jwt);
 

@@ -30,6 +30,7 @@ class OAuthOverPlainServer final : public ServerMechanism {
   }
 
   runtime::Task<Result<>> start() override { return validator_->start(); }
+  JwksCache* key_set() override { return validator_->key_set(); }
   void cancel() override {
     validator_->cancel();
     if (tokens_) tokens_->cancel();

@@ -34,6 +34,7 @@ class KafkaTokenValidator final : public TokenValidator {
   void cancel() override {
     if (keys_) keys_->cancel();
   }
+  JwksCache* key_set() override { return keys_.get(); }
 
   runtime::Task<Result<ValidToken>> validate(std::string token) override {
     DOHLE_CO_ASSIGN(const Jwt jwt, parse_jwt(token));
@@ -108,6 +109,7 @@ class OAuthServer final : public ServerMechanism {
 
   runtime::Task<Result<>> start() override { return validator_->start(); }
   void cancel() override { validator_->cancel(); }
+  JwksCache* key_set() override { return validator_->key_set(); }
   std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<OAuthServerExchange>(*validator_); }
 
  private:

@@ -8,6 +8,7 @@
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
+#include "sasl/server/jwks_cache.h"
 #include "sasl/server/server_mechanism.h"
 
 namespace dohle::security {
@@ -103,6 +104,18 @@ runtime::Task<Result<>> SaslServer::start() {
     DOHLE_CO_TRY(co_await mechanism->start());
   }
   co_return Result<>();
+}
+
+runtime::Task<runtime::Duration> SaslServer::refresh(std::vector<Expiry>& expiries) {
+  runtime::Duration next = runtime::Duration::max();
+  for (const auto& mechanism : impl_->mechanisms) {
+    JwksCache* keys = mechanism->key_set();
+    if (keys == nullptr) continue;
+    const runtime::Duration time_left = co_await keys->refresh();
+    next = std::min(next, time_left);
+    if (auto expiry = keys->expiry()) expiries.push_back(std::move(*expiry));
+  }
+  co_return next;
 }
 
 void SaslServer::cancel() {

@@ -18,6 +18,8 @@ inline constexpr std::string_view kServerHandlerSetting = "sasl.server.callback.
 inline constexpr std::string_view kForeignAuthorizationId =
     "Authentication failed: Client requested an authorization id that is different from username";
 
+class JwksCache;
+
 // Outlives the mechanisms.
 struct ServerContext {
   SaslRuntime runtime;
@@ -31,6 +33,7 @@ class ServerMechanism {
   virtual ~ServerMechanism() = default;
   [[nodiscard]] virtual runtime::Task<Result<>> start() { co_return Result<>(); }
   virtual void cancel() {}
+  [[nodiscard]] virtual JwksCache* key_set() { return nullptr; }
   [[nodiscard]] virtual std::unique_ptr<SaslServerExchange> begin() = 0;
 };
 

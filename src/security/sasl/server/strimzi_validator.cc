@@ -123,11 +123,12 @@ Result<std::int64_t> check_strimzi_claims(const Json& claims, const StrimziValid
   if (const auto seconds = parse_number<std::uint32_t>(claims.text_of("exp")); seconds && !expires_at_ms) {
     expires_at_ms = std::int64_t{*seconds} * 1000;
   }
-  if (!expires_at_ms) return wrong("exp", "it must be a time");
+  if (!expires_at_ms) return wrong("exp", "it must be a time in seconds");
   if (now_ms > *expires_at_ms) {
     return fail(Errc::kPermissionDenied, fmt::format("the token expired {} s ago", (now_ms - *expires_at_ms) / 1000));
   }
-  if (time_claim_ms(claims, "nbf").value_or(0) > now_ms + kNotBeforeSkewMs) return wrong("nbf", "it is not valid yet");
+  const std::int64_t not_before_ms = time_claim_ms(claims, "nbf").value_or(claims.integer_of("nbf", 0));
+  if (not_before_ms > now_ms + kNotBeforeSkewMs) return wrong("nbf", "it is not valid yet");
   const auto is_claim = [&claims](std::string_view name, const std::string& value) {
     return claims.find(name) != nullptr && *claims.find(name) == Json(value);
   };
@@ -164,6 +165,8 @@ class StrimziTokenValidator final : public TokenValidator {
     if (introspection_) introspection_->cancel();
     if (user_info_) user_info_->cancel();
   }
+
+  JwksCache* key_set() override { return keys_ ? &*keys_ : nullptr; }
 
   runtime::Task<Result<ValidToken>> validate(std::string token) override {
     if (token.size() > kMaxJwtBytes) {

@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include <base/expiry.h>
 #include <base/properties.h>
 #include <base/result.h>
 #include <runtime/clock.h>
@@ -38,8 +40,8 @@ struct RevocationStatus {
   Error error;  // why the peer is rejected, unless kGood. kIo if a download may succeed later
 };
 
-// Thread-safe. It has no timers: check() starts the reloads that are due, on threads that the checker owns. It uses the
-// system's clock and files, so it does not run in simulation.
+// Thread-safe. It has no timers: its callers start the reloads that are due, on threads that the checker owns. It uses
+// the system's clock and files, so it does not run in simulation.
 class RevocationChecker {
  public:
   // From the ssl.crl.* settings; null if they do not turn checking on. Equal settings share a checker and its CRLs.
@@ -50,6 +52,9 @@ class RevocationChecker {
 
   // Never blocks.
   [[nodiscard]] virtual RevocationStatus check(const PeerChain& chain) = 0;
+  // Reloads the lists that are due although no peer has needed them, and returns when each stops counting. Never
+  // blocks.
+  [[nodiscard]] virtual std::vector<Expiry> refresh() = 0;
   // The time until which a caller that starts to wait now accepts kPending.
   [[nodiscard]] virtual runtime::MonotonicTime wait_deadline() const = 0;
   [[nodiscard]] virtual bool has_passed(runtime::MonotonicTime deadline) const = 0;

@@ -23,6 +23,7 @@ struct CertificateInfo {
   std::string subject;                      // RFC 2253, as Java prints it
   std::set<std::string> alternative_names;  // "DNS:broker1", "IP:10.0.0.1"
   std::int64_t not_after_ms = 0;            // since 1970
+  std::int64_t not_before_ms = 0;
 };
 
 struct PemStores {
@@ -50,6 +51,8 @@ class TlsContext {
   [[nodiscard]] bool verifies_host_name() const { return verifies_host_name_; }
   // One for each private key of the key store.
   [[nodiscard]] const std::vector<CertificateInfo>& own_certificates() const { return own_; }
+  // The rest of their chains.
+  [[nodiscard]] const std::vector<CertificateInfo>& own_issuers() const { return own_issuers_; }
   // Empty without a trust store; a client then trusts the system's authorities.
   [[nodiscard]] const std::vector<CertificateInfo>& trusted_certificates() const { return trusted_; }
   // For messages: the setting and file that the key, and the trusted certificates, came from.
@@ -72,6 +75,7 @@ class TlsContext {
   ssl_ctx_st* native_;
   bool verifies_host_name_ = false;
   std::vector<CertificateInfo> own_;
+  std::vector<CertificateInfo> own_issuers_;
   std::vector<CertificateInfo> trusted_;
   std::string key_source_;
   std::string trust_source_;

@@ -7,6 +7,7 @@ import { t } from '../../i18n';
 import { formatBytes, formatCount, formatRate, sum, UNKNOWN } from '../../lib/format';
 import { BrokerTable, logBytes } from '../brokers/BrokerTable';
 import { sizeLabel, TieringStats } from '../topics/tiering';
+import { Masks } from './Masks';
 import { Problems } from './Problems';
 
 function Totals({
@@ -54,6 +55,7 @@ export function OverviewScreen() {
             <Card title={t('Brokers')}>
               <BrokerTable brokers={overview.brokers} />
             </Card>
+            {overview.masks.length > 0 && <Masks masks={overview.masks} />}
           </>
         )}
       </Loaded>

@@ -1,0 +1,27 @@
+// The settings files of the console, Connect and the registry, and users files, as people save them. No I/O.
+// Kafka's own files are Latin-1, and are read with parse_java_properties().
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <base/properties.h>
+#include <base/result.h>
+
+namespace dohle {
+
+// Java's properties syntax in UTF-8, or in UTF-16 with a byte order mark. A line that is not valid UTF-8 is Latin-1.
+// Fails with kInvalidConfig, naming the line but not its text, if the file has another format or encoding.
+// `replaced` receives the keys whose value a later line has changed.
+[[nodiscard]] Result<PropertyMap> parse_settings_file(std::string_view bytes,
+                                                      std::vector<std::string>* replaced = nullptr);
+
+// `bytes` if they are UTF-8, and otherwise their meaning in Latin-1.
+[[nodiscard]] std::string utf8_or_latin1(std::string_view bytes);
+
+// Whether `key` ends with `name`, apart from case, characters other than ASCII letters and digits, and one typing
+// error. It recognizes a misspelt or misplaced setting.
+[[nodiscard]] bool resembles_setting(std::string_view key, std::string_view name);
+
+}  // namespace dohle

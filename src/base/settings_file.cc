@@ -1,0 +1,121 @@
+#include <base/settings_file.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/text_encoding.h>
+#include <base/trim.h>
+#include <fmt/format.h>
+
+namespace dohle {
+namespace {
+
+constexpr std::string_view kLineBlanks = " \t\f";
+
+bool is_high_byte(char c) { return static_cast<unsigned char>(c) >= 0x80; }
+bool is_lower_alphanumeric(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
+
+// In Western languages, at most two letters in a row are not ASCII, and never a whole word of two.
+bool is_plausible_latin1(std::string_view line) {
+  const std::string text = ' ' + ascii_lower(line) + ' ';
+  for (auto at = std::ranges::find_if(text, is_high_byte); at != text.end();) {
+    const auto end = std::find_if_not(at, text.end(), is_high_byte);
+    if (end - at > 2 || (end - at == 2 && !is_lower_alphanumeric(at[-1]) && !is_lower_alphanumeric(*end))) return false;
+    at = std::find_if(end, text.end(), is_high_byte);
+  }
+  return true;
+}
+
+// The format that `line` suggests, or empty. `previous` is the last line that is neither blank nor a comment.
+std::string_view foreign_format(std::string_view line, std::string_view previous) {
+  const std::string_view text = trimmed(line, kLineBlanks);
+  if (text.starts_with('[') && text.ends_with(']') && !text.contains('{')) return "INI or TOML";
+  if (previous.empty() && text.starts_with("{\\rtf")) return "RTF";
+  if (previous.empty() && (text.starts_with('{') || text.starts_with('['))) return "JSON";
+  if (previous.empty() && text.starts_with('<')) return "XML";
+  const std::string_view parent = trimmed(previous, kLineBlanks);
+  const bool is_nested =
+      text.starts_with("- ") || line.find_first_not_of(kLineBlanks) > previous.find_first_not_of(kLineBlanks);
+  return is_nested && parent.ends_with(':') && !parent.contains('=') ? "YAML" : "";
+}
+
+// Removes one line and its line break from the front of `text`.
+std::string_view take_text_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(1, text.size()));
+  return line;
+}
+
+bool is_continued(std::string_view line) { return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1; }
+
+// Lower case and reversed, so that the end of a key comes first.
+std::string reversed_letters(std::string_view key) {
+  std::string letters = ascii_lower(key);
+  std::erase_if(letters, [](char c) { return !is_lower_alphanumeric(c); });
+  std::ranges::reverse(letters);
+  return letters;
+}
+
+}  // namespace
+
+std::string utf8_or_latin1(std::string_view bytes) {
+  if (looks_like_utf8(bytes)) return std::string(bytes);
+  std::string text;
+  for (const char c : bytes) append_utf8(text, static_cast<unsigned char>(c));
+  return text;
+}
+
+Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std::string>* replaced) {
+  const std::string text = plain_text(bytes);
+  if (text.contains('\0')) {
+    return fail(Errc::kInvalidConfig, "it is binary, UTF-32, or UTF-16 without a byte order mark; save it as UTF-8");
+  }
+  PropertyMap settings;
+  std::string entry;  // the lines of one setting
+  std::string_view previous;
+  int number = 0;
+  const auto invalid = [&number](std::string_view why) {
+    return fail(Errc::kInvalidConfig, fmt::format("line {}: {}", number, why));
+  };
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = take_text_line(rest);
+    ++number;
+    if (entry.empty()) {
+      const std::string_view content = trimmed(line, kLineBlanks);
+      if (content.empty() || content.starts_with('#') || content.starts_with('!')) continue;
+      if (const auto format = foreign_format(line, std::exchange(previous, line)); !format.empty()) {
+        return invalid(fmt::format("this looks like {}; expected one name=value on each line", format));
+      }
+    }
+    if (!looks_like_utf8(line) && !is_plausible_latin1(line)) {
+      return invalid("the encoding is neither UTF-8 nor Latin-1; save the file as UTF-8");
+    }
+    entry += utf8_or_latin1(line) + '\n';
+    if (is_continued(line) && !rest.empty()) continue;
+    const auto parsed = parse_java_properties(std::exchange(entry, ""), PropertiesEncoding::kUtf8);
+    if (!parsed) return invalid("\\u must be followed by four hexadecimal digits");
+    for (const auto& [key, value] : *parsed) {
+      std::string& stored = settings.try_emplace(key, value).first->second;
+      if (std::exchange(stored, value) != value && replaced != nullptr) replaced->push_back(key);
+    }
+  }
+  return settings;
+}
+
+bool resembles_setting(std::string_view key, std::string_view name) {
+  const std::string key_letters = reversed_letters(key);
+  const std::string name_letters = reversed_letters(name);
+  const auto [in_key, in_name] = std::ranges::mismatch(key_letters, name_letters);
+  const std::string_view given(in_key, key_letters.end());
+  const std::string_view wanted(in_name, name_letters.end());
+  if (wanted.size() <= 1) return true;
+  if (given.empty()) return false;
+  const bool is_swapped = given.starts_with(std::string{wanted[1], wanted[0]}.append(wanted.substr(2)));
+  return is_swapped || given.starts_with(wanted.substr(1)) || given.substr(1).starts_with(wanted) ||
+         given.substr(1).starts_with(wanted.substr(1));
+}
+
+}  // namespace dohle

@@ -1,0 +1,49 @@
+#include <base/settings_file.h>
+
+#include <cstddef>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+namespace dohle {
+namespace {
+
+TEST(SettingsFileTest, ReadsUtf8AsJavaDoes) {
+  const std::vector<std::string> pieces{"a", "b", "=", " ", "\\", "\n", "\r\n", "\r", "#", "이", "\\u00df", "\t"};
+  std::mt19937 random(80);
+  for (int round = 0; round < 20'000; ++round) {
+    std::string text;
+    for (std::size_t count = random() % 12; count > 0; --count) text += pieces[random() % pieces.size()];
+    text += '\n';
+    ASSERT_EQ(parse_settings_file(text).value(), parse_java_properties(text, PropertiesEncoding::kUtf8).value())
+        << text;
+  }
+}
+
+TEST(SettingsFileTest, ALatin1LineLeavesTheOthersInUtf8) {
+  std::vector<std::string> replaced;
+  EXPECT_EQ(parse_settings_file("a=1\n# \xC0\xCC\xB8\xA7\na=gr\xF6\xDF\nb=이름\nb=이름", &replaced).value(),
+            (PropertyMap{{"a", "größ"}, {"b", "이름"}}));
+  EXPECT_EQ(replaced, std::vector<std::string>{"a"});
+}
+
+TEST(SettingsFileTest, RecognizesEachSingleTypingError) {
+  const std::string name = "password.file";
+  for (std::size_t at = 0; at + 1 < name.size(); ++at) {
+    std::string swapped = name;
+    std::swap(swapped[at], swapped[at + 1]);
+    for (const std::string& key : {swapped, std::string(name).erase(at, 1), std::string(name).insert(at, "x"),
+                                   std::string(name).replace(at, 1, "X")}) {
+      EXPECT_TRUE(resembles_setting(key, name)) << key;
+      EXPECT_TRUE(resembles_setting("prod." + key, name)) << key;
+    }
+  }
+  for (const char* key : {"", "file", "ssl.key.password", "password.file.count", "passport.file"})
+    EXPECT_FALSE(resembles_setting(key, name)) << key;
+}
+
+}  // namespace
+}  // namespace dohle

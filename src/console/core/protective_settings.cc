@@ -1,0 +1,85 @@
+#include "core/protective_settings.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <base/settings_file.h>
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+namespace dohle::console {
+namespace {
+
+enum class SettingScope : std::uint8_t { kConsole, kCluster };
+
+struct ProtectiveSetting {
+  // A name that ends with a dot stands for all below it. Their reader rejects those that it does not know.
+  std::string_view name;
+  SettingScope scope;
+  // Keys that resemble one of these were meant as this setting.
+  std::array<std::string_view, 4> spellings;
+};
+
+// The first row that fits a key applies. docs/CONSOLE.md has the same list, from which a test is generated.
+constexpr auto kProtectiveSettings = std::to_array<ProtectiveSetting>({
+    {"read.only", SettingScope::kCluster, {"read.only", "read.only.mode", "read.only.enabled"}},
+    {"kafka.login", SettingScope::kCluster, {"kafka.login", "kafka.login.enabled"}},
+    {"mask.", SettingScope::kCluster, {"fields"}},
+    {"oidc.role.", SettingScope::kCluster, {"role.viewer", "role.operator", "role.administrator", "role.admin"}},
+    {"oidc.", SettingScope::kConsole, {"issuer.url"}},
+    {"password.file", SettingScope::kConsole, {"password.file", "passwd.file", "users.file"}},
+    {"login.timeout.ms", SettingScope::kConsole, {"login.timeout.ms", "login.timeout"}},
+    {"listeners.https.ssl.client.auth", SettingScope::kConsole, {"https.ssl.client.auth", "https.client.auth"}},
+    {"audit.log.file", SettingScope::kConsole, {"audit.log.file", "audit.log.path", "audit.file", "audit.log"}},
+    {"audit.log.topic", SettingScope::kConsole, {"audit.log.topic", "audit.topic"}},
+});
+
+const ProtectiveSetting* find_protective_setting(std::string_view key) {
+  const auto* const row = std::ranges::find_if(kProtectiveSettings, [key](const ProtectiveSetting& one) {
+    return one.name.ends_with('.') ? key.starts_with(one.name) : key == one.name;
+  });
+  return row == kProtectiveSettings.end() ? nullptr : row;
+}
+
+// Why a key that is not a protective setting seems to be meant as one; empty if it does not.
+std::string why_protective(const std::string& key) {
+  for (const ProtectiveSetting& row : kProtectiveSettings) {
+    const auto resembles = [&key](std::string_view name) { return !name.empty() && resembles_setting(key, name); };
+    if (std::ranges::any_of(row.spellings, resembles)) {
+      return fmt::format("it resembles {}{}", row.name, row.name.ends_with('.') ? "*" : "");
+    }
+  }
+  // The words of other consoles for the same things.
+  static const re2::RE2 kWords(
+      R"((?i)(?:^|[^a-z])(mask(?:s|ed|ing)?|redact\w*|oidc|rbac|auth[._-](?:type|enabled?))(?:[^a-z]|$))");
+  std::string word;
+  return re2::RE2::PartialMatch(key, kWords, &word) ? fmt::format("'{}' looks like a restriction", word) : "";
+}
+
+}  // namespace
+
+Result<> check_protective_settings(const PropertyMap& settings, std::span<const ClusterConfig> clusters) {
+  for (const auto& [key, value] : settings) {
+    if (find_protective_setting(key) != nullptr || key.starts_with("config.providers")) continue;
+    const std::string prefix = key.substr(0, key.find('.'));
+    const bool is_listed = std::ranges::count(clusters, prefix, &ClusterConfig::name) > 0;
+    if (!is_listed && settings.contains(prefix + ".bootstrap.servers")) continue;
+    const std::string name = key.substr(std::min(prefix.size() + 1, key.size()));
+    const ProtectiveSetting* row = find_protective_setting(name);
+    std::string why;
+    if (row == nullptr) {
+      why = why_protective(is_listed ? name : key);
+    } else if (row->scope == SettingScope::kConsole) {
+      why = fmt::format("{} applies to the whole console, and takes no prefix", name);
+    } else if (!is_listed) {
+      why = fmt::format("the setting clusters does not list '{}'", prefix);
+    }
+    if (!why.empty()) return fail(Errc::kInvalidConfig, fmt::format("{} would have no effect: {}", key, why));
+  }
+  return {};
+}
+
+}  // namespace dohle::console
