@@ -12,6 +12,7 @@
 #include "api/connector_secrets.h"
 #include "api/json_fields.h"
 #include "api/masks.h"
+#include "records/masks.h"
 
 namespace dohle::console {
 namespace {
@@ -166,7 +167,12 @@ Reply forward_to_connect(Call& call, Forwarded route) {
   Json json = parse_json(response.text).value_or(Json());
   if (route.path == "/connectors" && route.effect == Effect::kReads && response.status == 200)
     json = visible_connectors(json, call.rights);
-  response.text = with_hidden_secrets(json).dump();
+  const std::vector<MaskConfig>& masks = call.monitor.config().masks;
+  Json settings;
+  if (!masks.empty() && route.path.ends_with("/status")) {
+    DOHLE_CO_ASSIGN(settings, co_await stored_settings(service, name));
+  }
+  response.text = with_hidden_secrets(with_masked_errors(json, settings, masks)).dump();
   co_return response;
 }
 
