@@ -16,7 +16,7 @@ RUN useradd --uid 1000 --create-home --shell /bin/bash appuser \
     /var/lib/kafka /var/lib/kafka/data /var/log/kafka /bitnami /bitnami/kafka /bitnami/kafka/data /kafka /kafka/data /data \
     /tmp/kafka-logs /tmp/kraft-combined-logs
 ENV KAFKA_HOME=/opt/kafka
-EXPOSE 9092 8081 8083 9000
+EXPOSE 9092 8081 8082 8083 9000
 VOLUME /var/lib/kafka/data
 CMD ["/etc/kafka/docker/run"]
 COPY LICENSE /opt/kafka/

@@ -1,7 +1,7 @@
 # In dependency order.
 set(modules base runtime sim tls http records protocol placement security objects transport storage tiering raft metadata replication coordinator broker client)
 if(NOT DOHLE_BROKER_ONLY)
-  list(APPEND modules formats serde rebalance mirror streams registry connect console)
+  list(APPEND modules formats serde rebalance mirror streams registry rest connect console)
 endif()
 foreach(module IN LISTS modules)
   add_subdirectory(${module})

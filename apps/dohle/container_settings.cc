@@ -141,7 +141,8 @@ Result<> check_default_listener(const ContainerInput& input, const DraftSettings
           Errc::kInvalidConfig,
           fmt::format(
               "{} is a variable of another image. This one runs a broker (set KAFKA_LISTENERS), Connect "
-              "(CONNECT_BOOTSTRAP_SERVERS) or a Schema Registry (SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS); keep "
+              "(CONNECT_BOOTSTRAP_SERVERS), a REST proxy (KAFKA_REST_BOOTSTRAP_SERVERS) or a Schema Registry "
+              "(SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS); keep "
               "the original image for any other service, such as ZooKeeper",
               variable));
     }

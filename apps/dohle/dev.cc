@@ -18,6 +18,7 @@
 #include "dohle/connect.h"
 #include "dohle/console.h"
 #include "dohle/environment.h"
+#include "dohle/rest_proxy.h"
 #include "dohle/schema_registry.h"
 #include "dohle/server_process.h"
 
@@ -26,7 +27,7 @@ namespace {
 
 constexpr const char* kUsage =
     "Usage: dohle dev [--host HOST] [--port N] [--shards N] [--metrics PORT] [--connect] [--registry] [--console]\n"
-    "                 [--override property=value]...\n\n"
+    "                 [--rest] [--override property=value]...\n\n"
     "Starts a broker for development and tests: no configuration, its data in a temporary directory that is removed "
     "on\n"
     "exit. The default port is 9092; with --port 0 any free one is taken. The address it listens on is printed on "
@@ -40,7 +41,8 @@ constexpr const char* kUsage =
     "on\n"
     "free ones where those are taken. Lines with `Connect: ` and `Schema Registry: ` give their addresses. Variables\n"
     "change their settings: CONNECT_PLUGIN_PATH is the worker's plugin.path.\n\n"
-    "With --console there is the web console, on port 9000 or a free one. A line with `Console: ` gives its address.\n";
+    "With --console there is the web console, on port 9000 or a free one. A line with `Console: ` gives its address.\n"
+    "With --rest there is a REST proxy, on port 8082 or a free one. A line with `REST proxy: ` gives its address.\n";
 
 struct DevOptions {
   std::string host;  // empty without --host
@@ -51,6 +53,7 @@ struct DevOptions {
   bool with_connect = false;
   bool with_registry = false;
   bool with_console = false;
+  bool with_rest = false;
 
   // Where the HTTP servers listen.
   [[nodiscard]] std::string http_host() const { return host.empty() ? "127.0.0.1" : host; }
@@ -90,6 +93,8 @@ Result<DevOptions> parse(const Arguments& arguments) {
       out.with_registry = true;
     } else if (argument == "--console") {
       out.with_console = true;
+    } else if (argument == "--rest") {
+      out.with_rest = true;
     } else if (name == "--host") {
       DOHLE_ASSIGN(const std::string text, value());
       DOHLE_ASSIGN(out.host, parse_host(text));
@@ -197,6 +202,7 @@ class DevAddresses {
   std::uint16_t connect_port(runtime::Shard& shard) { return choose(shard, connect_port_, 8083); }
   std::uint16_t registry_port(runtime::Shard& shard) { return choose(shard, registry_port_, 8081); }
   std::uint16_t console_port(runtime::Shard& shard) { return choose(shard, console_port_, 9000); }
+  std::uint16_t rest_port(runtime::Shard& shard) { return choose(shard, rest_port_, 8082); }
   [[nodiscard]] std::string listener(std::uint16_t port) const { return "http://" + host_and_port(host_, port); }
   [[nodiscard]] std::string url(std::uint16_t port) const { return "http://" + host_and_port(client_host_, port); }
   [[nodiscard]] std::string brokers(const broker::Node& node) const {
@@ -213,6 +219,7 @@ class DevAddresses {
   std::uint16_t connect_port_ = 0;
   std::uint16_t registry_port_ = 0;
   std::uint16_t console_port_ = 0;
+  std::uint16_t rest_port_ = 0;
 };
 
 std::function<void(const std::vector<std::uint16_t>&)> say_where(const char* name, const DevAddresses& addresses) {
@@ -262,6 +269,17 @@ PropertyMap console_settings(runtime::Shard& shard, const broker::Node& node, co
   return with_variables(std::move(settings), "CONSOLE_");
 }
 
+runtime::Task<int> serve_rest(runtime::Shards& shards, const broker::Node& node, const DevOptions& options,
+                              DevAddresses& addresses, runtime::StopSource& stopped) {
+  runtime::Shard& shard = shards.at(0);
+  PropertyMap settings{{"bootstrap.servers", addresses.brokers(node)},
+                       {"listeners", addresses.listener(addresses.rest_port(shard))},
+                       {"schema.registry.url", ""}};
+  if (options.with_registry) settings["schema.registry.url"] = addresses.url(addresses.registry_port(shard));
+  return serve_rest_proxy(shards, with_variables(std::move(settings), "KAFKA_REST_"), stopped,
+                          say_where("REST proxy", addresses));
+}
+
 }  // namespace
 
 int run_dev(const Arguments& arguments) {
@@ -309,6 +327,11 @@ int run_dev(const Arguments& arguments) {
   if (options->with_console) {
     process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
       return serve_console(shards, console_settings(shards.at(0), node, *options, addresses), stopped);
+    });
+  }
+  if (options->with_rest) {
+    process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
+      return serve_rest(shards, node, *options, addresses, stopped);
     });
   }
   return run_server_process(std::move(process));

@@ -5,6 +5,7 @@
 #include "dohle/connect.h"
 #include "dohle/console.h"
 #include "dohle/monitoring_doctor.h"
+#include "dohle/rest_proxy.h"
 #include "dohle/schema_registry.h"
 #include "tools/reassignment/balance.h"
 #include "tools/tools.h"
@@ -22,6 +23,7 @@ constexpr std::array kPlatformCommands{
             run_connect_standalone},
     Command{kServers, "connect-distributed", "", "start a distributed Connect worker", run_connect_distributed},
     Command{kServers, "schema-registry", "schema-registry-start", "start a Schema Registry", run_schema_registry},
+    Command{kServers, "rest-proxy", "kafka-rest-start", "start a REST proxy", run_rest_proxy},
     Command{kServers, "container", "", "configure and format a node in the container image", run_container},
     Command{kTopics, "console-share-consumer", "kafka-console-share-consumer",
             "print records as a member of a share group", run_console_share_consumer},

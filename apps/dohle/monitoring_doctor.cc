@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <registry/metric_definitions.h>
+#include <rest/metric_definitions.h>
 #include <runtime/live/system.h>
 #include <runtime/process_metrics.h>
 
@@ -62,6 +63,7 @@ std::vector<MetricSection> metric_sections() {
   return {{"Node", broker::metric_definitions()},
           {"Connect and MirrorMaker", connect::metric_definitions()},
           {"Schema Registry", registry::metric_definitions(), Naming::kConfluent},
+          {"REST proxy", rest::metric_definitions(), Naming::kNone},
           {"Process", {runtime::kProcessMetrics.begin(), runtime::kProcessMetrics.end()}}};
 }
 

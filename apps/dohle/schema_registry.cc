@@ -3,21 +3,15 @@
 #include <utility>
 
 #include <base/log.h>
-#include <base/trim.h>
-#include <broker/config/properties.h>
 #include <client/audit_topic.h>
-#include <fmt/format.h>
 #include <registry/server.h>
-#include <runtime/live/live_shards.h>
-#include <runtime/live/system.h>
 #include <security/jaas.h>
 
 #include "dohle/command.h"
 #include "dohle/environment.h"
 #include "dohle/schema_registry.h"
 #include "dohle/server_process.h"
-#include "tools/cli/closing.h"
-#include "tools/cli/config_providers.h"
+#include "dohle/service_process.h"
 
 namespace dohle::app {
 namespace {
@@ -28,29 +22,6 @@ constexpr const char* kUsage =
     "Registry does, on http://127.0.0.1:8081 unless `listeners` says otherwise. Variables override the file:\n"
     "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS is kafkastore.bootstrap.servers. LOG_LEVEL and LOG_FORMAT configure\n"
     "logging.\n";
-
-Result<registry::RegistryConfig> read_config(const Arguments& arguments) {
-  broker::config::TextMap properties;
-  std::size_t at = 0;
-  if (!arguments.empty() && !arguments.front().starts_with("--")) {
-    const std::string& path = arguments[at++];
-    const auto files = runtime::make_system_files();
-    auto text = runtime::read_file(*files, path);
-    if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
-    auto parsed = broker::config::parse_properties(*text);
-    if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", path, parsed.error().message));
-    properties = std::move(*parsed);
-  }
-  properties = with_variables(std::move(properties), "SCHEMA_REGISTRY_");
-  for (; at < arguments.size(); at += 2) {
-    if (arguments[at] != "--override" || at + 1 == arguments.size()) {
-      return fail(Errc::kInvalidConfig, fmt::format("expected --override property=value, found '{}'", arguments[at]));
-    }
-    DOHLE_TRY(broker::config::apply_override(properties, arguments[at + 1]));
-  }
-  DOHLE_ASSIGN(properties, resolve_variables(std::move(properties)));
-  return registry::RegistryConfig::from(with_trimmed_values(std::move(properties)));
-}
 
 void say_where(const registry::RegistryConfig& config, const std::vector<std::uint16_t>& ports) {
   for (std::size_t at = 0; at < ports.size(); ++at) {
@@ -97,18 +68,15 @@ int run_schema_registry(const Arguments& arguments) {
   configure_log_from_environment();
   security::use_registry_jvm_options();
   security::export_kerberos_config(security::parse_system_properties(jvm_options()));
-  auto config = read_config(arguments);
+  const auto settings = read_service_settings(arguments, "SCHEMA_REGISTRY_");
+  auto config = settings ? registry::RegistryConfig::from(*settings) : fail(settings.error());
   if (!config) {
     std::fprintf(stderr, "dohle: %s\n", config.error().message.c_str());
     return kExitFailure;
   }
-  constexpr auto kLongestStop = std::chrono::seconds(8);
-  runtime::StopSource stopped;
-  runtime::LiveShards shards({.shards = 1, .on_signal = [&](int) {
-                                end_within(kLongestStop, 0);
-                                stopped.stop();
-                              }});
-  return shards.run([&]() { return serve_schema_registry(shards, std::move(*config), stopped, {}); });
+  return run_service([&config](runtime::Shards& shards, runtime::StopSource& stopped) {
+    return serve_schema_registry(shards, std::move(*config), stopped, {});
+  });
 }
 
 }  // namespace dohle::app

@@ -192,6 +192,19 @@ class Cluster(Layout):
         worker.start()
         return worker
 
+    def start_rest_proxy(self, settings: Settings | None = None, *, user: str = ADMIN, https: bool = False, logins: Mapping[str, str] | None = None) -> Service:
+        """Starts a REST proxy that uses the first of `registries`, if there is one, and waits until it is ready."""
+        proxy = Service(self.sandbox, 'rest-proxy', 'rest-proxy', self.env)
+        if https:
+            proxy._serve_https(self.credentials, '')
+        if logins:
+            proxy._require_login(logins)
+        proxy.settings |= {f'client.{name}': value for name, value in self.java_config(user).items()}
+        proxy.settings['schema.registry.url'] = self.registry_url if self.registries else ''
+        proxy.settings.update(_service_overrides(settings), listeners=proxy.url)
+        proxy.start()
+        return proxy
+
     def start_console(self, settings: Settings | None = None, *, https: bool = False) -> Service:
         """Starts a web console, and waits until it responds. With SASL it has no credentials, and the cluster's users log in."""
         console = Service(self.sandbox, 'console', 'console', self.env, health_path='/api/v1/clusters')

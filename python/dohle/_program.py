@@ -20,6 +20,6 @@ def binary() -> Path:
 
 def environment(changes: Mapping[str, str | None]) -> dict[str, str]:
     """The environment without the variables that would override settings, which the application under test often has, and with `changes`."""
-    prefixes = ('KAFKA_', 'CONNECT_', 'SCHEMA_REGISTRY_', 'JAVA_', '_JAVA_', 'JDK_', 'EXTRA_ARGS', 'LOG_')
+    prefixes = ('KAFKA_', 'KAFKAREST_', 'CONNECT_', 'SCHEMA_REGISTRY_', 'JAVA_', '_JAVA_', 'JDK_', 'EXTRA_ARGS', 'LOG_')
     inherited: dict[str, str | None] = {name: value for name, value in os.environ.items() if not name.startswith(prefixes)}
     return {name: value for name, value in {**inherited, **changes}.items() if value is not None}

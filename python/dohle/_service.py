@@ -14,7 +14,7 @@ from ._security import Credentials, pem_store
 
 
 class Service(Process):
-    """A node, registry, Connect worker or console. Changes to `settings` apply at the next start; ports and data stay."""
+    """A node, registry, Connect worker, REST proxy or console. Changes to `settings` apply at the next start; ports and data stay."""
 
     def __init__(self, sandbox: Sandbox, name: str, subcommand: str, env: Mapping[str, str | None], health_path: str = '/health') -> None:
         self.settings: dict[str, object] = {}

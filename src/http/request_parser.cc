@@ -51,10 +51,10 @@ bool RequestParser::refuse(int status, std::string_view why) {
 }
 
 RequestParser::Step RequestParser::step() {
-  while (status_ == 0 && advance()) {
+  while (status_ == 0 && !has_streamed_head_ && advance()) {
   }
   if (status_ != 0) return Step::kRefused;
-  if (at_ == At::kDone) return Step::kRequest;
+  if (at_ == At::kDone || has_streamed_head_) return Step::kRequest;
   const bool in_body = at_ != At::kHead;
   if (in_body && std::exchange(framing_.expects_continue, false)) return Step::kContinue;
   return Step::kNeedBytes;
@@ -81,10 +81,16 @@ bool RequestParser::advance() {
 }
 
 Request RequestParser::take_request() {
+  if (std::exchange(has_streamed_head_, false)) return std::exchange(request_, {});
   DOHLE_CHECK(at_ == At::kDone);
+  is_streamed_ = false;
   at_ = At::kHead;
   framing_ = {};
   return std::exchange(request_, {});
+}
+
+std::string RequestParser::take_body() {
+  return at_ == At::kDone ? take_request().body : std::exchange(request_.body, {});
 }
 
 bool RequestParser::read_head() {
@@ -175,6 +181,7 @@ bool RequestParser::begin_body() {
   left_ = framing_.length.value_or(0);
   lines_left_ = limits_.head_bytes;
   at_ = framing_.chunked ? At::kChunkSize : At::kBody;
+  has_streamed_head_ = is_streamed_ = framing_.chunked && streams_ && streams_(request_);
   return true;
 }
 
@@ -209,9 +216,11 @@ bool RequestParser::read_chunk_size() {
   const auto end = std::min(text.find(';'), text.size());  // extensions are of no use here
   const auto size = number(trimmed(text.substr(0, end), " \t"), 16);
   if (!size || !is_field_text(text.substr(end))) return refuse(400, "a chunk does not begin with its size");
-  if (*size > limits_.body_bytes - request_.body.size()) return refuse(413, "the body is larger than is allowed");
+  if (!is_streamed_ && *size > limits_.body_bytes - request_.body.size()) {
+    return refuse(413, "the body is larger than is allowed");
+  }
   left_ = *size;
-  lines_left_ += left_ / 64;  // a large body needs many chunks
+  lines_left_ = is_streamed_ ? limits_.head_bytes : lines_left_ + left_ / 64;  // a large body needs many chunks
   at_ = left_ == 0 ? At::kTrailer : At::kChunk;
   return true;
 }

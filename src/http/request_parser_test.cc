@@ -57,6 +57,29 @@ TEST(RequestParser, ReadsRequestsInAnyPieces) {
   }
 }
 
+TEST(RequestParser, StreamsAChunkedBodyBeyondTheLimit) {
+  const std::string chunk(0x50, 'x');
+  std::string text = "POST /stream HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (int i = 0; i < 300; ++i) text += "50\r\n" + chunk + "\r\n";
+  text += "0\r\n\r\nGET /next HTTP/1.1\r\nHost: h\r\n\r\n";
+  for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, text.size()}) {
+    RequestParser parser(kLimits, [](const Request& head) { return head.path == "/stream"; });
+    std::string seen;
+    for (std::size_t at = 0; at < text.size(); at += piece) {
+      parser.feed(as_bytes(std::string_view(text).substr(at, piece)));
+      for (Step step = Step::kRequest; step == Step::kRequest;) {
+        step = parser.step();
+        if (seen.starts_with("/stream") && parser.in_streamed_body()) {
+          seen += parser.take_body();
+        } else if (step == Step::kRequest) {
+          seen += parser.take_request().path;
+        }
+      }
+    }
+    EXPECT_EQ(seen, "/stream" + std::string(300 * chunk.size(), 'x') + "/next") << piece;
+  }
+}
+
 TEST(RequestParser, KnowsWhenAPeerWaitsToSendItsBody) {
   RequestParser parser(kLimits);
   parser.feed(as_bytes("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n"));

@@ -27,13 +27,14 @@ std::string date_text(std::int64_t wall_ms) {
 
 }  // namespace
 
-std::string response_head(const Response& response, bool keep_alive, std::int64_t wall_ms) {
+std::string response_head(const Response& response, bool keep_alive, std::int64_t wall_ms, BodyFraming framing) {
   std::size_t length = 0;
   for (const auto& part : response.body) length += part.size();
-  std::string out =
-      fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: {}\r\n",
-                  response.status, reason_of(response.status), date_text(wall_ms), response.content_type, length,
-                  keep_alive ? "keep-alive" : "close");
+  std::string out = fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n", response.status,
+                                reason_of(response.status), date_text(wall_ms), response.content_type);
+  if (framing == BodyFraming::kLength) out += fmt::format("Content-Length: {}\r\n", length);
+  if (framing == BodyFraming::kChunked) out += "Transfer-Encoding: chunked\r\n";
+  out += keep_alive ? "Connection: keep-alive\r\n" : "Connection: close\r\n";
   for (const auto& [name, value] : response.headers) out += fmt::format("{}: {}\r\n", name, value);
   return out + "\r\n";
 }

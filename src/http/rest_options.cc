@@ -7,6 +7,8 @@
 #include <vector>
 
 #include <base/config_keys.h>
+#include <base/property_lists.h>
+#include <fmt/format.h>
 
 namespace dohle::http {
 namespace {
@@ -36,6 +38,18 @@ Result<ServerOptions> rest_options(const PropertyMap& settings, std::string_view
                        .evicts_idle_connections = true,
                        .request_timeout = std::chrono::seconds(30),
                        .guard = std::move(rest.guard)};
+}
+
+Result<std::vector<Url>> read_listener_urls(std::string_view text) {
+  std::vector<Url> out;
+  for (const std::string& item : list_items(text)) {
+    auto url = parse_url(item, UrlForm::kListener);
+    if (!url) return fail(Errc::kInvalidConfig, fmt::format("listeners: {} is not http://host:port", item));
+    if (url->host.empty()) url->host = "0.0.0.0";
+    out.push_back(std::move(*url));
+  }
+  if (out.empty()) return fail(Errc::kInvalidConfig, "listeners: it is empty; http://host:port is expected");
+  return out;
 }
 
 bool is_rest_setting(std::string_view key) {

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include <base/check.h>
 #include <base/percent.h>
 #include <fmt/format.h>
 
@@ -34,6 +35,17 @@ std::optional<std::vector<std::string>> decode(std::string_view path) {
 }  // namespace
 
 void Routes::add(const std::string& method, const std::string& path, Handler handler) {
+  add_any(method, path, [handler = std::move(handler)](const Request& request, Stream* /*stream*/) { return handler(request); });
+}
+
+void Routes::add_with_stream(const std::string& method, const std::string& path, StreamHandler handler) {
+  add_any(method, path, [handler = std::move(handler)](const Request& request, Stream* stream) {
+    DOHLE_CHECK(stream != nullptr);
+    return handler(request, *stream);
+  });
+}
+
+void Routes::add_any(const std::string& method, const std::string& path, AnyHandler handler) {
   Node* at = &root_;
   for (const auto segment : split(path)) {
     if (!segment.starts_with('{')) {
@@ -60,7 +72,7 @@ const Routes::Node* Routes::find(const Node& from, std::span<const std::string> 
   return found;
 }
 
-runtime::Task<Response> Routes::answer(Request& request) const {
+runtime::Task<Response> Routes::answer(Request& request, Stream* stream) const {
   const auto segments = decode(request.path);
   if (!segments) co_return refuse(400, "the path has a percent sign without two hexadecimal digits after it");
   const Node* found = find(root_, *segments, request.parameters);
@@ -68,7 +80,7 @@ runtime::Task<Response> Routes::answer(Request& request) const {
   const auto handler = found->handlers.find(request.method == "HEAD" ? "GET" : request.method);
   if (handler != found->handlers.end()) {
     request.route = found->path;
-    co_return co_await handler->second(request);
+    co_return co_await handler->second(request, stream);
   }
   std::string allowed;
   for (const auto& [method, unused] : found->handlers) allowed += (allowed.empty() ? "" : ", ") + method;

@@ -5,6 +5,7 @@
 
 #include <base/check.h>
 #include <base/log.h>
+#include <http/stream.h>
 #include <tls/tls_connection.h>
 
 #include "response_head.h"
@@ -29,7 +30,7 @@ constexpr std::uint64_t kSmallRequestBytes = 64U << 10U;
 class Server::Peer {
  public:
   Peer(Server& server, std::unique_ptr<runtime::Connection> connection)
-      : parser(server.options_.limits), connection_(std::move(connection)), server_(server) {
+      : parser(server.options_.limits, server.options_.streams), connection_(std::move(connection)), server_(server) {
     server_.connections_.push_back(this);
   }
   ~Peer() {
@@ -58,6 +59,7 @@ class Server::Peer {
   [[nodiscard]] runtime::Connection& connection() { return *connection_; }
 
   RequestParser parser;
+  Stream* stream = nullptr;  // while a request is handled
   std::optional<runtime::MonotonicTime> waiting_since;  // for a complete request
   std::uint64_t request_bytes = 0;
   std::string subject;     // of its certificate
@@ -166,7 +168,7 @@ Task<Response> Server::respond(Peer& peer, Request& request) const {
     response = routes_.refuse(401, "Unauthorized");
     response.headers.push_back(basic->challenge());
   } else if (needs_handler) {
-    response = co_await routes_.answer(request);
+    response = co_await routes_.answer(request, peer.stream);
   }
   if (observer != nullptr && (login.is_admitted || !login.user)) observer->on_response(request, response.status);
   if (!guard) co_return response;
@@ -228,21 +230,27 @@ Task<bool> Server::answer_one(Peer& peer) {
   const bool refused = step != Step::kRequest;
   Request request;
   Response response;
+  Stream stream(shard_, options_, connection, peer.parser, request, scratch_);
   if (refused) {
     response = step == Step::kRefused ? routes_.refuse(peer.parser.status(), peer.parser.why())
                                       : routes_.refuse(503, "too many large requests are in progress");
     peer.parser = RequestParser(options_.limits);  // frees the partial body
   } else {
     request = peer.parser.take_request();
+    peer.stream = &stream;
     response = co_await respond(peer, request);
+    peer.stream = nullptr;
     std::string().swap(request.body);
   }
   peer.release_request();
+  if (stream.has_begun()) co_return co_await stream.finish() && request.keep_alive;
+  const bool has_unread_body = refused || peer.parser.in_streamed_body();
+  request.keep_alive = request.keep_alive && !has_unread_body;
   const std::string head = response_head(response, request.keep_alive, shard_.clock().wall_ms());
   if (request.method == "HEAD") response.body.clear();
   peer.within(options_.answer_timeout);
   if (!co_await send(connection, head, std::move(response.body))) co_return false;
-  if (!refused) co_return request.keep_alive;
+  if (!has_unread_body) co_return request.keep_alive;
   peer.within(kIgnoredTime);
   for (std::size_t ignored = 0; ignored < kMostIgnored + 4 * options_.limits.body_bytes;) {
     const Bytes got = co_await receive(connection, scratch_);

@@ -11,19 +11,6 @@
 namespace dohle::registry {
 namespace {
 
-// "http://0.0.0.0:8081" each. Without a host it listens on all addresses, as in Confluent's registry.
-Result<std::vector<http::Url>> read_listeners(const std::string& text) {
-  std::vector<http::Url> out;
-  for (const std::string& item : list_items(text)) {
-    auto url = http::parse_url(item, http::UrlForm::kListener);
-    if (!url) return fail(Errc::kInvalidConfig, fmt::format("listeners: {} is not http://host:port", item));
-    if (url->host.empty()) url->host = "0.0.0.0";
-    out.push_back(std::move(*url));
-  }
-  if (out.empty()) return fail(Errc::kInvalidConfig, "listeners: it is empty; http://host:port is expected");
-  return out;
-}
-
 constexpr std::string_view kStore = "kafkastore.";
 
 // For the connection to Kafka: kafkastore.x is x, and what stands there without it goes below.
@@ -71,7 +58,7 @@ Result<RegistryConfig> RegistryConfig::from(const PropertyMap& properties) {
   RegistryConfig out;
   DOHLE_ASSIGN(out.client, read_client(properties));
   if (const auto listeners = properties.find("listeners"); listeners != properties.end()) {
-    DOHLE_ASSIGN(out.listeners, read_listeners(listeners->second));
+    DOHLE_ASSIGN(out.listeners, http::read_listener_urls(listeners->second));
     out.listeners_were_set = true;
   }
   std::string host_name;

@@ -137,7 +137,11 @@ Task<Result<std::vector<NamedText>>> RegistryConnection::referenced_texts(std::v
 }
 
 Task<Result<RegisteredText>> RegistryConnection::latest_text_of(std::string subject) {
-  DOHLE_CO_ASSIGN(Json answer, co_await ask(fmt::format("/subjects/{}/versions/latest", encode_percent(subject))));
+  return version_text_of(std::move(subject), "latest");
+}
+
+Task<Result<RegisteredText>> RegistryConnection::version_text_of(std::string subject, std::string version) {
+  DOHLE_CO_ASSIGN(Json answer, co_await ask(fmt::format("/subjects/{}/versions/{}", encode_percent(subject), version)));
   DOHLE_CO_ASSIGN(const std::int32_t id, id_in(answer));
   co_return co_await with_references(id, std::move(answer));
 }

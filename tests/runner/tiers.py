@@ -43,7 +43,8 @@ ONLY_ONE_SHARD = [*CONNECTORS, 'cluster/kubernetes', 'cluster/monitoring', 'clus
                   'compat/mirror_offsets', 'compat/mirror_verify', 'compat/mirror_switch', 'bench/promotion', 'node/first_mistakes',
                   'node/secure_rest', 'node/secure_cluster', 'cluster/acls', 'cluster/takeover_secured', 'compat/security', 'bench/share',
                   'cluster/securing', 'compat/library', 'compat/streams_library', 'cluster/power_cut_mixed', 'cluster/shares_mixed', 'compat/takeover_shares',
-                  'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/connect_java', 'bench/streams']
+                  'node/connect_demo', 'node/streams_demo', 'compat/streams_extensions', 'bench/clients', 'bench/connect_java', 'bench/streams',
+                  'compat/rest_proxy', 'bench/rest_proxy']
 # They run with both. Every other tier runs with four, where requests both stay on a shard and cross to another.
 BOTH_SHARD_COUNTS = [*SHORT, 'bench/instructions', 'crash/power']
 

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: dohle
-description: A Kafka-compatible cluster, with optional Connect, Schema Registry and web console
+description: A Kafka-compatible cluster, with optional Connect, Schema Registry, REST proxy and web console
 type: application
 version: 1.0.0
 appVersion: 1.0.0

@@ -33,7 +33,7 @@ broker:
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 2Gi}
-  # controller, connect, registry and console take these too.
+  # controller, connect, registry, rest and console take these too.
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -86,7 +86,7 @@ tls:
 
 sasl:
   # Requires SCRAM-SHA-512 on all listeners; fixed whether it is set. A Secret whose keys are user names and whose values are their passwords.
-  # It must have the user `node`, and `connect` and `registry` if those are enabled.
+  # It must have the user `node`, and `connect`, `registry` and `rest` if those are enabled.
   secretName: ""
 
 authorization:
@@ -116,7 +116,7 @@ external:
 
 networkPolicy:
   enabled: true # only the nodes reach the replication and controller listeners
-  clients: [] # NetworkPolicy peers that may reach the client listener, Connect, the registry and the console; empty allows all
+  clients: [] # NetworkPolicy peers that may reach the client listener, Connect, the registry, the REST proxy and the console; empty allows all
 
 # A Job that runs at each installation and upgrade. It also creates and updates the users of sasl.secretName.
 provisioning:
@@ -142,6 +142,16 @@ registry:
   config: {}
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+
+# The REST proxy. Its pods forward the requests for each other's consumer instances.
+rest:
+  enabled: false
+  replicas: 1
+  # The API gives access to the proxy's Kafka credentials. With SASL, set networkPolicy.clients, or login.propagation.enable or rest.password.file in config, or else this.
+  allowWithoutLogin: false
+  config: {}
+  resources:
+    requests: {cpu: 250m, memory: 256Mi}
 
 console:
   enabled: false

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/backoff.h>
+#include <client/record_errors.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/produce_request.h>
@@ -241,6 +242,23 @@ Task<void> Producer::Impl::send_batches(std::int32_t node, std::vector<BatchPtr>
   announce_room();
 }
 
+// KIP-467: each record of a rejected batch fails with its own reason.
+static void attach_record_errors(ProducerBatch& batch, const auto& record_errors, const std::string& batch_message) {
+  if (record_errors.empty()) return;
+  std::map<std::int32_t, std::string> reasons;
+  for (const auto& error : record_errors) {
+    reasons[error.batch_index] = error.batch_index_error_message.value_or(Text(batch_message)).str();
+  }
+  for (std::int32_t index = 0; Producer::Callback & callback : batch.callbacks) {
+    const auto own = reasons.find(index++);
+    if (!callback) continue;
+    std::string reason = own != reasons.end() ? own->second : std::string(kRejectedWithBatch) + batch_message;
+    callback = [inner = std::move(callback), reason = std::move(reason)](const Answer<RecordMetadata>& result) mutable {
+      inner(result ? result : failure(result.error().code, reason));
+    };
+  }
+}
+
 void Producer::Impl::take_answers(std::vector<BatchPtr> batches, const protocol::ProduceResponse& response) {
   cluster_.learn_nodes(response.node_endpoints);
   std::map<TopicPartition, const protocol::ProduceResponse::PartitionProduceResponse*> answers;
@@ -259,7 +277,9 @@ void Producer::Impl::take_answers(std::vector<BatchPtr> batches, const protocol:
       const std::string message = found->second->error_message ? found->second->error_message->str() : std::string();
       const auto& leader = found->second->current_leader;
       cluster_.learn_leader(batch->partition, leader.leader_id, leader.leader_epoch);
-      take_verdict(std::move(batch), protocol::error_code_from(found->second->error_code), message);
+      const ErrorCode code = protocol::error_code_from(found->second->error_code);
+      if (!protocol::is_retriable(code)) attach_record_errors(*batch, found->second->record_errors, message);
+      take_verdict(std::move(batch), code, message);
     }
   }
 }

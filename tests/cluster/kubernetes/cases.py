@@ -329,6 +329,12 @@ class Static:
             assert re.findall(r'_REPLICATION_FACTOR\s+value: "(.*)"', text) == [str(factor)] * 4
             expect(r'KAFKASTORE_TOPIC_REPLICATION_FACTOR_STRICT\s+value: "true"', text)
 
+    def rest_proxy(self):
+        """the REST proxy's pods know each other, and need a login if the cluster has one"""
+        expect(r'KAFKA_REST_PEERS\s+value: "http://kafka-dohle-rest-0\.kafka-dohle-rest-peers\.\S+:8082,http://kafka-dohle-rest-1\.', render('--set=rest.enabled=true,rest.replicas=2'))
+        expect("REST proxy's Kafka credentials", render('--set=rest.enabled=true,sasl.secretName=users', succeeds=False))
+        assert render('--set=rest=null') == render()
+
     def bad_values(self):
         """mistakes in the values are rejected with their cause"""
         for settings, message in (('brokers.replicas=5', 'brokers'), ('broker.replica=5', 'replica'), ('controller.replicas=2', 'replicas'),

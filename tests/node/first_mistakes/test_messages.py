@@ -8,7 +8,7 @@ from .installation import FORMAT, START
 
 
 @pytest.mark.parametrize('command', ['dev', 'console', 'container', 'doctor', 'mirror', 'balance', 'safe-to-stop', 'restore-records', 'server',
-                                     'connect-standalone', 'connect-distributed', 'connect-mirror-maker', 'schema-registry'])
+                                     'connect-standalone', 'connect-distributed', 'connect-mirror-maker', 'schema-registry', 'rest-proxy'])
 def test_help_succeeds_on_standard_output(dohle, command):
     for arguments in ('--help', '-h', '--bootstrap-server localhost:9092 --help'):
         dohle.run(f'bin/dohle.sh {command} {arguments} 2>/dev/null').succeeds().prints('(?i)usage')

@@ -153,3 +153,13 @@ def test_confluent_hub_accepts_only_built_in_components(container, sandbox):
     sandbox.run([*install, 'debezium/debezium-connector-mysql:2.5.4', '--component-dir', '/usr/share/java'])
     with pytest.raises(dohle.CommandError, match='not built in'):
         sandbox.run([*install, 'example/connector:1'])
+
+
+def test_rest_proxy_with_confluents_variables(container, sandbox):
+    port = sandbox.reserve_port()
+    container.start({})
+    proxy = container.spawn({'KAFKA_REST_HOST_NAME': 'rest-proxy', 'KAFKA_REST_BOOTSTRAP_SERVERS': container.address,
+                             'KAFKA_REST_LISTENERS': f'http://127.0.0.1:{port}', 'KAFKA_REST_SCHEMA_REGISTRY_URL': f'http://127.0.0.1:{sandbox.reserve_port()}'})
+    proxy.wait_until(lambda: requests.get(f'http://127.0.0.1:{port}/health', timeout=60).ok)
+    assert requests.post(f'http://127.0.0.1:{port}/consumers/g', timeout=60).json()['base_uri'].startswith(f'http://rest-proxy:{port}/')
+    assert 'no effect' not in proxy.log

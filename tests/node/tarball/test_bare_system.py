@@ -15,7 +15,7 @@ FORMAT = 'bin/kafka-storage.sh format -t 7S9lHyMEQlmAVZKi7h1jVQ'
 START, STOP = 'bin/kafka-server-start.sh -daemon', 'bin/kafka-server-stop.sh'
 LIST_TOPICS = 'bin/kafka-topics.sh --bootstrap-server localhost:9092 --list'
 DAEMON_LOGS = {'kafka-server-start': 'kafkaServer', 'connect-distributed': 'connectDistributed', 'connect-standalone': 'connectStandalone',
-               'connect-mirror-maker': 'mirrorMaker', 'schema-registry-start': 'schema-registry'}
+               'connect-mirror-maker': 'mirrorMaker', 'schema-registry-start': 'schema-registry', 'kafka-rest-start': 'kafka-rest'}
 # Such a broker keeps running while it waits for a controller.
 LONE_BROKER = '''
 controller.quorum.bootstrap.servers=localhost:9093

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts Connect or the registry as a SCRAM user: start-client.sh USER JAAS_VARIABLE
+# Starts Connect, the registry or the REST proxy as a SCRAM user: start-client.sh USER JAAS_VARIABLE
 # shellcheck source=/dev/null
 . /etc/kafka/chart/credentials.sh
 jaas=$(jaas_of "$1")

@@ -44,7 +44,7 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
 
 {{/* Kubernetes accepts such a StatefulSet or Deployment, and then creates no pod. Argument: the values. */}}
 {{- define "dohle.checkResources" -}}
-{{- range $component, $values := pick . "broker" "controller" "connect" "registry" "console" "provisioning" }}
+{{- range $component, $values := pick . "broker" "controller" "connect" "registry" "rest" "console" "provisioning" }}
   {{- $resources := $values.resources | default dict }}
   {{- $isUsed := ternary (eq $.mode "separate") (dig "enabled" true $values) (eq $component "controller") }}
   {{- range $name, $limit := ternary $resources.limits nil $isUsed }}
@@ -108,6 +108,13 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
 {{- if and $values.connect.enabled $values.sasl.secretName }}
   {{- if not (or (include "dohle.connectLogin" .) (and $values.networkPolicy.enabled $values.networkPolicy.clients) $values.connect.allowWithoutLogin) }}
     {{- fail "Any pod could use Connect's Kafka credentials through its REST API: set networkPolicy.clients or rest.password.file in connect.config, or else connect.allowWithoutLogin." }}
+  {{- end }}
+{{- end }}
+{{- with $values.rest }}
+  {{- $config := .config | default dict }}
+  {{- $hasLogin := or (get $config "rest.password.file") (eq (toString (get $config "login.propagation.enable")) "true") (eq (get $config "authentication.method") "BASIC") }}
+  {{- if and .enabled $values.sasl.secretName (not (or $hasLogin (and $values.networkPolicy.enabled $values.networkPolicy.clients) .allowWithoutLogin)) }}
+    {{- fail "Any pod could use the REST proxy's Kafka credentials: set networkPolicy.clients, or login.propagation.enable or rest.password.file in rest.config, or else rest.allowWithoutLogin." }}
   {{- end }}
 {{- end }}
 {{- /* By label: under a new name, the release would start on empty volumes. */}}

@@ -1,4 +1,4 @@
-{{- /* Connect, the registry and the console. The image starts the one whose variables are set. */}}
+{{- /* Connect, the registry, the REST proxy and the console. The image starts the one whose variables are set. */}}
 {{- $name := include "dohle.name" . }}
 {{- $domain := include "dohle.domain" . }}
 {{- $client := include "dohle.clientSettings" . | fromYaml | merge (dict "bootstrap.servers" (include "dohle.bootstrapServers" .)) }}
@@ -15,6 +15,15 @@
 
 {{- range $key, $value := $client }}{{ $_ := set $registry (printf "kafkastore.%s" $key) $value }}{{ end }}
 
+{{- $rest := dict "listeners" "http://:8082" "bootstrap.servers" (get $client "bootstrap.servers") "schema.registry.url" "" }}
+{{- range $key, $value := omit $client "bootstrap.servers" }}{{ $_ := set $rest (printf "client.%s" $key) $value }}{{ end }}
+{{- if .Values.registry.enabled }}{{ $_ := set $rest "schema.registry.url" (printf "http://%s-registry.%s:8081" $name $domain) }}{{ end }}
+{{- $peers := list }}
+{{- range $id := until (dig "replicas" 1 (.Values.rest | default dict) | int) }}
+  {{- $peers = append $peers (printf "http://%s-rest-%d.%s-rest-peers.%s:8082" $name $id $name $domain) }}
+{{- end }}
+{{- if gt (len $peers) 1 }}{{ $_ := set $rest "peers" (join "," $peers) }}{{ end }}
+
 {{- $console := merge (dict "listeners" "http://:9000") $client }}
 {{- if .Values.connect.enabled }}{{ $_ := set $console "connect.url" (printf "http://%s-connect.%s:8083" $name $domain) }}{{ end }}
 {{- if .Values.registry.enabled }}{{ $_ := set $console "schema.registry.url" (printf "http://%s-registry.%s:8081" $name $domain) }}{{ end }}
@@ -27,21 +36,26 @@
 {{- $components := dict
   "connect" (dict "port" 8083 "prefix" "CONNECT_" "settings" $connect "jaas" "CONNECT_SASL_JAAS_CONFIG")
   "registry" (dict "port" 8081 "prefix" "SCHEMA_REGISTRY_" "settings" $registry "jaas" "SCHEMA_REGISTRY_KAFKASTORE_SASL_JAAS_CONFIG")
+  "rest" (dict "port" 8082 "prefix" "KAFKA_REST_" "settings" $rest "jaas" "KAFKA_REST_CLIENT_SASL_JAAS_CONFIG" "hasPeers" true)
   "console" (dict "port" 9000 "prefix" "CONSOLE_" "settings" $console) }}
 
 {{- range $component, $about := $components }}
-{{- $values := get $.Values $component }}
+{{- $values := get $.Values $component | default dict }}
 {{- if $values.enabled }}
 {{- $pod := list $ $component $values }}
 {{- range $key, $value := $values.config }}{{ $_ := set $about.settings $key $value }}{{ end }}
 ---
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ if $about.hasPeers }}StatefulSet{{ else }}Deployment{{ end }}
 metadata:
   {{- include "dohle.metadata" (list $ $component (printf "-%s" $component)) | nindent 2 }}
 spec:
   {{- /* The console keeps its sessions in memory, so there is one. */}}
   replicas: {{ dig "replicas" 1 $values }}
+  {{- if $about.hasPeers }}
+  serviceName: {{ $name }}-{{ $component }}-peers
+  podManagementPolicy: Parallel
+  {{- end }}
   selector:
     matchLabels:
       {{- include "dohle.selector" (list $ $component) | nindent 6 }}
@@ -73,6 +87,8 @@ spec:
             {{- /* The kubelet has no password or certificate. */}}
             {{- if and (eq $component "connect") (not (include "dohle.connectLogin" $)) (hasPrefix "http:" $about.settings.listeners) }}
             httpGet: {path: /health, port: http}
+            {{- else if and (eq $component "rest") (not (or (get $about.settings "rest.password.file") (get $about.settings "authentication.method"))) (hasPrefix "http:" $about.settings.listeners) }}
+            httpGet: {path: /health, port: http}
             {{- else }}
             tcpSocket: {port: http}
             {{- end }}
@@ -90,5 +106,19 @@ spec:
     {{- include "dohle.selector" (list $ $component) | nindent 4 }}
   ports:
     - {name: http, port: {{ $about.port }}, targetPort: http}
+{{- if $about.hasPeers }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "dohle.metadata" (list $ $component (printf "-%s-peers" $component)) | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "dohle.selector" (list $ $component) | nindent 4 }}
+  ports:
+    - {name: http, port: {{ $about.port }}, targetPort: http}
+{{- end }}
 {{- end }}
 {{- end }}

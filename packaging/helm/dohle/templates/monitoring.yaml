@@ -1,7 +1,7 @@
 {{- if .Values.metrics.podMonitor }}
 {{- /* Each PodMonitor is one job: brokers and controllers share theirs, as the dashboards and alert rules expect. */}}
-{{- range $job, $components := dict "nodes" (list "broker" "controller") "connect" (list "connect") "registry" (list "registry") }}
-{{- if or (eq $job "nodes") (get $.Values $job).enabled }}
+{{- range $job, $components := dict "nodes" (list "broker" "controller") "connect" (list "connect") "registry" (list "registry") "rest" (list "rest") }}
+{{- if or (eq $job "nodes") (get $.Values $job | default dict).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

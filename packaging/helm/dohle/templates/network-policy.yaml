@@ -13,7 +13,7 @@ spec:
         - podSelector:
             matchLabels: {{ toJson $release }}
             matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [broker, controller]}]
-    - ports: [{port: 9092}, {port: 8081}, {port: 8083}, {port: 9000}]
+    - ports: [{port: 9092}, {port: 8081}, {port: 8082}, {port: 8083}, {port: 9000}]
       {{- with .Values.networkPolicy.clients }}
       from: {{ append . (dict "podSelector" (dict "matchLabels" $release)) | toJson }}
       {{- end }}

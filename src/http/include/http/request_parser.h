@@ -4,9 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <base/bytes.h>
 #include <http/message.h>
@@ -19,6 +21,9 @@ struct RequestLimits {
   std::uint64_t body_bytes = 1U << 20U;
 };
 
+// Whether a chunked body is passed on in parts as it arrives, without a limit on its size. Sees only the head.
+using StreamFilter = std::function<bool(const Request&)>;
+
 class RequestParser {
  public:
   enum class Step : std::uint8_t {
@@ -28,12 +33,18 @@ class RequestParser {
     kRefused,   // status() and why() say it; no further request can be found in these bytes
   };
 
-  explicit RequestParser(RequestLimits limits) : limits_(limits) {}
+  explicit RequestParser(RequestLimits limits, StreamFilter streams = {})
+      : limits_(limits), streams_(std::move(streams)) {}
 
   void feed(Bytes bytes) { input_.append(as_text(bytes)); }
   [[nodiscard]] Step step();
   // After kRequest, once. What was fed beyond it belongs to the next one.
   [[nodiscard]] Request take_request();
+  // A streamed request is returned without its body. Until the body has ended, call step() and take_body() in turn.
+  [[nodiscard]] bool in_streamed_body() const { return is_streamed_; }
+  [[nodiscard]] std::string take_body();
+  // Of the last request.
+  [[nodiscard]] bool is_http10() const { return old_version_; }
   // A request has begun and is not complete.
   [[nodiscard]] bool in_request() const { return at_ != At::kHead || !input_.empty(); }
   [[nodiscard]] int status() const { return status_; }
@@ -68,6 +79,9 @@ class RequestParser {
   bool refuse(int status, std::string_view why);
 
   RequestLimits limits_;
+  StreamFilter streams_;
+  bool is_streamed_ = false;
+  bool has_streamed_head_ = false;  // for take_request()
   std::string input_;
   std::size_t searched_ = 0;  // of the input: no end of the head begins here
   At at_ = At::kHead;

@@ -28,28 +28,35 @@ class TlsConnection;
 
 namespace dohle::http {
 
+class Stream;
+
 // The request lives until the task ends.
 using Handler = std::function<runtime::Task<Response>(const Request&)>;
+// For a handler that needs its connection: see stream.h. If it has written to the stream, its response is ignored.
+using StreamHandler = std::function<runtime::Task<Response>(const Request&, Stream&)>;
 
 // Which handler answers which path. HEAD is answered by the handler of GET. A path may have segments like {name}, which
 // stand for any text but an empty one; a path that names the segment itself goes before it.
 class Routes {
  public:
   void add(const std::string& method, const std::string& path, Handler handler);
+  void add_with_stream(const std::string& method, const std::string& path, StreamHandler handler);
   // 404 for a path that is not there, 405 for a method that the path does not have.
   // How what no handler answers is refused; else a sentence.
   std::function<Response(int status, std::string_view why)> refuse = &Response::text;
   // 400 for a path whose percent signs make no sense.
-  [[nodiscard]] runtime::Task<Response> answer(Request& request) const;
+  [[nodiscard]] runtime::Task<Response> answer(Request& request, Stream* stream = nullptr) const;
 
  private:
+  using AnyHandler = std::function<runtime::Task<Response>(const Request&, Stream*)>;
+  void add_any(const std::string& method, const std::string& path, AnyHandler handler);
   // A segment, and what may follow it.
   struct Node {
     std::map<std::string, Node, std::less<>> segments;
     std::string parameter;  // the name of the segment that stands for any
     std::unique_ptr<Node> any;
     std::string path;  // as it was added, if one ends here
-    std::map<std::string, Handler> handlers;  // by method, of a path that ends here
+    std::map<std::string, AnyHandler> handlers;  // by method, of a path that ends here
   };
   [[nodiscard]] static const Node* find(const Node& from, std::span<const std::string> segments,
                                         std::map<std::string, std::string>& parameters);
@@ -67,6 +74,7 @@ struct ServerOptions {
   runtime::Duration answer_timeout = std::chrono::minutes(1);    // for a peer to take an answer
   std::optional<BrowserGuard> guard = {};                        // what it forbids gets 403
   ServerSecurity security = {};
+  StreamFilter streams = {};  // only for routes with a StreamHandler
 };
 
 class Server {

@@ -45,6 +45,8 @@ class RegistryConnection {
   // The schemas that these references lead to, directly or not, each after those that it refers to itself.
   [[nodiscard]] runtime::Task<Result<std::vector<NamedText>>> referenced_texts(std::vector<SchemaReference> references);
   [[nodiscard]] runtime::Task<Result<RegisteredText>> latest_text_of(std::string subject);
+  // `version` is a number or "latest".
+  [[nodiscard]] runtime::Task<Result<RegisteredText>> version_text_of(std::string subject, std::string version);
   struct Question {
     std::string subject;
     std::string type = "AVRO";

@@ -1,0 +1,168 @@
+// v3: the configs of topics, of brokers, and of all brokers.
+#include <array>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <base/ascii.h>
+#include <fmt/format.h>
+
+#include "api/cluster_queries.h"
+#include "api/v3_resource.h"
+
+namespace dohle::rest {
+namespace {
+
+std::string_view config_source_name(std::int8_t source) {
+  constexpr std::array<std::string_view, 7> kNames{"UNKNOWN",
+                                                   "DYNAMIC_TOPIC_CONFIG",
+                                                   "DYNAMIC_BROKER_CONFIG",
+                                                   "DYNAMIC_DEFAULT_BROKER_CONFIG",
+                                                   "STATIC_BROKER_CONFIG",
+                                                   "DEFAULT_CONFIG",
+                                                   "DYNAMIC_BROKER_LOGGER_CONFIG"};
+  return source > 0 && source < std::ssize(kNames) ? kNames.at(static_cast<std::size_t>(source)) : kNames.front();
+}
+
+ConfigScope scope_of(const Call& call) {
+  return call.route.path.contains("/topics/") ? ConfigScope::kTopic : ConfigScope::kBroker;
+}
+
+// The resources that the path names. The empty name stands for the defaults of all brokers.
+runtime::Task<Outcome<std::vector<std::string>>> config_resources(const Call& call) {
+  std::vector<std::string> names;
+  if (call.route.path.contains("/broker-configs")) co_return std::vector{std::string()};
+  if (scope_of(call) == ConfigScope::kTopic) {
+    DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kUnknownTopicOrPartition));
+    for (const auto& topic : metadata->topics) {
+      if (!topic.is_internal || !call.topic.empty()) names.push_back(topic.name.value_or("").str());
+    }
+    co_return names;
+  }
+  DOHLE_CO_ASSIGN(const std::vector<std::int32_t> brokers, co_await call.admin().brokers());
+  for (const std::int32_t broker : brokers) {
+    if (call.broker < 0 || call.broker == broker) names.push_back(std::to_string(broker));
+  }
+  if (names.empty()) co_return reject(kNotFound, fmt::format("There is no broker {}", call.broker));
+  co_return names;
+}
+
+Json config_item(const protocol::DescribeConfigsResponse::DescribeConfigsResourceResult& config) {
+  Json synonyms = Json::array();
+  for (const auto& synonym : config.synonyms) {
+    synonyms.add(Json::object({{"name", synonym.name.get()},
+                               {"value", nullable_text(synonym.value)},
+                               {"source", config_source_name(synonym.source)}}));
+  }
+  const std::string_view source = config_source_name(config.config_source);
+  return Json::object({{"name", config.name.get()},
+                       {"value", nullable_text(config.value)},
+                       {"is_default", source == "DEFAULT_CONFIG"},
+                       {"is_read_only", config.read_only},
+                       {"is_sensitive", config.is_sensitive},
+                       {"source", source},
+                       {"synonyms", std::move(synonyms)}});
+}
+
+Items list_configs(const Call& call) {
+  DOHLE_CO_ASSIGN(std::vector<std::string> names, co_await config_resources(call));
+  DOHLE_CO_ASSIGN(const auto replies, co_await describe_configs(call, scope_of(call), std::move(names)));
+  std::vector<Json> items;
+  for (const auto& reply : replies) {
+    for (const auto& result : reply->results) {
+      Json::Member owner{"topic_name", result.resource_name.get()};
+      if (scope_of(call) == ConfigScope::kBroker) {
+        const auto broker = parse_number<std::int32_t>(result.resource_name.get());
+        owner = broker ? Json::Member{"broker_id", *broker} : Json::Member{"config_type", "BROKER"};
+      }
+      for (const auto& config : result.configs) items.emplace_back(config_item(config)).add(owner.name, owner.value);
+    }
+  }
+  co_return items;
+}
+
+// One config with PUT or DELETE, or several with POST.
+Handled alter_configs(Call& call) {
+  constexpr std::int8_t kSet = 0;
+  constexpr std::int8_t kDelete = 1;
+  DOHLE_CO_ASSIGN(const std::vector<std::string> names, co_await config_resources(call));
+  protocol::IncrementalAlterConfigsRequest request;
+  request.validate_only = member_of(call.body, "validate_only").as_bool();
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = std::to_underlying(scope_of(call));
+  resource.resource_name = names.front();
+  const auto add_change = [&resource](std::string name, bool is_deletion, const Json& value) {
+    auto& config = resource.configs.emplace_back();
+    config.name = std::move(name);
+    config.config_operation = is_deletion ? kDelete : kSet;
+    config.value = is_deletion ? std::nullopt : scalar_text(value);
+  };
+  if (call.route.method == "POST") {
+    for (const Json& change : member_of(call.body, "data").items()) {
+      add_change(change.text_of("name"), ascii_upper(change.text_of("operation")) == "DELETE",
+                 member_of(change, "value"));
+    }
+  } else {
+    add_change(call.parameter("name"), call.route.method == "DELETE", member_of(call.body, "value"));
+  }
+  DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().incremental_alter_configs(std::move(request)));
+  for (const auto& reply : replies) {
+    for (const auto& result : reply->responses) DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+  }
+  co_return Payload();
+}
+
+// `names` are those of list, get, update, delete and alter.
+void add_config_routes(RouteTable& routes, const std::string& path, const Resource& resource,
+                       const std::array<std::string_view, 5>& names) {
+  routes.insert(
+      routes.end(),
+      {list_route(path, names[0], "List configs", resource),
+       item_route(path + "/{name}", names[1], "Get a config", resource),
+       change_route("PUT", path + "/{name}", names[2], "Set a config", alter_configs, 204, R"({"value?": "scalar"})"),
+       change_route("DELETE", path + "/{name}", names[3], "Reset a config to its default", alter_configs, 204),
+       change_route("POST", path + ":alter", names[4], "Set or reset several configs", alter_configs, 204,
+                    R"({"data": [{"name": "string", "value?": "scalar", "operation?": "SET|DELETE"}],
+                   "validate_only?": "boolean"})")});
+}
+
+}  // namespace
+
+RouteTable v3_config_routes() {
+  const std::string members = R"("name": "string", "value?": "string", "is_default": "boolean",
+      "is_read_only": "boolean", "is_sensitive": "boolean", "source": "string",
+      "synonyms": [{"name": "string", "value?": "string", "source": "string"}], )";
+  static const Resource topic{"KafkaTopicConfig",
+                              "/topics/{topic_name}/configs/{name}",
+                              "/topic={topic_name}/config={name}",
+                              members + R"("topic_name": "string")",
+                              {},
+                              list_configs};
+  static const Resource broker{"KafkaBrokerConfig",
+                               "/brokers/{broker_id}/configs/{name}",
+                               "/broker={broker_id}/config={name}",
+                               members + R"("broker_id": "int32")",
+                               {},
+                               list_configs};
+  static const Resource cluster{"KafkaClusterConfig",
+                                "/broker-configs/{name}",
+                                "/broker-config={name}",
+                                members + R"("config_type": "string")",
+                                {},
+                                list_configs};
+  RouteTable routes{
+      list_route("/topics/-/configs", "api.v3.topic-configs.list", "List all topics' configs", topic),
+      list_route("/brokers/-/configs", "api.v3.brokers-configs.list", "List all brokers' configs", broker)};
+  add_config_routes(routes, "/topics/{topic}/configs", topic,
+                    {"api.v3.topic-configs.list", "api.v3.topic-configs.get", "api.v3.topic-configs.update",
+                     "api.v3.topic-configs.delete", "api.v3.topic-configs.alter"});
+  add_config_routes(routes, "/brokers/{broker}/configs", broker,
+                    {"api.v3.broker-configs.list", "api.v3.broker-configs.get", "api.v3.broker-configs.update",
+                     "api.v3.broker-configs.delete", "api.v3.broker-configs.alter"});
+  add_config_routes(routes, "/broker-configs", cluster,
+                    {"api.v3.cluster-configs.list", "api.v3.cluster-configs.get", "api.v3.cluster-configs.update",
+                     "api.v3.cluster-configs.delete", "api.v3.cluster-configs.alter"});
+  return routes;
+}
+
+}  // namespace dohle::rest

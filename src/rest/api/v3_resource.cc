@@ -1,0 +1,110 @@
+#include "api/v3_resource.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include <fmt/format.h>
+
+namespace dohle::rest {
+namespace {
+
+constexpr std::array<std::pair<const char*, const char*>, 4> kMembersByParameter{
+    {{"topic", "topic_name"}, {"group", "consumer_group_id"}, {"consumer", "consumer_id"}, {"name", "name"}}};
+
+std::optional<std::string> expand_pattern(std::string_view pattern, const Json& item) {
+  std::string out;
+  for (std::size_t open = 0; (open = pattern.find('{')) != std::string_view::npos;) {
+    const std::size_t close = pattern.find('}');
+    const auto value = scalar_text(member_of(item, pattern.substr(open + 1, close - open - 1)));
+    if (!value) return std::nullopt;
+    out.append(pattern.substr(0, open)).append(http::encode_percent(*value));
+    pattern.remove_prefix(close + 1);
+  }
+  return out.append(pattern);
+}
+
+bool matches_path(const Call& call, const Json& item) {
+  const auto is_equal = [&](const auto& names) {
+    const std::string wanted = call.parameter(names.first);
+    return wanted.empty() || item.text_of(names.second) == wanted;
+  };
+  return std::ranges::all_of(kMembersByParameter, is_equal) &&
+         (call.partition < 0 || item.integer_of("partition_id", -1) == call.partition) &&
+         (call.broker < 0 || item.integer_of("broker_id", -1) == call.broker);
+}
+
+Handled read_resource(const Call& call, const Resource& resource, bool is_list) {
+  DOHLE_CO_ASSIGN(const std::vector<Json> items, co_await resource.list(call));
+  // An item is turned into text at once, since a tree of 100,000 configs would be large.
+  std::string data;
+  for (const Json& item : items) {
+    if (!matches_path(call, item)) continue;
+    Payload one(resource_json(call, resource, item));
+    if (!is_list) co_return one;
+    data.append(data.empty() ? "" : ",").append(one.text);
+  }
+  if (!is_list) co_return reject(kNotFound, fmt::format("There is no such {}", resource.kind));
+  const std::string self =
+      call.base_url + call.request.path + (call.request.query.empty() ? "" : "?") + call.request.query;
+  co_return Payload(200, fmt::format(R"({{"kind":"{}List","metadata":{{"self":{},"next":null}},"data":[{}]}})",
+                                     resource.kind, Payload(Json(self)).text, data));
+}
+
+Route read_route(std::string_view path, std::string_view name, std::string_view summary, const Resource& resource,
+                 std::string_view query, bool is_list) {
+  std::string shape = resource_shape(resource);
+  if (is_list)
+    shape = R"({"kind": "string", "metadata": {"self": "string", "next?": "string"}, "data": [)" + shape + "]}";
+  const auto handler = [&resource, is_list](const Call& call) { return read_resource(call, resource, is_list); };
+  return {"GET", std::string(kClusterPath).append(path), name, summary, handler, 200, std::move(shape), "", query};
+}
+
+}  // namespace
+
+Json resource_json(const Call& call, const Resource& resource, const Json& item) {
+  const std::string& cluster_id = call.admin().cluster().metadata().cluster_id;
+  const std::string cluster_url = call.base_url + "/v3/clusters/" + http::encode_percent(cluster_id);
+  Json metadata = Json::object({{"self", cluster_url + expand_pattern(resource.path, item).value_or("")}});
+  if (resource.kind != "KafkaAcl") {
+    metadata.add("resource_name",
+                 "crn:///kafka=" + cluster_id + expand_pattern(resource.resource_name, item).value_or(""));
+  }
+  Json out = Json::object({{"kind", resource.kind}, {"metadata", std::move(metadata)}, {"cluster_id", cluster_id}});
+  for (const Json::Member& member : item.members()) {
+    if (!member.name.starts_with('_')) out.add(member.name, member.value);
+  }
+  for (const auto& [name, pattern] : resource.links) {
+    const auto path = expand_pattern(pattern, item);
+    if (path) out.add(std::string(name), Json::object({{"related", cluster_url + *path}}));
+  }
+  return out;
+}
+
+std::string resource_shape(const Resource& resource) {
+  std::string shape =
+      R"({"kind": "string", "metadata": {"self": "string", "resource_name?": "string"}, "cluster_id": "string")";
+  if (!resource.members.empty()) shape += ", " + resource.members;
+  for (const auto& [name, pattern] : resource.links) {
+    shape += fmt::format(R"(, "{}{}": {{"related": "string"}})", name, pattern.contains("{_") ? "?" : "");
+  }
+  return shape + "}";
+}
+
+Route list_route(std::string_view path, std::string_view name, std::string_view summary, const Resource& resource,
+                 std::string_view query) {
+  return read_route(path, name, summary, resource, query, true);
+}
+
+Route item_route(std::string_view path, std::string_view name, std::string_view summary, const Resource& resource,
+                 std::string_view query) {
+  return read_route(path, name, summary, resource, query, false);
+}
+
+Route change_route(std::string_view method, std::string_view path, std::string_view name, std::string_view summary,
+                   Handled (*handler)(Call&), int status, std::string body, std::string response) {
+  return {method,         std::string(kClusterPath).append(path), name, summary, handler, status, std::move(response),
+          std::move(body)};
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,171 @@
+#include "clients/identities.h"
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/base64.h>
+#include <base/property_lists.h>
+#include <base/text_encoding.h>
+#include <base/topic_name.h>
+#include <client/security_config.h>
+#include <fmt/format.h>
+
+namespace dohle::rest {
+
+using runtime::Task;
+
+namespace {
+
+constexpr std::int64_t kLoginLifeMs = 300'000;
+// A broker reports a topic as unknown while it creates it.
+constexpr std::int64_t kTopicCreationMs = 2'000;
+
+// The same TLS settings and SASL mechanism, with another login.
+Outcome<client::ClientConfig> with_login(const ClientSettings& client, const std::string& user,
+                                         const std::string& password) {
+  const auto setting = [&](std::string_view name) -> std::optional<std::string> {
+    if (name == "sasl.mechanism") return std::string(setting_text(client.properties, name));
+    if (name == "sasl.username") return user;
+    return name == "sasl.password" ? std::optional(password) : std::nullopt;
+  };
+  auto sasl = security::read_sasl_client_config(setting, {});
+  if (!sasl) return reject(kNotAuthenticated, "The user name or password is empty or invalid");
+  auto security = std::make_shared<client::SecurityConfig>(*client.connection.security);
+  security->sasl = std::move(*sasl);
+  client::ClientConfig config = client.connection;
+  config.security = std::move(security);
+  return config;
+}
+
+Task<void> close_identity(std::shared_ptr<Identity> identity, runtime::Gate::Pass pass) {
+  const auto inside = std::move(pass);
+  co_await identity->close();
+}
+
+}  // namespace
+
+Identity::Identity(runtime::Shard& shard, Connections connections, const client::ProducerConfig& producer,
+                   std::string user)
+    : user_(std::move(user)),
+      consumer_connection_(std::move(connections.consumer)),
+      admin_cluster_(shard, std::move(connections.admin)),
+      producer_cluster_(shard, std::move(connections.producer)),
+      admin_(admin_cluster_),
+      producer_(producer_cluster_, producer) {}
+
+Task<Outcome<std::int32_t>> Identity::partition_count(std::string topic, std::int32_t wanted_partition,
+                                                      bool may_create) {
+  client::Cluster& cluster = producer_cluster_;
+  const client::TopicInfo* info = cluster.metadata().topic(topic);
+  if (info != nullptr && info->error == protocol::ErrorCode::kNone && info->partition(wanted_partition) != nullptr) {
+    co_return static_cast<std::int32_t>(info->partitions.size());
+  }
+  const std::int64_t deadline_ms = cluster.now().ms() + (may_create ? kTopicCreationMs : 0);
+  while (is_valid_topic_name(topic)) {
+    const auto refresh = [&] { return cluster.refresh_metadata(std::vector{topic}, may_create); };
+    DOHLE_CO_TRY(co_await cluster.retry(cluster.config().default_api_timeout_ms, refresh));
+    info = cluster.metadata().topic(topic);
+    const auto code = info == nullptr ? protocol::ErrorCode::kUnknownTopicOrPartition : info->error;
+    if (code == protocol::ErrorCode::kNone) co_return static_cast<std::int32_t>(info->partitions.size());
+    cluster.forget_topic(topic);
+    const bool is_late = cluster.now().ms() >= deadline_ms;
+    if (is_late && code == protocol::ErrorCode::kUnknownTopicOrPartition) break;
+    if (is_late || !protocol::is_retriable(code)) co_return client::failure(code);
+    co_await runtime::sleep_for(std::chrono::milliseconds(50), &cluster.stop());
+  }
+  co_return reject(kTopicNotFound, fmt::format("The topic {} does not exist", topic));
+}
+
+Task<Outcome<>> Identity::check_partition(TopicPartition partition) {
+  DOHLE_CO_ASSIGN(const std::int32_t count, co_await partition_count(partition.topic, partition.partition, false));
+  if (partition.partition >= 0 && partition.partition < count) co_return Outcome<>();
+  co_return reject(kPartitionNotFound,
+                   fmt::format("The topic {} has no partition {}", partition.topic, partition.partition));
+}
+
+Task<void> Identity::close() {
+  admin_cluster_.cut();
+  producer_cluster_.cut();
+  co_await producer_.close(0);
+  co_await producer_cluster_.close();
+  co_await admin_cluster_.close();
+}
+
+Identities::Identities(runtime::Shard& shard, const ProxyConfig& config) : shard_(shard), config_(config) {
+  const Identity::Connections connections{config.admin_client.connection, config.producer_client.connection,
+                                          config.consumer_client.connection};
+  if (!config.propagates_login) own_ = std::make_shared<Identity>(shard, connections, config.producer, "");
+}
+
+Outcome<std::shared_ptr<Identity>> Identities::create(const std::string& authorization) {
+  constexpr std::string_view kScheme = "basic ";
+  const bool is_basic = ascii_lower(authorization).starts_with(kScheme);
+  const auto decoded =
+      base64_decode(is_basic ? trimmed_setting(std::string_view(authorization).substr(kScheme.size())) : "");
+  const std::string login(decoded ? as_text(*decoded) : "");
+  const std::size_t colon = login.find(':');
+  // A zero byte would separate the fields of SASL PLAIN.
+  if (colon == std::string::npos || login.contains('\0') || valid_utf8_size(login) != login.size()) {
+    return reject(kNotAuthenticated, "Log in with a Kafka user and its password, using basic authentication");
+  }
+  std::string user(trimmed_setting(std::string_view(login).substr(0, colon)));
+  const std::string password = login.substr(colon + 1);
+  Identity::Connections connections;
+  DOHLE_ASSIGN(connections.admin, with_login(config_.admin_client, user, password));
+  DOHLE_ASSIGN(connections.producer, with_login(config_.producer_client, user, password));
+  DOHLE_ASSIGN(connections.consumer, with_login(config_.consumer_client, user, password));
+  if (open_.size() >= config_.max_users) {
+    return reject(kUnavailable, "The proxy has reached login.propagation.max.users");
+  }
+  return open_.emplace_back(
+      std::make_shared<Identity>(shard_, std::move(connections), config_.producer, std::move(user)));
+}
+
+void Identities::close_unused() {
+  const std::int64_t now_ms = shard_.clock().now().ms();
+  std::erase_if(logins_, [now_ms](const auto& entry) { return entry.second.expires_ms <= now_ms; });
+  std::erase_if(open_, [this](const std::shared_ptr<Identity>& identity) {
+    if (identity.use_count() > 1) return false;
+    runtime::spawn(close_identity(identity, closing_.enter()));
+    return true;
+  });
+  shard_.executor().cancel_timer(cleanup_timer_);
+  if (!open_.empty())
+    cleanup_timer_ = shard_.executor().start_timer(std::chrono::seconds(1), [this] { close_unused(); });
+}
+
+Task<Outcome<std::shared_ptr<Identity>>> Identities::find(const http::Request& request) {
+  if (own_ != nullptr) co_return own_;
+  const std::string* header = request.find_header("Authorization");
+  const std::string authorization = header == nullptr ? "" : *header;
+  if (!logins_.contains(authorization)) {
+    if (is_closed_) co_return reject(kUnavailable, "The proxy is shutting down");
+    close_unused();
+    DOHLE_CO_ASSIGN(auto created, create(authorization));
+    logins_[authorization] = {std::move(created), shard_.clock().now().ms() + kLoginLifeMs};
+    close_unused();  // starts its timer
+  }
+  const Login login = logins_.at(authorization);
+  if (login.is_verified) co_return login.identity;
+  const auto verified = co_await login.identity->admin().refresh_metadata(std::vector<std::string>());
+  if (const auto entry = logins_.find(authorization);
+      entry != logins_.end() && entry->second.identity == login.identity) {
+    entry->second.is_verified = true;
+    if (!verified) logins_.erase(entry);
+  }
+  if (!verified) co_return std::unexpected(verified.error());
+  co_return login.identity;
+}
+
+Task<void> Identities::close() {
+  is_closed_ = true;
+  shard_.executor().cancel_timer(cleanup_timer_);
+  logins_.clear();
+  if (own_ != nullptr) open_.push_back(own_);
+  for (const auto& identity : std::exchange(open_, {})) runtime::spawn(close_identity(identity, closing_.enter()));
+  co_await closing_.wait_empty();
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,100 @@
+#include "clients/instances.h"
+
+#include <chrono>
+
+#include <base/log.h>
+
+namespace dohle::rest {
+
+using runtime::Task;
+
+namespace {
+
+constexpr auto kMaintenanceInterval = std::chrono::milliseconds(250);
+constexpr auto kMaxLeaveTime = std::chrono::seconds(4);
+// About this many instances keep the records that they have read ahead.
+constexpr std::uint64_t kWarmInstances = 32;
+
+}  // namespace
+
+std::unexpected<ApiError> instance_not_found() { return reject(kInstanceNotFound, "Consumer instance not found."); }
+
+Instances::Lease::~Lease() {
+  if (instance_ == nullptr) return;
+  instance_->last_used_ms_ = instance_->now_ms();
+  instance_->last_use_ = ++instances_.uses_;
+}
+
+Outcome<> Instances::add(const InstanceKey& key, std::int64_t timeout_ms,
+                         const std::function<std::shared_ptr<Instance>()>& make) {
+  if (is_closed_) return reject(kUnavailable, "The proxy is shutting down");
+  if (contains(key)) return reject(kInstanceExists, "The group already has a consumer instance with this name");
+  if (size() >= max_count_) return reject(kUnavailable, "The proxy has reached consumer.instance.max.count");
+  const auto& instance = instances_[key] = make();
+  instance->last_used_ms_ = instance->now_ms();
+  runtime::spawn(run(key, instance, timeout_ms));
+  return {};
+}
+
+Task<void> Instances::run(InstanceKey key, std::shared_ptr<Instance> instance, std::int64_t timeout_ms) {
+  const auto pass = running_.enter();
+  runtime::Executor& executor = instance->cluster_.shard().executor();
+  runtime::TimerId cut_timer = runtime::kNoTimer;
+  instance->closing_.on_stop([&] {
+    instances_.erase(key);
+    cut_timer = executor.start_timer(kMaxLeaveTime, [&instance] { instance->cluster_.cut(); });
+  });
+  while (co_await runtime::sleep_for(kMaintenanceInterval, &instance->closing_)) {
+    const auto turn = co_await instance->turn_.lock();
+    if (instance->is_closing()) break;
+    if (instance->now_ms() - instance->last_used_ms_ >= timeout_ms) {
+      if (!key.group.empty()) log::info("rest", "Deleting the idle instance {:?} of group {:?}", key.name, key.group);
+      instance->closing_.stop();
+      break;
+    }
+    co_await instance->maintain(uses_ - instance->last_use_ > kWarmInstances);
+  }
+  const auto turn = co_await instance->turn_.lock();
+  co_await instance->leave(instance->is_deletion_requested_);
+  executor.cancel_timer(cut_timer);
+  co_await instance->cluster_.close();
+  instance->closed_.set();
+}
+
+Task<Outcome<Instances::Lease>> Instances::lease(const InstanceKey& key) {
+  const auto found = instances_.find(key);
+  if (found == instances_.end()) co_return instance_not_found();
+  std::shared_ptr<Instance> instance = found->second;
+  auto turn = co_await instance->turn_.lock();
+  if (instance->is_closing()) co_return instance_not_found();
+  co_return Lease(*this, std::move(instance), std::move(turn));
+}
+
+std::optional<InstanceKey> Instances::find_idle_reader(const std::string& owner,
+                                                       const std::function<bool(const Instance&)>& fits) const {
+  std::optional<InstanceKey> idle;
+  for (auto at = instances_.lower_bound({InstanceKey::Kind::kReader, owner, "", ""});
+       at != instances_.end() && at->first.owner == owner; ++at) {
+    if (at->second->turn_.is_held()) continue;
+    if (fits(*at->second)) return at->first;
+    if (!idle) idle = at->first;
+  }
+  return idle;
+}
+
+Task<void> Instances::remove(const InstanceKey& key) {
+  const auto found = instances_.find(key);
+  if (found == instances_.end()) co_return;
+  const std::shared_ptr<Instance> instance = found->second;
+  instance->is_deletion_requested_ = true;
+  instance->closing_.stop();
+  co_await instance->closed_.wait();
+}
+
+Task<void> Instances::close() {
+  is_closed_ = true;
+  for (const auto& [key, instance] : std::exchange(instances_, {})) instance->closing_.stop();
+  co_await running_.wait_empty();
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,109 @@
+#include "clients/record_sender.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <client/record_errors.h>
+#include <fmt/format.h>
+
+namespace dohle::rest {
+
+using runtime::Task;
+
+namespace {
+
+// One attempt to send some records of a request.
+struct SendRound {
+  runtime::Gate pending;
+  std::vector<OutgoingRecord*> rejected_with_batch;
+
+  void complete(OutgoingRecord& record, const client::Answer<client::RecordMetadata>& result) {
+    if (result) {
+      record.result = StoredRecord{result->partition.partition, result->offset, result->timestamp_ms};
+    } else if (client::was_rejected_with_batch(result.error())) {
+      // The broker's message may describe the record of another caller.
+      record.result = reject(kRetriable, "Not stored, because another record in the same batch was invalid");
+      rejected_with_batch.push_back(&record);
+    } else {
+      record.result = std::unexpected(result.error());
+    }
+  }
+};
+
+std::optional<Bytes> optional_bytes(const std::optional<std::string>& text) {
+  return text ? std::optional(as_bytes(*text)) : std::nullopt;
+}
+
+Task<void> send_round(client::Producer& producer, const std::string& topic, const std::vector<OutgoingRecord*>& batch,
+                      SendRound& round) {
+  std::vector<records::Header> headers;
+  client::Answer<> accepted;
+  for (OutgoingRecord* record : batch) {
+    headers.clear();
+    for (const auto& [name, value] : record->input.headers) headers.push_back({name, optional_bytes(value)});
+    const client::ProducerRecord sent{topic,
+                                      record->input.partition,
+                                      record->input.timestamp_ms,
+                                      optional_bytes(record->key),
+                                      optional_bytes(record->value),
+                                      headers};
+    // After one record has waited for max.block.ms in vain, the others do not wait.
+    if (accepted || !accepted.error().is_retriable()) {
+      client::Producer::Callback callback = [&round, record, pass = round.pending.enter()](const auto& result) mutable {
+        const auto last_use = std::move(pass);
+        round.complete(*record, result);
+      };
+      if (auto at_once = producer.send_now(sent, callback)) {
+        accepted = std::move(*at_once);
+      } else {
+        accepted = co_await producer.send(sent, std::move(callback));
+      }
+    }
+    if (!accepted) record->result = std::unexpected(accepted.error());
+  }
+  co_await round.pending.wait_empty();
+}
+
+}  // namespace
+
+Outcome<> OutgoingRecord::encode(const Encoding& key_encoding, const Encoding& value_encoding) {
+  DOHLE_ASSIGN(key, encode_field(key_encoding, serde::RecordPart::kKey, input.key));
+  DOHLE_ASSIGN(value, encode_field(value_encoding, serde::RecordPart::kValue, input.value));
+  return {};
+}
+
+Task<void> send_records(Identity& identity, const std::string& topic, std::vector<OutgoingRecord>& records) {
+  if (std::ranges::none_of(records, [](const OutgoingRecord& record) { return record.result.has_value(); })) co_return;
+  std::int32_t max_partition = 0;
+  for (const OutgoingRecord& record : records)
+    max_partition = std::max(max_partition, record.input.partition.value_or(0));
+  const Outcome<std::int32_t> partitions = co_await identity.partition_count(topic, max_partition, true);
+  std::vector<OutgoingRecord*> batch;
+  batch.reserve(records.size());
+  for (OutgoingRecord& record : records) {
+    if (!record.result) continue;
+    const std::int32_t partition = record.input.partition.value_or(0);
+    if (!partitions) {
+      record.result = std::unexpected(partitions.error());
+    } else if (partition >= *partitions) {
+      record.result = reject(kPartitionNotFound, fmt::format("The topic {} has no partition {}", topic, partition));
+    } else {
+      batch.push_back(&record);
+    }
+  }
+  // Callers share the producer, and a broker rejects a whole batch for one invalid record. The valid ones are sent
+  // again, unless that could put them behind a later record of their request.
+  constexpr int kMaxRounds = 5;
+  for (int attempt = 0; attempt < kMaxRounds && !batch.empty(); ++attempt) {
+    SendRound round;
+    co_await send_round(identity.producer(), topic, batch, round);
+    const auto last_stored =
+        std::find_if(batch.rbegin(), batch.rend(), [](auto* record) { return record->result.has_value(); });
+    const OutgoingRecord* first_allowed = last_stored == batch.rend() ? records.data() : *last_stored;
+    batch = std::move(round.rejected_with_batch);
+    std::erase_if(batch, [first_allowed](const OutgoingRecord* record) { return record < first_allowed; });
+    std::ranges::sort(batch);
+  }
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,35 @@
+// Sends the records of one request, and waits for their acknowledgements.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "clients/identities.h"
+#include "core/produce_request.h"
+
+namespace dohle::rest {
+
+struct StoredRecord {
+  std::int32_t partition = -1;
+  std::int64_t offset = -1;
+  std::int64_t timestamp_ms = -1;
+};
+
+struct OutgoingRecord {
+  RecordInput input;
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  Outcome<StoredRecord> result;  // a record that has failed already is not sent
+
+  // Fills `key` and `value` from the input.
+  [[nodiscard]] Outcome<> encode(const Encoding& key_encoding, const Encoding& value_encoding);
+};
+
+// Sets the result of each record. Those that are stored keep their order within a partition.
+[[nodiscard]] runtime::Task<void> send_records(Identity& identity, const std::string& topic,
+                                               std::vector<OutgoingRecord>& records);
+
+}  // namespace dohle::rest

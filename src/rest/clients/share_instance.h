@@ -1,0 +1,42 @@
+// A member of a share group that is driven by HTTP requests.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <client/share_consumer.h>
+
+#include "clients/instances.h"
+#include "clients/schemas.h"
+
+namespace dohle::rest {
+
+struct Acknowledgement {
+  TopicPartition partition;
+  std::int64_t offset = 0;
+  client::AcknowledgeType type = client::AcknowledgeType::kAccept;
+};
+
+// Each call needs a lease.
+class ShareInstance final : public Instance {
+ public:
+  ShareInstance(runtime::Shard& shard, client::ClientConfig connection, client::ShareConsumerConfig config,
+                std::vector<std::string> topics);
+
+  // Releases the records of the previous call that were not acknowledged, and returns the next ones as JSON objects.
+  [[nodiscard]] runtime::Task<Outcome<std::vector<std::string>>> receive(Schemas& schemas, const PollOptions& options);
+  // Waits for the brokers. Returns the outcome of each acknowledgement.
+  [[nodiscard]] runtime::Task<std::vector<Outcome<>>> acknowledge(const std::vector<Acknowledgement>& acknowledgements);
+
+ private:
+  runtime::Task<void> maintain(bool is_cold) override;
+  runtime::Task<void> leave(bool is_requested) override;
+  void release_unacknowledged();
+
+  client::ShareConsumer consumer_;
+  std::shared_ptr<const client::ConsumerRecords> received_;  // may be null
+};
+
+}  // namespace dohle::rest

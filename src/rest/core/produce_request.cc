@@ -1,0 +1,227 @@
+#include "core/produce_request.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/base64.h>
+#include <fmt/format.h>
+
+#include "core/json_cursor.h"
+#include "core/shape.h"
+
+namespace dohle::rest {
+namespace {
+
+constexpr std::size_t kMaxMemberBytes = 1U << 20U;  // of those that are parsed into a tree, such as a schema
+
+std::unexpected<ApiError> invalid_member(std::string_view name, std::string_view expected) {
+  return reject(kInvalidBody, fmt::format("{} must be {}", name, expected));
+}
+
+Outcome<> enter_or_reject(JsonCursor& cursor, char bracket, std::string_view name) {
+  if (cursor.enter(bracket)) return {};
+  return invalid_member(name, bracket == '{' ? "an object" : "an array");
+}
+
+Outcome<Json> parse_member(std::string_view json, std::string_view name) {
+  if (json.size() > kMaxMemberBytes) return reject(kTooLarge, fmt::format("{} is larger than 1 MiB", name));
+  auto value = parse_json(json);
+  if (!value) return reject(kBadRequest, fmt::format("{}: {}", name, value.error().message));
+  return std::move(*value);
+}
+
+Outcome<> read_text_member(std::string_view json, std::string_view name, std::string& out) {
+  if (json.empty()) return {};
+  DOHLE_ASSIGN(const Json value, parse_member(json, name));
+  if (!value.is_string()) return invalid_member(name, "a string");
+  out = value.as_string();
+  return {};
+}
+
+// Confluent's proxy also accepts a number in quotes.
+Outcome<> read_index_member(std::string_view json, std::string_view name, std::optional<std::int32_t>& out) {
+  if (json.empty()) return {};
+  out = parse_number<std::int32_t>(json.starts_with('"') ? json.substr(1, json.size() - 2) : json);
+  if (out.value_or(-1) < 0) return invalid_member(name, "an integer from 0 to 2147483647");
+  return {};
+}
+
+Outcome<> read_format_member(std::string_view json, std::string_view name, std::optional<Format>& out) {
+  if (json.empty()) return {};
+  out = json.starts_with('"') ? parse_format(json.substr(1, json.size() - 2)) : std::nullopt;
+  if (!out) return invalid_member(name, "one of " DOHLE_REST_FORMATS);
+  return {};
+}
+
+Outcome<> read_strategy_member(std::string_view json, std::optional<serde::SubjectNameStrategy>& out) {
+  using enum serde::SubjectNameStrategy;
+  if (json == R"("TOPIC_NAME")") out = kTopicName;
+  if (json == R"("RECORD_NAME")") out = kRecordName;
+  if (json == R"("TOPIC_RECORD_NAME")") out = kTopicRecordName;
+  if (json.empty() || out) return {};
+  return invalid_member("subject_name_strategy", "TOPIC_NAME, RECORD_NAME or TOPIC_RECORD_NAME");
+}
+
+Outcome<> read_data_member(std::string_view json, std::size_t max_bytes, std::string_view& out) {
+  if (json.size() > max_bytes) {
+    return reject(kTooLarge, fmt::format("A key or value is larger than {} bytes of JSON", max_bytes));
+  }
+  out = json;
+  return {};
+}
+
+Outcome<> read_headers_member(std::string_view json, std::vector<RecordHeader>& out) {
+  static const Json shape = parse_shape(R"([{"name": "string", "value?": "any"}])");
+  DOHLE_ASSIGN(const Json headers, parse_member(json, "headers"));
+  DOHLE_TRY(check_shape(headers, shape, "headers"));
+  for (const Json& header : headers.items()) {
+    out.push_back({header.text_of("name"), std::nullopt});
+    const Json& value = member_of(header, "value");
+    if (value.is_null()) continue;
+    const auto bytes = base64_decode(value.as_string());
+    if (!value.is_string() || !bytes) return invalid_member("The value of a header", "base64");
+    out.back().value = as_text(*bytes);
+  }
+  return {};
+}
+
+// The members that are the same in v2 and v3. Unknown ones are ignored.
+Outcome<> read_record_member(std::string_view name, std::string_view json, RecordInput& record) {
+  if (json.empty()) return {};
+  if (name == "partition" || name == "partition_id") return read_index_member(json, name, record.partition);
+  if (name == "headers") return read_headers_member(json, record.headers);
+  if (name != "timestamp") return {};
+  DOHLE_ASSIGN(const Json timestamp, parse_member(json, name));
+  record.timestamp_ms = parse_timestamp_ms(timestamp);
+  if (!record.timestamp_ms) return invalid_member(name, "an RFC 3339 time or milliseconds, from 1970 to 9999");
+  return {};
+}
+
+Outcome<> read_v2_records(JsonCursor& cursor, std::size_t max_field_bytes, std::vector<RecordInput>& out) {
+  DOHLE_TRY(enter_or_reject(cursor, '[', "records"));
+  while (cursor.next_item()) {
+    if (out.size() == kMaxRecordsPerRequest) {
+      return reject(kTooLarge, fmt::format("A request may have at most {} records", kMaxRecordsPerRequest));
+    }
+    DOHLE_TRY(enter_or_reject(cursor, '{', "Each record"));
+    RecordInput& record = out.emplace_back();
+    while (const auto name = cursor.next_member()) {
+      const std::string_view json = cursor.take_value();
+      if (name == "key" || name == "value") {
+        DOHLE_TRY(read_data_member(json, max_field_bytes, name == "key" ? record.key : record.value));
+      } else {
+        DOHLE_TRY(read_record_member(*name, json, record));
+      }
+    }
+  }
+  return {};
+}
+
+Outcome<> read_v2_member(std::string_view name, std::string_view json, V2Produce& out) {
+  if (name == "key_format") return read_format_member(json, name, out.key.format);
+  if (name == "key_schema") return read_text_member(json, name, out.key.schema);
+  if (name == "value_schema") return read_text_member(json, name, out.value.schema);
+  if (name == "key_schema_id") return read_index_member(json, name, out.key.schema_id);
+  if (name == "value_schema_id") return read_index_member(json, name, out.value.schema_id);
+  return {};
+}
+
+Outcome<> read_spec_member(std::string_view name, std::string_view json, EncodingSpec& spec) {
+  if (name == "type") return read_format_member(json, name, spec.format);
+  if (name == "subject") return read_text_member(json, name, spec.subject);
+  if (name == "subject_name_strategy") return read_strategy_member(json, spec.strategy);
+  if (name == "schema") return read_text_member(json, name, spec.schema);
+  if (name == "schema_id") return read_index_member(json, name, spec.schema_id);
+  if (name == "schema_version") return read_index_member(json, name, spec.schema_version);
+  return {};
+}
+
+Outcome<> read_v3_field(JsonCursor& cursor, std::size_t max_bytes, EncodingSpec& spec, std::string_view& data) {
+  if (!cursor.enter('{')) {
+    return cursor.take_value().empty() ? Outcome<>() : invalid_member("A key or value", "an object with type and data");
+  }
+  while (const auto name = cursor.next_member()) {
+    const std::string_view json = cursor.take_value();
+    DOHLE_TRY(name == "data" ? read_data_member(json, max_bytes, data) : read_spec_member(*name, json, spec));
+  }
+  const int sources = (spec.schema_id ? 1 : 0) + (spec.schema_version ? 1 : 0) + (spec.schema.empty() ? 0 : 1);
+  if (sources > 1) return reject(kBadRequest, "Only one of schema, schema_id and schema_version may be set");
+  if (!spec.schema.empty() && !spec.format) return reject(kBadRequest, "A schema needs a type");
+  if (spec.format && !has_schema(*spec.format) && (sources > 0 || !spec.subject.empty() || spec.strategy)) {
+    return reject(kBadRequest, fmt::format("The type {} has no schema or subject", format_name(*spec.format)));
+  }
+  return {};
+}
+
+Outcome<BatchEntry> read_batch_entry(std::string_view json) {
+  constexpr std::size_t kMaxIdSize = 80;
+  BatchEntry entry{"", json};
+  JsonCursor cursor(json);
+  DOHLE_TRY(enter_or_reject(cursor, '{', "Each entry"));
+  while (const auto name = cursor.next_member()) {
+    const std::string_view value = cursor.take_value();
+    if (name == "id" && value.starts_with('"')) DOHLE_TRY(read_text_member(value, "id", entry.id));
+  }
+  if (!entry.id.empty() && entry.id.size() <= kMaxIdSize) return entry;
+  return reject(kInvalidBatch, fmt::format("Each entry needs an id, a string of 1 to {} bytes", kMaxIdSize));
+}
+
+}  // namespace
+
+Outcome<V2Produce> parse_v2_produce(std::string_view body, std::size_t max_field_bytes) {
+  V2Produce out;
+  JsonCursor cursor(body);
+  if (!cursor.enter('{')) return reject(kInvalidPayload, "The body must be a JSON object with records");
+  while (const auto name = cursor.next_member()) {
+    DOHLE_TRY(name == "records" ? read_v2_records(cursor, max_field_bytes, out.records)
+                                : read_v2_member(*name, cursor.take_value(), out));
+  }
+  DOHLE_TRY(cursor.finish());
+  if (out.records.empty()) return reject(kInvalidBody, "records must not be empty");
+  return out;
+}
+
+Outcome<V3Record> parse_v3_record(std::string_view json, std::size_t max_field_bytes) {
+  V3Record out;
+  JsonCursor cursor(json);
+  DOHLE_TRY(enter_or_reject(cursor, '{', "A record"));
+  while (const auto name = cursor.next_member()) {
+    if (name == "key") {
+      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.key, out.record.key));
+    } else if (name == "value") {
+      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.value, out.record.value));
+    } else {
+      DOHLE_TRY(read_record_member(*name, cursor.take_value(), out.record));
+    }
+  }
+  DOHLE_TRY(cursor.finish());
+  return out;
+}
+
+Outcome<std::vector<BatchEntry>> parse_v3_batch(std::string_view body, std::size_t max_entries) {
+  std::vector<BatchEntry> entries;
+  std::set<std::string> ids;
+  JsonCursor cursor(body);
+  if (!cursor.enter('{')) return reject(kInvalidBatch, "The body must be a JSON object with entries");
+  while (const auto name = cursor.next_member()) {
+    if (name != "entries" || !cursor.enter('[')) {
+      cursor.take_value();
+      continue;
+    }
+    while (cursor.next_item()) {
+      if (entries.size() == max_entries) {
+        return reject(kInvalidBatch, fmt::format("A batch may have at most {} entries", max_entries));
+      }
+      DOHLE_ASSIGN(BatchEntry entry, read_batch_entry(cursor.take_value()));
+      if (!ids.insert(entry.id).second) return reject(kInvalidBatch, "The ids of the entries must be distinct");
+      entries.push_back(std::move(entry));
+    }
+  }
+  DOHLE_TRY(cursor.finish());
+  if (entries.empty()) return reject(kInvalidBatch, "The batch has no entries");
+  return entries;
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,115 @@
+#include "core/shape.h"
+
+#include <cstdint>
+#include <ranges>
+#include <utility>
+
+#include <base/ascii.h>
+#include <base/check.h>
+#include <fmt/format.h>
+
+namespace dohle::rest {
+namespace {
+
+// Kafka's protocol has no longer strings.
+constexpr std::int32_t kMaxStringBytes = INT16_MAX;
+
+std::int64_t max_integer_of(std::string_view type) {
+  if (type == "int16") return INT16_MAX;
+  return type == "int32" ? INT32_MAX : INT64_MAX;
+}
+
+bool has_type(const Json& value, const std::string& type) {
+  if (type == "any") return true;
+  if (value.as_string().size() > kMaxStringBytes) return false;
+  if (type == "string") return value.is_string();
+  if (type == "boolean") return value.kind() == Json::Kind::kBool;
+  if (type == "object") return value.is_object();
+  if (type == "scalar") return !value.is_null() && !value.is_array() && !value.is_object();
+  if (type.starts_with("int")) {
+    const std::int64_t max = max_integer_of(type);
+    return value.is_integer() && value.as_integer() <= max && value.as_integer() >= -max - 1;
+  }
+  return value.is_string() && !value.as_string().contains('|') &&
+         ascii_upper("|" + type + "|").contains(ascii_upper("|" + value.as_string() + "|"));
+}
+
+Json object_schema(const Json& shape) {
+  Json properties = Json::object();
+  Json required = Json::array();
+  for (const Json::Member& member : shape.members()) {
+    Json schema = openapi_schema(member.value);
+    if (!member.name.ends_with('?')) {
+      required.add(member.name);
+    } else if (schema.find("type") != nullptr && schema.find("enum") == nullptr) {
+      schema.add("nullable", true);
+    }
+    properties.add(std::string(member_name(member)), std::move(schema));
+  }
+  Json out = Json::object({{"type", "object"}, {"properties", std::move(properties)}});
+  if (!required.items().empty()) out.add("required", std::move(required));
+  return out;
+}
+
+}  // namespace
+
+Json parse_shape(std::string_view text) {
+  if (text.empty()) return {};
+  auto shape = parse_json(text);
+  DOHLE_CHECK(shape.has_value());
+  return std::move(*shape);
+}
+
+Outcome<> check_shape(const Json& value, const Json& shape, const std::string& path) {
+  if (shape.is_string()) {
+    if (has_type(value, shape.as_string())) return {};
+    const bool is_too_long = value.as_string().size() > kMaxStringBytes;
+    return reject(kInvalidBody, is_too_long ? fmt::format("{} is longer than {} bytes", path, kMaxStringBytes)
+                                            : fmt::format("{} must be of type {}", path, shape.as_string()));
+  }
+  if (value.kind() != shape.kind()) {
+    return reject(kInvalidBody, fmt::format("{} must be an {}", path, shape.is_array() ? "array" : "object"));
+  }
+  for (std::size_t index = 0; const Json& item : value.items()) {
+    DOHLE_TRY(check_shape(item, shape.items().front(), fmt::format("{}[{}]", path, index++)));
+  }
+  for (const Json::Member& member : shape.members()) {
+    const Json& given = member_of(value, member_name(member));
+    if (given.is_null() && member.name.ends_with('?')) continue;
+    const std::string member_path = fmt::format("{}.{}", path, member_name(member));
+    if (given.is_null()) return reject(kInvalidBody, member_path + " is missing");
+    DOHLE_TRY(check_shape(given, member.value, member_path));
+  }
+  return {};
+}
+
+Json openapi_schema(const Json& shape) {
+  if (shape.is_object()) return object_schema(shape);
+  if (shape.is_array()) return Json::object({{"type", "array"}, {"items", openapi_schema(shape.items().front())}});
+  const std::string& type = shape.as_string();
+  if (type == "any") return Json::object();
+  if (type == "scalar") return Json::object({{"type", "string"}});
+  if (type == "int16") return Json::object({{"type", "integer"}, {"minimum", INT16_MIN}, {"maximum", INT16_MAX}});
+  if (type.starts_with("int")) return Json::object({{"type", "integer"}, {"format", type}});
+  if (!type.contains('|')) return Json::object({{"type", type}});
+  Json words = Json::array();
+  for (const auto word : std::views::split(type, '|')) words.add(std::string(word.begin(), word.end()));
+  return Json::object({{"type", "string"}, {"enum", std::move(words)}});
+}
+
+std::string_view member_name(const Json::Member& member) {
+  return std::string_view(member.name).substr(0, member.name.find('?'));
+}
+
+const Json& member_of(const Json& object, std::string_view name) {
+  static const Json missing;
+  const Json* found = object.find(name);
+  return found == nullptr ? missing : *found;
+}
+
+std::optional<std::string> scalar_text(const Json& value) {
+  if (value.is_null()) return std::nullopt;
+  return value.is_string() ? value.as_string() : value.dump();
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,34 @@
+// Shapes describe JSON values. The same shape validates a request and appears in the OpenAPI description. No I/O.
+//
+//   "string" "boolean" "int16" "int32" "int64" "object" "any"
+//   "scalar"               a string, number or boolean
+//   "SET|DELETE"           one of these words, in any case
+//   [shape]                an array
+//   {"a": shape, "b?": shape}   an object, in which b may be null or missing; other members are ignored
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <base/json.h>
+
+#include "core/outcome.h"
+
+namespace dohle::rest {
+
+// For a constant. Empty text gives null.
+[[nodiscard]] Json parse_shape(std::string_view text);
+// Fails with kInvalidBody, naming the member below `path`.
+[[nodiscard]] Outcome<> check_shape(const Json& value, const Json& shape, const std::string& path);
+// A schema object of OpenAPI 3.0.
+[[nodiscard]] Json openapi_schema(const Json& shape);
+
+// Without the question mark.
+[[nodiscard]] std::string_view member_name(const Json::Member& member);
+// A member of an object; null if it is missing.
+[[nodiscard]] const Json& member_of(const Json& object, std::string_view name);
+// A "scalar" as text; nothing for null.
+[[nodiscard]] std::optional<std::string> scalar_text(const Json& value);
+
+}  // namespace dohle::rest

@@ -1,0 +1,75 @@
+#include <rest/server.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include <base/log.h>
+#include <fmt/format.h>
+#include <runtime/start_all.h>
+#include <security/rest_audit.h>
+#include <security/rest_security.h>
+
+#include "api/dispatch.h"
+
+namespace dohle::rest {
+
+using runtime::Task;
+
+namespace {
+
+Task<runtime::Unit> to_unit(Task<void> task) {
+  co_await std::move(task);
+  co_return runtime::Unit();
+}
+
+}  // namespace
+
+Server::Server(runtime::Shard& shard, ProxyConfig config)
+    : proxy_(std::make_unique<Proxy>(shard, std::move(config))), urls_(proxy_->config.listeners) {}
+
+Server::~Server() = default;
+
+Result<> Server::start(security::AuditLog* audit_log) {
+  const ProxyConfig& config = proxy_->config;
+  for (const std::string& warning : config.warnings) log::warn("config", "{}", warning);
+  for (const std::string& name : unknown_route_names(config.access))
+    log::warn("config", "No route has the name {}", name);
+  DOHLE_TRY(proxy_->schemas.open());
+  DOHLE_TRY(proxy_->peers.open());
+  http::ServerOptions options = config.http;
+  options.streams = is_produce_stream;
+  const bool has_https = std::ranges::any_of(urls_, &http::Url::is_https);
+  DOHLE_ASSIGN(options.security, security::registry_rest_security({config.settings, has_https, proxy_->shard.files()}));
+  options.security.observer = security::rest_audit(audit_log, {.records_changes = false});
+  for (http::Url& url : urls_) {
+    auto listener = std::make_unique<http::Server>(proxy_->shard, make_routes(*proxy_, url, audit_log), options);
+    const auto port = listener->listen(url.endpoint(), url.is_https);
+    if (!port) {
+      return fail(port.error().code,
+                  fmt::format("cannot listen on {}: {}", url.endpoint().to_string(), port.error().message));
+    }
+    url.port = *port;
+    proxy_->listeners.push_back(std::move(listener));
+  }
+  return {};
+}
+
+Task<void> Server::stop() {
+  constexpr std::int64_t kGraceMs = 3000;
+  proxy_->is_stopping = true;
+  const std::int64_t deadline_ms = proxy_->now_ms() + kGraceMs;
+  while (proxy_->calls.count() > 0 && proxy_->now_ms() < deadline_ms) {
+    co_await runtime::sleep_for(std::chrono::milliseconds(10));
+  }
+  // A listener waits for its handlers, which end when the clients are closed.
+  std::vector<Task<runtime::Unit>> steps;
+  for (const auto& listener : proxy_->listeners) steps.push_back(to_unit(listener->stop()));
+  steps.push_back(to_unit(proxy_->instances.close()));
+  steps.push_back(to_unit(proxy_->identities.close()));
+  steps.push_back(to_unit(proxy_->health_check.close()));
+  co_await runtime::start_all(std::move(steps));
+}
+
+}  // namespace dohle::rest

@@ -1,0 +1,139 @@
+"""The metadata of v2 and the administration of v3, compared with librdkafka's view."""
+import dohle
+import pytest
+from deployment.clients import Clients
+from fixtures import eventually, eventually_equal
+
+from .api import Api, error_of, unique
+
+AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS'}
+
+
+@pytest.fixture(scope='module')
+def broker(shards):
+    with dohle.Broker(shards=shards, settings=AUTHORIZER) as started:
+        yield started
+
+
+def by(member, listed):
+    return {item[member]: item for item in listed['data']}
+
+
+def check_topics(api):
+    v3, name = api.v3, unique('orders')
+    body = {'topic_name': name, 'partitions_count': 2, 'configs': [{'name': 'retention.ms', 'value': '1000000'}]}
+    assert api.request('POST', f'{v3}/topics', body | {'validate_only': True}).status_code == 200
+    assert error_of(api.request('GET', f'{v3}/topics/{name}')) == 40403
+    created = api.request('POST', f'{v3}/topics', body)
+    assert (created.status_code, created.json()['partitions_count'], created.json()['replication_factor']) == (201, 2, 1)
+    assert error_of(api.request('POST', f'{v3}/topics', body)) == 40002
+    eventually(lambda: name in api.get('/topics'))
+    assert api.call('PATCH', f'{v3}/topics/{name}', {'partitions_count': 3})['partitions_count'] == 3
+    eventually_equal(lambda: by('topic_name', api.get(f'{v3}/topics'))[name]['partitions_count'], 3)
+    assert 'WRITE' in api.get(f'{v3}/topics/{name}', include_authorized_operations=True)['authorized_operations']
+
+    [node] = api.get('/brokers')['brokers']
+    described = api.get(f'/topics/{name}')
+    assert described['configs']['retention.ms'] == '1000000'
+    assert described['partitions'][2] == api.get(f'/topics/{name}/partitions/2') == {
+        'partition': 2, 'leader': node, 'replicas': [{'broker': node, 'leader': True, 'in_sync': True}]}
+    api.produce(name, [1, 2], partition=1)
+    assert api.get(f'{v3}/topics/{name}/partitions/1/offset')['latest_offset'] == 2
+    assert error_of(api.request('GET', f'/topics/{name}/partitions/3')) == 40402
+    api.call('DELETE', f'{v3}/topics/{name}')
+    eventually_equal(lambda: api.request('GET', f'/topics/{name}').json().get('error_code'), 40401)
+
+
+def check_groups(api):
+    v3, topic, group = api.v3, api.topic(2), unique('회계')
+    api.produce(topic, [1, 2, 3], partition=1)
+    instance = api.consumer(topic, group)
+    api.call('POST', f'{instance}/offsets', {'offsets': [{'topic': topic, 'partition': partition, 'offset': partition - 1} for partition in (0, 1)]})
+    described = by('consumer_group_id', api.get(f'{v3}/consumer-groups'))[group]
+    assert (described['state'], described['is_simple']) == ('STABLE', False)
+    [member] = api.get(f'{v3}/consumer-groups/{group}/consumers')['data']
+    assert set(by('partition_id', api.get(member['assignments']['related'].removeprefix(api.url)))) == {0, 1}
+    assert {partition: item['lag'] for partition, item in by('partition_id', api.get(f'{v3}/consumer-groups/{group}/lags')).items()} == {0: 0, 1: 2}
+    summary = api.get(f'{v3}/consumer-groups/{group}/lag-summary')
+    assert (summary['total_lag'], summary['max_lag_partition_id'], summary['max_lag_consumer_id']) == (2, 1, member['consumer_id'])
+    assert error_of(api.request('GET', f'{v3}/consumer-groups/absent')) == 40405
+    return described
+
+
+def test_topics(api):
+    check_topics(api)
+    assigned = api.topic(None, replicas_assignments={'0': [0], '1': [0]})
+    assert len(api.get(f'/topics/{assigned}/partitions')) == 2
+    assert error_of(api.request('GET', '/v3/clusters/another/topics')) == 404
+    assert 'body.configs[0].name' in api.request('POST', f'{api.v3}/topics', {'topic_name': 'a', 'configs': [{}]}).json()['message']
+
+
+@pytest.mark.parametrize('protocol', ['classic', 'consumer'])
+def test_groups(start_proxy, protocol):
+    assert check_groups(start_proxy({'consumer.group.protocol': protocol}))['type'] == protocol.upper()
+
+
+def test_configs(api, broker):
+    clients, topic = Clients(broker), api.topic()
+    for path, kind, owner, name, source in ((f'topics/{topic}/configs', 'topic', topic, 'retention.ms', 'DYNAMIC_TOPIC_CONFIG'),
+                                            ('brokers/0/configs', 'broker', 0, 'max.connections.per.ip', 'DYNAMIC_BROKER_CONFIG'),
+                                            ('broker-configs', 'broker', 0, 'max.connections.per.ip', 'DYNAMIC_DEFAULT_BROKER_CONFIG')):
+        path, default = f'{api.v3}/{path}', clients.settings(kind, owner)[name]
+        for method, suffix, body, expected in (
+                ('PUT', f'/{name}', {'value': '7000'}, '7000'),
+                ('POST', ':alter', {'data': [{'name': name, 'value': '1000'}], 'validate_only': True}, '7000'),
+                ('POST', ':alter', {'data': [{'name': name, 'operation': 'DELETE'}]}, default),
+                ('POST', ':alter', {'data': [{'name': name, 'value': 8000}]}, '8000')):
+            assert api.request(method, path + suffix, body).status_code == 204
+            eventually_equal(lambda kind=kind, owner=owner, name=name: clients.settings(kind, owner)[name], expected)
+        assert api.get(f'{path}/{name}') == by('name', api.get(path))[name]
+        assert api.get(f'{path}/{name}')['source'] == source
+        assert error_of(api.request('PUT', f'{path}/{name}', {'value': 'many'})) == 40002
+        api.call('DELETE', f'{path}/{name}')
+        eventually_equal(lambda kind=kind, owner=owner, name=name: clients.settings(kind, owner)[name], default)
+    assert topic in by('topic_name', api.get(f'{api.v3}/topics/-/configs'))
+    assert error_of(api.request('GET', f'{api.v3}/brokers/7/configs')) == 404
+
+
+def test_acls(api, broker):
+    acl = {'resource_type': 'TOPIC', 'resource_name': 'a&b', 'pattern_type': 'PREFIXED', 'principal': 'User:서연', 'host': '*', 'operation': 'READ', 'permission': 'ALLOW'}
+    path = f'{api.v3}/acls'
+    assert api.request('POST', path, acl).status_code == 201
+    api.call('POST', f'{path}:batch', {'data': [acl | {'operation': 'WRITE'}, acl | {'resource_type': 'GROUP'}]})
+    assert broker.run('acls', '--list').count('User:서연') == 3
+    [found] = api.get(path, resource_type='TOPIC', operation='READ')['data']
+    assert acl.items() <= found.items()
+    assert api.call('DELETE', found['metadata']['self'].removeprefix(api.url)) == {'data': [found]}
+    assert len(api.get(path)['data']) == 2
+    for method, body, query in (('POST', acl | {'operation': 'ANY'}, {}), ('GET', None, {'operation': 'SING'}), ('DELETE', None, {})):
+        assert error_of(api.request(method, path, body, params=query)) == 400
+
+
+def test_reassignment_is_shown_while_its_broker_is_down():
+    with dohle.Cluster(brokers=2, controllers=1) as cluster:
+        api = Api(cluster.start_rest_proxy().url)
+        topic = api.topic(None, replicas_assignments={'0': [0]})
+        cluster.nodes[1].stop()
+        plan = cluster.sandbox.directory / 'plan.json'
+        plan.write_text(f'{{"version": 1, "partitions": [{{"topic": "{topic}", "partition": 0, "replicas": [1]}}]}}')
+        cluster.run('reassign-partitions', '--execute', '--reassignment-json-file', plan)
+        moving = api.get(f'{api.v3}/topics/{topic}/partitions/0/reassignment')
+        assert (moving['adding_replicas'], moving['removing_replicas']) == ([1], [0])
+        assert api.get(f'{api.v3}/topics/-/partitions/-/reassignment')['data'] == api.get(f'{api.v3}/topics/{topic}/partitions/-/reassignment')['data'] == [moving]
+
+
+def test_every_link_leads_to_its_resource(start_proxy):
+    api = start_proxy({})
+    check_groups(api)
+    seen, kinds, pending = set(), set(), [f'{api.url}/v3/clusters']
+    while pending:
+        if (url := pending.pop()) in seen or url.endswith('/reassignment') and '/-/' not in url:
+            continue
+        seen.add(url)
+        document = api.get(url.removeprefix(api.url))
+        assert document['metadata']['self'] == url
+        kinds.add(document['kind'].removesuffix('List'))
+        for item in document['data'][-2:] if 'data' in document else [document]:
+            if item['kind'] != 'KafkaAcl':
+                pending += [item['metadata']['self'], *(link['related'] for link in item.values() if isinstance(link, dict) and 'related' in link)]
+    assert len(kinds) == 15, kinds

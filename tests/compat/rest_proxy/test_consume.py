@@ -1,0 +1,210 @@
+"""Consumer instances, reads by offset, server-sent events and share groups."""
+import contextlib
+import itertools
+import json
+
+import pytest
+import requests
+from fixtures import eventually, eventually_equal
+
+from .api import Api, b64, error_of, media_type, unique, values
+
+
+def at(topic, partition=0, **members):
+    return {'topic': topic, 'partition': partition, **members}
+
+
+def events(response):
+    """The id and the value of each record."""
+    event = {}
+    for line in response.iter_lines(chunk_size=1):
+        if line:
+            name, _, text = line.decode().partition(': ')
+            event[name] = text
+        elif 'data' in event:
+            yield int(event['id']), json.loads(event.pop('data'))['value']
+
+
+def test_first_poll_returns_what_was_produced_after_subscribing(api):
+    topic = api.topic()
+    api.produce(topic, ['before'])
+    instance = api.consumer(topic, auto_offset_reset='latest')
+    assert api.get(f'{instance}/assignments') == {'partitions': [at(topic)]}
+    api.produce(topic, ['after'])
+    assert values(api.poll(instance)) == ['after']
+
+
+def test_record_above_max_bytes_is_returned_and_only_returned_records_are_committed(api):
+    topic, group = api.topic(), unique('group')
+    api.produce(topic, ['x' * 5000, 1, 2, 3, 4])
+    instance = api.consumer(topic, group)
+    assert values(api.poll(instance, max_bytes=2)) == ['x' * 5000]
+    assert values(api.poll(instance, max_bytes=2)) == [1, 2]
+    api.call('POST', f'{instance}/offsets')
+    assert api.committed(group, topic) == 3
+    api.call('POST', f'{instance}/offsets', {'offsets': [at(topic, offset=1, metadata='메모')]})
+    assert api.call('GET', f'{instance}/offsets', {'partitions': [at(topic)]}) == {'offsets': [at(topic, offset=2, metadata='메모')]}
+
+
+def test_seek_discards_fetched_records(api):
+    topic = api.topic()
+    api.send(topic, [{'value': number, 'timestamp': 1000 * number} for number in range(6)])
+    instance = api.consumer()
+    api.call('POST', f'{instance}/assignments', {'partitions': [at(topic)]})
+    assert values(api.poll(instance, max_bytes=1)) == [0]
+    for path, body, value in (('', {'offsets': [at(topic, offset=4)]}, 4), ('/beginning', {'partitions': [at(topic)]}, 0),
+                              ('', {'timestamps': [at(topic, timestamp='1970-01-01T00:00:02.5Z')]}, 3)):
+        api.call('POST', f'{instance}/positions{path}', body)
+        assert values(api.poll(instance, max_bytes=1)) == [value]
+    for value, (path, body) in enumerate((('/end', {'partitions': []}), ('', {'timestamps': [at(topic, timestamp='2999-01-01T00:00:00Z')]})), 6):
+        api.call('POST', f'{instance}/positions{path}', body)
+        api.produce(topic, [value])
+        assert values(api.poll(instance)) == [value]
+
+
+def test_automatic_commit_waits_for_the_next_request(start_proxy):
+    api = start_proxy({'consumer.auto.commit.interval.ms': 50, 'consumer.instance.timeout.ms': 3000})
+    topic, group = api.topic(), unique('group')
+    api.produce(topic, [0, 1, 2, 3])
+    instance = api.consumer(topic, group, auto_commit_enable=True)
+    assert [values(api.poll(instance, max_bytes=1)) for _ in range(2)] == [[0], [1]]
+    eventually_equal(lambda: api.metric('consumer_instances'), 0)
+    assert error_of(api.request('GET', f'{instance}/records')) == 40403
+    assert api.committed(group, topic) == 1
+
+    instance = api.consumer(topic, group, auto_commit_enable=True)
+    assert values(api.poll(instance, max_bytes=2)) == [1, 2]
+    api.call('DELETE', instance)
+    assert api.committed(group, topic) == 3
+
+
+@pytest.mark.parametrize('protocol', ['classic', pytest.param('consumer', marks=pytest.mark.long)])
+def test_rebalance_does_not_wait_for_an_idle_client(start_proxy, protocol):
+    api = start_proxy({'consumer.group.protocol': protocol})
+    topic, group = api.topic(2), unique('group')
+    for partition in (0, 1):
+        api.produce(topic, [0, 1, 2], partition=partition)
+    idle = api.consumer(topic, group)
+    [seen] = api.poll(idle, max_bytes=1)
+    api.call('POST', f'{idle}/offsets')
+    new = api.consumer(topic, group)
+    [moved] = eventually(lambda: api.get(f'{new}/assignments')['partitions'])
+    for instance, partition in ((new, moved['partition']), (idle, 1 - moved['partition'])):
+        expected = [(partition, value) for value in range(partition == seen['partition'], 3)]
+        assert [(record['partition'], record['value']) for record in api.poll_for(instance, len(expected))] == expected
+
+
+def test_instances_continue_after_releasing_their_buffers(api):
+    topic = api.topic()
+    api.produce(topic, list(range(100)))
+    cold, busy = api.consumer(topic), api.consumer(topic)
+    assert values(api.poll(cold, max_bytes=1)) == [0]
+    for _ in range(40):
+        api.get(f'{busy}/assignments')
+    api.poll_for(busy, 100)
+    assert api.get(f'{busy}/records', timeout=600) == []
+    assert values(api.poll_for(cold, 99)) == list(range(1, 100))
+
+
+def test_poll_of_a_client_that_has_gone_takes_no_records(api):
+    topic = api.topic()
+    instance = api.consumer(topic)
+    with pytest.raises(requests.Timeout):
+        Api(api.url).request('GET', f'{instance}/records?timeout=60000', timeout=0.2)
+    api.produce(topic, [1])
+    assert api.request('HEAD', f'{instance}/records').status_code == 405
+    assert values(api.poll(instance)) == [1]
+
+
+def test_undecodable_record_is_named_and_can_be_skipped(api):
+    topic = api.topic()
+    api.produce(topic, [b64(b'1'), b64(b'{'), b64(b'3')], 'binary')
+    instance = api.consumer(topic)
+    assert values(api.poll(instance)) == [1]
+    response = api.request('GET', f'{instance}/records')
+    assert error_of(response) == 42207
+    assert f'offset 1 of {topic}-0' in response.json()['message']
+    api.call('POST', f'{instance}/positions', {'offsets': [at(topic, offset=2)]})
+    assert values(api.poll(instance)) == [3]
+    assert [('value' in record, 'error' in record) for record in api.get(f'/topics/{topic}/partitions/0/records', format='json', timeout=60_000)] == [
+        (True, False), (False, True), (True, False)]
+
+
+def test_instance_lifecycle_and_errors(api):
+    topic = api.topic()
+    created = api.call('POST', '/consumers/회계 팀', {'name': '가/나', 'format': 'json'})
+    assert created['instance_id'] == '가/나'
+    instance = created['base_uri'].removeprefix(api.url)
+    assert error_of(api.request('POST', '/consumers/회계 팀', {'name': '가/나'})) == 40902
+    assert error_of(api.request('POST', '/consumers/g', {'auto.offset.reset': 'sometimes'})) == 42204
+    assert error_of(api.request('GET', f'{instance}/records')) == 40903
+    assert error_of(api.request('POST', f'{instance}/subscription', {'topic_pattern': '('})) == 422
+    assert error_of(api.request('POST', f'{instance}/assignments', {'partitions': [at(topic, 1)]})) == 40402
+    api.call('POST', f'{instance}/subscription', {'topic_pattern': f'({topic})|__.*'})
+    assert api.get(f'{instance}/subscription') == {'topics': [topic]}
+    assert error_of(api.request('GET', f'{instance}/records', headers={'Accept': media_type('avro')})) == 40601
+    assert error_of(api.request('POST', f'{instance}/assignments', {'partitions': [at(topic)]})) == 40903
+    assert error_of(api.request('POST', f'{instance}/positions/end', {'partitions': [at('other')]})) == 40903
+    api.call('DELETE', f'{instance}/subscription')
+    assert (api.get(f'{instance}/subscription'), api.get(f'{instance}/assignments')) == ({'topics': []}, {'partitions': []})
+    api.call('DELETE', instance)
+    assert error_of(api.request('DELETE', instance)) == 40403
+
+
+def test_read_by_offset(api):
+    topic = api.topic()
+    api.produce(topic, list(range(10)))
+    path = f'/topics/{topic}/partitions/0/records'
+    for offset in (3, 5, 0, 8):
+        assert values(api.get(path, offset=offset, max_bytes=2, format='json', timeout=60_000)) == [offset, offset + 1]
+    assert api.get(path, offset='latest', timeout=0) == []
+    assert error_of(api.request('GET', f'{path}?offset=11&timeout=60000')) == 40002
+    assert error_of(api.request('GET', '/topics/absent/partitions/0/records')) == 40401
+    assert values(api.get(path, offset=9, format='string', timeout=60_000)) == ['9']
+
+
+def test_events_follow_a_partition_and_resume(api):
+    topic = api.topic()
+    api.produce(topic, ['old'])
+
+    def follow(**headers):
+        path = f'/topics/{topic}/partitions/0/records?offset=latest&format=json'
+        return contextlib.closing(Api(api.url).request('GET', path, headers={'Accept': 'text/event-stream', **headers}, stream=True))
+
+    with follow() as response:
+        assert response.headers['Content-Type'] == 'text/event-stream'
+        received = events(response)
+        for offset, value in enumerate(['a\n\ndata: b', {'c': 1}], 1):
+            api.produce(topic, [value])
+            assert next(received) == (offset, value)
+    api.produce(topic, ['missed'])
+    with follow(**{'Last-Event-ID': '1'}) as response:
+        assert list(itertools.islice(events(response), 2)) == [(2, {'c': 1}), (3, 'missed')]
+
+
+def check_queue(api, node):
+    topic, group = api.topic(), unique('queue')
+    node.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', group, '--add-config', 'share.auto.offset.reset=earliest')
+    api.produce(topic, ['accept', 'release', 'reject', 'forgotten'])
+    worker = api.path_of(api.call('POST', f'/share-consumers/{group}', {'topics': [topic], 'format': 'json'}))
+
+    def acknowledge(*pairs):
+        return api.request('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset, type=type) for offset, type in pairs]})
+
+    assert [record['delivery_count'] for record in api.poll(worker)] == [1] * 4
+    assert acknowledge((0, 'accept'), (1, 'release'), (2, 'reject')).status_code == 204
+    repeated = acknowledge((0, 'accept'))
+    assert (error_of(repeated), repeated.json()['failures'][0]['offset']) == (40903, 0)
+    again = {}
+    while len(again) < 2:
+        records = api.poll(worker)
+        again |= {record['value']: record['delivery_count'] for record in records}
+        assert records and acknowledge(*((record['offset'], 'accept') for record in records)).ok
+    assert again == {'release': 2, 'forgotten': 2}
+    api.produce(topic, ['last'])
+    assert values(api.poll(worker)) == ['last']
+    api.call('DELETE', worker)
+
+
+def test_share_group_is_a_queue(api, broker):
+    check_queue(api, broker)
