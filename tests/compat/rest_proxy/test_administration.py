@@ -109,14 +109,14 @@ def test_acls(api, broker):
         assert error_of(api.request(method, path, body, params=query)) == 400
 
 
-def test_reassignment_is_shown_while_its_broker_is_down():
-    with dohle.Cluster(brokers=2, controllers=1) as cluster:
+def test_reassignment_is_shown_while_it_is_throttled():
+    with dohle.Cluster(brokers=2, controllers=1, settings={'min.insync.replicas': 1}) as cluster:
         api = Api(cluster.start_rest_proxy().url)
         topic = api.topic(None, replicas_assignments={'0': [0]})
-        cluster.nodes[1].stop()
+        api.produce(topic, ['x' * 500_000] * 8)
         plan = cluster.sandbox.directory / 'plan.json'
         plan.write_text(f'{{"version": 1, "partitions": [{{"topic": "{topic}", "partition": 0, "replicas": [1]}}]}}')
-        cluster.run('reassign-partitions', '--execute', '--reassignment-json-file', plan)
+        cluster.run('reassign-partitions', '--execute', '--throttle', 1, '--reassignment-json-file', plan)
         moving = api.get(f'{api.v3}/topics/{topic}/partitions/0/reassignment')
         assert (moving['adding_replicas'], moving['removing_replicas']) == ([1], [0])
         assert api.get(f'{api.v3}/topics/-/partitions/-/reassignment')['data'] == api.get(f'{api.v3}/topics/{topic}/partitions/-/reassignment')['data'] == [moving]

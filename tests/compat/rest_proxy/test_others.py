@@ -29,6 +29,7 @@ def test_schemathesis_finds_no_server_error_or_undescribed_response():
                             '--phases', 'fuzzing', '--request-timeout', 60, '--suppress-health-check', 'all', '--no-shrink', '--exclude-path', '/metrics',
                             '--checks', 'not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance'],
                            cwd=broker.sandbox.directory, env={})
+        assert api.metric('responses_total{status="200"}') > 50
         assert proxy.stop() == 0
 
 
