@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <registry/metric_definitions.h>
+#include <rest/metric_definitions.h>
 #include <runtime/live/system.h>
 #include <runtime/process_metrics.h>
 
@@ -64,6 +65,7 @@ std::vector<MetricSection> metric_sections() {
           {"Connect and MirrorMaker", connect::metric_definitions()},
           {"Schema Registry", registry::metric_definitions(), Naming::kConfluent},
           {"Backup", backup_metric_definitions()},
+          {"REST proxy", rest::metric_definitions(), Naming::kNone},
           {"Process", {runtime::kProcessMetrics.begin(), runtime::kProcessMetrics.end()}}};
 }
 

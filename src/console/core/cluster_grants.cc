@@ -22,6 +22,9 @@ Result<security::Grants> read_cluster_grants(PropertyMap settings, LoginKind log
     return prefix != "authorization" && std::ranges::count(clusters, prefix) > 0;
   });
   DOHLE_ASSIGN(security::Grants grants, security::read_grants(settings, kTypes));
+  for (security::Grant& grant : grants) {
+    if (login == LoginKind::kOidc) std::ranges::transform(grant.members, grant.members.begin(), canonical_group_name);
+  }
   if (grants.empty() || login != LoginKind::kNone) return grants;
   return fail(Errc::kInvalidConfig, "authorization.* needs a login: set password.file or oidc.issuer.url");
 }

@@ -32,7 +32,8 @@ constexpr std::string_view kDistinguishedName =
     R"((?i:(?:(?:cn|uid)=(?:\\.|[^,;\\])+,\s*)+(?:ou?|l|st|dc|c)=(?:\\.|[^,;\\])+)"
     R"((?:,\s*(?:ou?|l|st|dc|c)=(?:\\.|[^,;\\])+)*))";
 
-// Directories compare distinguished names without case, and without the spaces after commas.
+}  // namespace
+
 std::string canonical_group_name(std::string name) {
   static const re2::RE2 kWhole{std::string(kDistinguishedName)};
   static const re2::RE2 kSeparator(R"(,\s+)");
@@ -40,8 +41,6 @@ std::string canonical_group_name(std::string name) {
   re2::RE2::GlobalReplace(&name, kSeparator, ",");
   return ascii_lower(name);
 }
-
-}  // namespace
 
 std::vector<std::string> parse_group_names(std::string_view list) {
   static const re2::RE2 kItem(R"re([\s,;]*(?:"([^"]+)"|()re" + std::string(kDistinguishedName) + R"(|[^\s,;][^,]*)))");

@@ -12,6 +12,8 @@
 
 namespace dohle::console {
 
+// Directories compare distinguished names without case, and without the spaces after commas. Other names are unchanged.
+[[nodiscard]] std::string canonical_group_name(std::string name);
 // The groups of a role's setting, separated by commas, in the form that RoleClaim gives them. A distinguished name or
 // a name in double quotes keeps its commas.
 [[nodiscard]] std::vector<std::string> parse_group_names(std::string_view list);

@@ -64,6 +64,7 @@ std::string why_protective(const std::string& key) {
 Result<> check_protective_settings(const PropertyMap& settings, std::span<const ClusterConfig> clusters) {
   for (const auto& [key, value] : settings) {
     if (find_protective_setting(key) != nullptr || key.starts_with("config.providers")) continue;
+    if (key.starts_with("authorization.") || key.contains(".authorization.")) continue;  // checked by read_grants()
     const std::string prefix = key.substr(0, key.find('.'));
     const bool is_listed = std::ranges::count(clusters, prefix, &ClusterConfig::name) > 0;
     if (!is_listed && settings.contains(prefix + ".bootstrap.servers")) continue;
