@@ -14,24 +14,17 @@ namespace {
 
 constexpr std::string_view kLineBlanks = " \t\f";
 
-bool is_high_byte(char c) { return static_cast<unsigned char>(c) >= 0x80; }
 bool is_lower_alphanumeric(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
 
-// In Western languages, at most two letters in a row are not ASCII, and never a whole word of two.
-bool is_plausible_latin1(std::string_view line) {
-  const std::string text = ' ' + ascii_lower(line) + ' ';
-  for (auto at = std::ranges::find_if(text, is_high_byte); at != text.end();) {
-    const auto end = std::find_if_not(at, text.end(), is_high_byte);
-    if (end - at > 2 || (end - at == 2 && !is_lower_alphanumeric(at[-1]) && !is_lower_alphanumeric(*end))) return false;
-    at = std::find_if(end, text.end(), is_high_byte);
-  }
-  return true;
+bool is_section_header(std::string_view line) {
+  const std::string_view text = trimmed(line, kLineBlanks);
+  return text.starts_with('[') && text.ends_with(']') && !text.contains('{');
 }
 
 // The format that `line` suggests, or empty. `previous` is the last line that is neither blank nor a comment.
 std::string_view foreign_format(std::string_view line, std::string_view previous) {
   const std::string_view text = trimmed(line, kLineBlanks);
-  if (text.starts_with('[') && text.ends_with(']') && !text.contains('{')) return "INI or TOML";
+  if (is_section_header(line)) return "";
   if (previous.empty() && text.starts_with("{\\rtf")) return "RTF";
   if (previous.empty() && (text.starts_with('{') || text.starts_with('['))) return "JSON";
   if (previous.empty() && text.starts_with('<')) return "XML";
@@ -76,6 +69,7 @@ Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std:
   PropertyMap settings;
   std::string entry;  // the lines of one setting
   std::string_view previous;
+  bool has_sections = false;  // harmless, as in Java, unless they are meant to give a name several values
   int number = 0;
   const auto invalid = [&number](std::string_view why) {
     return fail(Errc::kInvalidConfig, fmt::format("line {}: {}", number, why));
@@ -86,12 +80,10 @@ Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std:
     if (entry.empty()) {
       const std::string_view content = trimmed(line, kLineBlanks);
       if (content.empty() || content.starts_with('#') || content.starts_with('!')) continue;
+      has_sections = has_sections || is_section_header(line);
       if (const auto format = foreign_format(line, std::exchange(previous, line)); !format.empty()) {
         return invalid(fmt::format("this looks like {}; expected one name=value on each line", format));
       }
-    }
-    if (!looks_like_utf8(line) && !is_plausible_latin1(line)) {
-      return invalid("the encoding is neither UTF-8 nor Latin-1; save the file as UTF-8");
     }
     entry += utf8_or_latin1(line) + '\n';
     if (is_continued(line) && !rest.empty()) continue;
@@ -99,7 +91,9 @@ Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std:
     if (!parsed) return invalid("\\u must be followed by four hexadecimal digits");
     for (const auto& [key, value] : *parsed) {
       std::string& stored = settings.try_emplace(key, value).first->second;
-      if (std::exchange(stored, value) != value && replaced != nullptr) replaced->push_back(key);
+      if (std::exchange(stored, value) == value) continue;
+      if (has_sections) return invalid("this looks like INI or TOML, but a name cannot have a value for each section");
+      if (replaced != nullptr) replaced->push_back(key);
     }
   }
   return settings;

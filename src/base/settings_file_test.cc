@@ -30,6 +30,11 @@ TEST(SettingsFileTest, ALatin1LineLeavesTheOthersInUtf8) {
   EXPECT_EQ(replaced, std::vector<std::string>{"a"});
 }
 
+TEST(SettingsFileTest, AcceptsWhatJavaAccepts) {
+  EXPECT_EQ(parse_settings_file("[default]\npassword=\xE4\xF6\xFC").value().at("password"), "äöü");
+  EXPECT_FALSE(parse_settings_file("[a]\nread.only=true\n[b]\nread.only=false"));
+}
+
 TEST(SettingsFileTest, RecognizesEachSingleTypingError) {
   const std::string name = "password.file";
   for (std::size_t at = 0; at + 1 < name.size(); ++at) {

@@ -81,10 +81,12 @@ Result<MaskConfig> read_mask(const PropertyMap& settings, const std::string& pre
   for (const std::string& field : mask.fields) {
     const auto path = parse_field_path(field, PathUse::kMask);
     if (!path) return invalid(fmt::format("{}fields: {}: {}", prefix, field, path.error().message));
-    // Text from a web page or a word processor has no-break spaces and other quotes and commas.
-    static const re2::RE2 kUnquotedSymbol(R"(^[^"']*[^[:ascii:]\pL\pM\pN])");
+    // Text from a web page or a word processor has no-break spaces and other quotes and commas. Text from macOS can
+    // have decomposed accents and Hangul, which look like the letters in records but differ from them.
+    static const re2::RE2 kUnquotedSymbol(
+        R"(^[^"']*(?:[^[:ascii:]\pL\pM\pN]|[\x{300}-\x{36F}\x{1100}-\x{11FF}\x{3099}\x{309A}]))");
     if (!re2::RE2::PartialMatch(field, kUnquotedSymbol)) continue;
-    return invalid(fmt::format("{}fields: {} has an invisible character or a symbol; retype it, or quote the name",
+    return invalid(fmt::format("{}fields: {} has a symbol or an invisible or decomposed character; retype or quote it",
                                prefix, field));
   }
   return mask;
@@ -118,6 +120,11 @@ Result<std::map<std::string, Role>> read_roles(const PropertyMap& settings) {
     const auto* const role = std::ranges::find(kRoles, name, [](Role one) { return to_string(one); });
     if (role == kRoles.end())
       return invalid(fmt::format("oidc.role.{}: the roles are viewer, operator and administrator", name));
+    static const re2::RE2 kStrayText(
+        R"(\s#\s[^"]*$|[\x{A0}\x{200B}](?:,|\s*$)|^[^"]*[\x{300}-\x{36F}\x{1100}-\x{11FF}])");
+    if (re2::RE2::PartialMatch(values, kStrayText)) {
+      return invalid(fmt::format("oidc.role.{} has a comment, or an invisible or decomposed character", name));
+    }
     for (const std::string& value : parse_group_names(values)) roles[value] = std::max(roles[value], *role);
   }
   return roles;
@@ -247,9 +254,19 @@ Result<std::optional<OidcConfig>> read_oidc(const PropertyMap& settings, const s
 
 Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings) {
   constexpr std::string_view kSetting = "allow.remote.access.without.login";
-  const std::string client_auth = ascii_upper(setting_text(config.https, "ssl.client.auth"));
-  if (!config.listener.is_https && !client_auth.empty() && client_auth != "NONE") {
+  const auto asks_for_certificates = [](const PropertyMap& ssl) {
+    return std::ranges::any_of(std::array{"ssl.client.auth", "ssl.client.authentication"}, [&ssl](const char* key) {
+      const std::string mode = ascii_upper(setting_text(ssl, key));
+      return !mode.empty() && mode != "NONE" && mode != "FALSE";
+    });
+  };
+  if (!config.listener.is_https && asks_for_certificates(config.https)) {
     return invalid("listeners.https.ssl.client.auth would have no effect: listeners does not begin with https://");
+  }
+  // Without HTTPS, the setting has been copied from a broker's file.
+  if (config.listener.is_https && asks_for_certificates(settings) && !asks_for_certificates(config.https) &&
+      !config.https.contains("ssl.client.auth")) {
+    return invalid("ssl.client.auth would have no effect: use listeners.https.ssl.client.auth");
   }
   for (const char* key : {"rest.extension.classes", "authentication.method"}) {
     const std::string value = ascii_upper(setting_text(settings, key));

@@ -51,6 +51,25 @@ TEST(ConsoleConfigTest, RejectsARestrictionThatWouldHaveNoEffect) {
   for (const char* key : {"mask.a.fields", "prod-eu.mask.a.mask.b.fields"}) EXPECT_EQ(with(key, "value"), "");
 }
 
+TEST(ConsoleConfigTest, RejectsGarbledNamesButNotPasswords) {
+  const auto with = [](const char* key, const char* value) {
+    return error_of({{"bootstrap.servers", "a:1"}, {key, value}});
+  };
+  EXPECT_THAT(with("mask.a.fields", "value.èìÿ"), testing::HasSubstr("encoding"));  // from Windows-1251
+  EXPECT_EQ(with("mask.a.fields", "value.größe, value.имя"), "");
+  EXPECT_EQ(with("ssl.key.password", "äöü"), "");
+}
+
+TEST(ConsoleConfigTest, RejectsClientAuthenticationThatWouldHaveNoEffect) {
+  const auto with = [](const char* listener, const char* key) {
+    return error_of({{"bootstrap.servers", "a:1"}, {"listeners", listener}, {key, "required"}});
+  };
+  EXPECT_THAT(with("https://localhost:1", "ssl.client.auth"), testing::HasSubstr("no effect"));
+  EXPECT_THAT(with("localhost:1", "listeners.https.ssl.client.authentication"), testing::HasSubstr("no effect"));
+  EXPECT_EQ(with("https://localhost:1", "listeners.https.ssl.client.auth"), "");
+  EXPECT_EQ(with("localhost:1", "ssl.client.auth"), "");
+}
+
 TEST(ConsoleConfigTest, GroupsMayBeDistinguishedNames) {
   const std::vector<std::string> names = parse_group_names(
       R"(staff, CN=Kafka Users, CN=Users, DC=shop, DC=com,cn=Doe\, J,ou=운영,o=shop; "a, b",/team=a,cn=x,cn=y)");

@@ -59,23 +59,33 @@ std::string why_protective(const std::string& key) {
   return re2::RE2::PartialMatch(key, kWords, &word) ? fmt::format("'{}' looks like a restriction", word) : "";
 }
 
+// Whether text in another encoding, such as CP949, was read as Latin-1. In Western languages, at most two letters in a
+// row are not ASCII, and never a whole word of two.
+bool is_garbled(const std::string& value) {
+  static const re2::RE2 kGarbled(R"([\x80-\xFF]{3}|(?:^|[^\pL\pN])[\x80-\xFF]{2}(?:$|[^\pL\pN]))");
+  return re2::RE2::PartialMatch(value, kGarbled);
+}
+
 }  // namespace
 
 Result<> check_protective_settings(const PropertyMap& settings, std::span<const ClusterConfig> clusters) {
   for (const auto& [key, value] : settings) {
-    if (find_protective_setting(key) != nullptr || key.starts_with("config.providers")) continue;
     const std::string prefix = key.substr(0, key.find('.'));
     const bool is_listed = std::ranges::count(clusters, prefix, &ClusterConfig::name) > 0;
+    if (key.starts_with("config.providers")) continue;
     if (!is_listed && settings.contains(prefix + ".bootstrap.servers")) continue;
-    const std::string name = key.substr(std::min(prefix.size() + 1, key.size()));
+    const bool has_prefix = find_protective_setting(key) == nullptr;
+    const std::string name = has_prefix ? key.substr(std::min(prefix.size() + 1, key.size())) : key;
     const ProtectiveSetting* row = find_protective_setting(name);
     std::string why;
     if (row == nullptr) {
       why = why_protective(is_listed ? name : key);
-    } else if (row->scope == SettingScope::kConsole) {
+    } else if (has_prefix && row->scope == SettingScope::kConsole) {
       why = fmt::format("{} applies to the whole console, and takes no prefix", name);
-    } else if (!is_listed) {
+    } else if (has_prefix && !is_listed) {
       why = fmt::format("the setting clusters does not list '{}'", prefix);
+    } else if (row->scope == SettingScope::kCluster && is_garbled(value)) {
+      why = "its encoding is neither UTF-8 nor Latin-1; save the file as UTF-8";
     }
     if (!why.empty()) return fail(Errc::kInvalidConfig, fmt::format("{} would have no effect: {}", key, why));
   }

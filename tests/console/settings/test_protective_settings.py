@@ -2,6 +2,7 @@
 import itertools
 import json
 import re
+import unicodedata
 import uuid
 from typing import NamedTuple
 
@@ -113,6 +114,7 @@ READABLE = {
     'PowerShell': lambda settings: lines(settings, end='\r\n').encode('utf-16'),
     'escapes': lambda settings: escaped(lines(settings)),
     'Latin-1 comment': lambda settings: '# Größe\n'.encode('latin-1') + lines(settings).encode(),
+    'section': lambda settings: ('[default]\n' + lines(settings)).encode(),
     'spaces': lambda settings: lines(settings, '  {} = {} \t').rstrip('\n').encode(),
     'colons': lambda settings: lines(settings, '{}: {}', '\r').encode(),
 }
@@ -120,7 +122,7 @@ READABLE = {
 FOREIGN = {
     'JSON': lambda settings: json.dumps(settings, indent=2, default=str).encode(),
     'YAML': lambda settings: nested_yaml(settings).encode(),
-    'INI': lambda settings: ('[console]\n' + lines(settings)).encode(),
+    'INI': lambda settings: ('[production]\n' + lines(settings) + '[staging]\nbootstrap.servers=localhost:1\n').encode(),
     'XML': lambda settings: ('<properties>\n' + lines(settings, '<entry key="{}">{}</entry>') + '</properties>').encode(),
     'UTF-16': lambda settings: lines(settings).encode('utf-16-le'),
     'UTF-32': lambda settings: lines(settings).encode('utf-32'),
@@ -135,6 +137,7 @@ def with_first(form):
 # These may do either.
 DOUBTFUL = {
     'CP949': lambda settings: lines(settings).encode('cp949'),
+    'decomposed': lambda settings: unicodedata.normalize('NFD', lines(settings)).encode(),
     'quotes': with_first('{}="{}"'),
     'trailing comment': with_first('{}={} # important'),
     'no-break space after the key': with_first('{}\u00a0={}'),
