@@ -153,6 +153,7 @@ export const korean = {
   'Matches no topic': '일치하는 토픽 없음',
   'Matches no field': '일치하는 필드 없음',
   'No record read yet': '아직 읽은 레코드 없음',
+  Field: '필드',
   'Found in': '발견된 토픽',
   'Not found in': '발견되지 않은 토픽',
   Mode: '모드',
