@@ -1,0 +1,221 @@
+#include <backup/restore.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include <base/log_text.h>
+#include <mirror/preserving/topic_links.h>
+#include <protocol/mirror_produce.h>
+
+#include "cluster/group_offsets.h"
+#include "cluster/in_batches.h"
+#include "cluster/kafka_result.h"
+#include "target/record_writer.h"
+#include "target/restore_plan.h"
+
+namespace dohle::backup {
+namespace {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+class Restorer {
+ public:
+  Restorer(client::Cluster& target, const RestorePoint& point, RestoreOptions options)
+      : cluster_(target), point_(point), options_(std::move(options)) {}
+
+  Task<Result<Restored>> run(Archive& archive, Meter& meter) {
+    DOHLE_CO_TRY(result_of(co_await admin_.refresh_metadata(), "reach the target"));
+    const auto brokers = static_cast<std::int32_t>(cluster_.metadata().nodes.size());
+    DOHLE_CO_ASSIGN(plan_, plan_restore(point_, options_, brokers));
+    DOHLE_CO_TRY(co_await check_existing_topics());
+    meter.begin("Creating topics", 0);
+    DOHLE_CO_TRY(co_await create_topics());
+    const auto batches = in_batches(names_in(plan_));
+    for (const auto& names : batches) {
+      DOHLE_CO_TRY(result_of(co_await retry([&] { return prepare_topics(names); }), "prepare the topics"));
+    }
+    if (!plan_.empty()) DOHLE_CO_TRY(co_await write_records(cluster_, archive, meter, point_.manifest, plan_));
+    meter.begin("Finishing", 0);
+    DOHLE_CO_TRY(co_await restore_groups());
+    for (const auto& names : batches) {
+      DOHLE_CO_TRY(result_of(co_await retry([&] { return open_topics(names); }), "make the topics writable"));
+    }
+    // Last, because an ACL may take the rights of this client away.
+    if (!options_.selects_topic) DOHLE_CO_TRY(co_await restore_access());
+    restored_.topics = std::ssize(plan_);
+    co_return restored_;
+  }
+
+ private:
+  template <typename Attempt>
+  Task<client::Answer<>> retry(Attempt attempt) {
+    return cluster_.retry(cluster_.config().default_api_timeout_ms, std::move(attempt));
+  }
+
+  // Removes the topics that need no work from the plan.
+  Task<Result<>> check_existing_topics() {
+    std::vector<std::string> existing = names_in(plan_);
+    std::erase_if(existing, [this](const std::string& name) { return cluster_.metadata().topic(name) == nullptr; });
+    for (auto& names : in_batches(existing)) {
+      DOHLE_CO_ASSIGN(const auto links, result_of(co_await mirror::describe_links(admin_, std::move(names)),
+                                                  "read the settings of existing topics"));
+      for (const auto& [name, link] : links) {
+        const PlannedTopic& topic = plan_.at(name);
+        if (link.mirror_source == topic.link) continue;
+        if (link.promoted_from == topic.link && link.mirror_source.empty()) {
+          ++restored_.earlier_topics;
+        } else if (!topic.is_optional) {
+          co_return fail(Errc::kAlreadyExists, conflict_text(name, link));
+        } else if (cluster_.metadata().topic(name)->id != topic.stored->id) {
+          options_.warn(fmt::format("The target has another {0}, so schema ids in the records may not resolve. To give "
+                                    "a second registry the schemas, restore {0} with --rename",
+                                    name));
+        }
+        plan_.erase(name);
+      }
+    }
+    co_return Result<>{};
+  }
+
+  static std::string conflict_text(const std::string& name, const mirror::LinkedTopic& link) {
+    if (!link.mirror_source.starts_with("backup/"))
+      return fmt::format("The target already has the topic {}; leave it out with --topics, or use --rename", name);
+    return fmt::format("{} is being restored from another restore point ({}); choose that with --at, or delete the topic",
+                       name, log::single_line(link.mirror_source));
+  }
+
+  Task<Result<>> create_topics() {
+    std::int64_t reduced = 0;
+    for (const auto& [name, topic] : plan_) {
+      if (topic.replicas < topic.stored->replicas && !options_.replicas) ++reduced;
+      if (cluster_.metadata().topic(name) != nullptr) continue;
+      const mirror::NewTopic wanted{name, static_cast<std::int32_t>(topic.stored->logs.size()), topic.replicas,
+                                    settings_to_create(point_.manifest, topic, options_)};
+      const auto created = co_await mirror::create_topic(admin_, wanted);
+      // It may be this client's own, after a lost response. prepare_topics() finds that out.
+      if (created || created.error().code == ErrorCode::kTopicAlreadyExists) continue;
+      if (created.error().message.contains(protocol::kMirrorSourceConfig))
+        co_return fail(Errc::kUnsupported, "The target cannot keep offsets: it is not Dohle");
+      co_return fail(error_of(created.error(), "create the topic " + name));
+    }
+    if (reduced > 0)
+      options_.warn(fmt::format("{} topics get fewer replicas than they had, because the target lacks brokers", reduced));
+    co_return Result<>{};
+  }
+
+  Task<client::Answer<>> prepare_topics(const std::vector<std::string>& names) {
+    DOHLE_CO_TRY(co_await admin_.refresh_metadata(names));
+    DOHLE_CO_ASSIGN(const auto links, co_await mirror::describe_links(admin_, names));
+    DOHLE_CO_ASSIGN(const auto present,
+                    co_await mirror::describe_settings(admin_, mirror::ConfigResource::kTopic, names));
+    std::map<std::string, mirror::SettingChanges> changes;
+    for (const std::string& name : names) {
+      if (!links.contains(name) || !present.contains(name)) co_return client::failure(ErrorCode::kUnknownTopicOrPartition);
+      if (links.at(name).mirror_source != plan_.at(name).link)
+        co_return client::failure(ErrorCode::kTopicAlreadyExists, conflict_text(name, links.at(name)));
+      const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
+      SettingSteps planned = plan_settings(point_.manifest, plan_.at(name), options_, present.at(name), now_ms);
+      changes[name] = std::exchange(planned.before_writing, {});
+      steps_.try_emplace(name, std::move(planned));
+    }
+    co_return co_await mirror::alter_settings(admin_, mirror::ConfigResource::kTopic, std::move(changes));
+  }
+
+  // Succeeds when every broker accepts writes.
+  Task<client::Answer<>> open_topics(const std::vector<std::string>& names) {
+    std::map<std::string, mirror::SettingChanges> changes;
+    for (const std::string& name : names) changes[name] = steps_.at(name).after_writing;
+    DOHLE_CO_TRY(co_await mirror::alter_settings(admin_, mirror::ConfigResource::kTopic, std::move(changes)));
+    for (const std::string& name : names) {
+      SettingSteps& steps = steps_.at(name);
+      if (steps.extended_retention_ms.empty()) continue;
+      options_.warn(fmt::format("{} has retention.ms={} instead of {}, because its records would otherwise expire at once",
+                                name, steps.after_writing["retention.ms"].value_or(""),
+                                std::exchange(steps.extended_retention_ms, {})));
+    }
+    DOHLE_CO_ASSIGN(const auto brokers, co_await admin_.brokers());
+    for (const std::int32_t broker : brokers) {
+      DOHLE_CO_ASSIGN(const auto links, co_await mirror::describe_links(admin_, names, broker));
+      if (std::ranges::any_of(links, [](const auto& entry) { return !entry.second.mirror_source.empty(); }))
+        co_return client::failure(ErrorCode::kRequestTimedOut, fmt::format("Broker {} has the old settings", broker));
+    }
+    co_return client::Answer<>{};
+  }
+
+  Task<Result<>> restore_group(std::string name, const Group& group) {
+    const auto written = co_await retry([&] { return write_group_offsets(admin_, name, group); });
+    if (written) co_return Result<>{};
+    const ErrorCode code = written.error().code;
+    if (code != ErrorCode::kUnknownMemberId && code != ErrorCode::kNonEmptyGroup)
+      co_return fail(error_of(written.error(), "restore the offsets of the group " + log::single_line(name)));
+    co_return fail(Errc::kLocked,
+                   fmt::format("The group {} has members; stop them or leave it out with --groups, and run this again",
+                               log::single_line(name)));
+  }
+
+  Task<Result<>> restore_groups() {
+    const std::map<std::string, Group> groups = plan_groups(point_.manifest, plan_, options_);
+    restored_.groups = std::ssize(groups);
+    DOHLE_CO_TRY(co_await for_each_group(
+        names_in(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
+    std::vector<std::string> configured = names_in(groups);
+    std::erase_if(configured, [&groups](const std::string& name) { return groups.at(name).settings.empty(); });
+    for (auto& names : in_batches(configured)) {
+      constexpr auto kGroup = mirror::ConfigResource::kGroup;
+      DOHLE_CO_ASSIGN(const auto present, result_of(co_await mirror::describe_settings(admin_, kGroup, std::move(names)),
+                                                    "read the settings of groups"));
+      std::map<std::string, mirror::SettingChanges> changes;
+      for (const auto& [name, settings] : present) {
+        for (const auto& [key, value] : groups.at(name).settings) {
+          if (!settings.is_from(key, mirror::SettingOrigin::kOwn)) changes[name][key] = value;
+        }
+      }
+      const auto altered = co_await mirror::alter_settings(admin_, kGroup, std::move(changes));
+      if (!altered) options_.warn(error_of(altered.error(), "restore the settings of a group").message);
+    }
+    co_return Result<>{};
+  }
+
+  // Adds what the target lacks, and changes nothing that it has.
+  Task<Result<>> restore_access() {
+    if (mirror::Quotas quotas = point_.manifest.quotas; !quotas.empty()) {
+      DOHLE_CO_ASSIGN(const auto present, result_of(co_await mirror::list_quotas(admin_), "read the quotas"));
+      std::erase_if(quotas, [&present](const auto& quota) { return present.contains(quota.first); });
+      DOHLE_CO_TRY(result_of(co_await mirror::set_quotas(admin_, std::move(quotas)), "restore the quotas"));
+    }
+    std::set<security::Acl> acls;
+    for (security::Acl acl : point_.manifest.acls) {
+      const auto renamed = options_.new_names.find(acl.name);
+      if (renamed != options_.new_names.end() && acl.resource == security::AclResource::kTopic &&
+          acl.pattern == security::AclPattern::kLiteral) {
+        acl.name = renamed->second;
+      }
+      acls.insert(std::move(acl));
+    }
+    const auto created = co_await mirror::create_acls(admin_, std::move(acls));
+    if (created || created.error().code != ErrorCode::kSecurityDisabled) co_return result_of(created, "restore the ACLs");
+    options_.warn("The target has no authorizer: the ACLs were not restored, and everyone has access to everything");
+    co_return Result<>{};
+  }
+
+  client::Cluster& cluster_;
+  client::Admin admin_{cluster_};
+  const RestorePoint& point_;
+  RestoreOptions options_;
+  RestorePlan plan_;
+  std::map<std::string, SettingSteps> steps_;
+  Restored restored_;
+};
+
+}  // namespace
+
+Task<Result<Restored>> restore(client::Cluster& target, Archive& archive, Meter& meter, const RestorePoint& point,
+                               RestoreOptions options) {
+  Restorer restorer(target, point, std::move(options));
+  co_return co_await restorer.run(archive, meter);
+}
+
+}  // namespace dohle::backup

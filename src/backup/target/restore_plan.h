@@ -1,0 +1,43 @@
+// Decides which topics a restore creates, with which settings, and which offsets it commits. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include <backup/restore.h>
+
+namespace dohle::backup {
+
+struct PlannedTopic {
+  std::string source_name;
+  const Topic* stored = nullptr;  // in the manifest
+  // Its mirror.source during the restore, and then its mirror.promoted.from.
+  std::string link = {};
+  std::int32_t replicas = 1;
+  bool is_optional = false;  // the schemas of the selected topics
+};
+using RestorePlan = std::map<std::string, PlannedTopic>;  // by the name on the target
+
+[[nodiscard]] Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options,
+                                               std::int32_t brokers);
+
+// Those that the original had of its own, and the link.
+[[nodiscard]] PropertyMap settings_to_create(const Manifest& manifest, const PlannedTopic& topic,
+                                             const RestoreOptions& options);
+
+struct SettingSteps {
+  mirror::SettingChanges before_writing;  // the original's effective values, but without retention and compaction
+  mirror::SettingChanges after_writing;
+  std::string extended_retention_ms = {};  // the original's value, if the topic gets a longer one
+};
+// `present` are the settings of the created topic.
+[[nodiscard]] SettingSteps plan_settings(const Manifest& manifest, const PlannedTopic& topic,
+                                         const RestoreOptions& options, const mirror::EffectiveSettings& present,
+                                         std::int64_t now_ms);
+
+// With the offsets in the plan's topics only, under their new names.
+[[nodiscard]] std::map<std::string, Group> plan_groups(const Manifest& manifest, const RestorePlan& plan,
+                                                       const RestoreOptions& options);
+
+}  // namespace dohle::backup
