@@ -14,7 +14,6 @@
 #include <metadata/local_credentials.h>
 #include <security/ldap_stores.h>
 
-#include "config/listener_checks.h"
 #include "config/listener_prefix.h"
 
 namespace dohle::broker {
@@ -265,7 +264,7 @@ Result<> NodeSecurity::update_ports() {
 
 // The reload that follows loads the new entries. Ports are closed here, because a reload may hang.
 runtime::Task<void> NodeSecurity::add_and_remove_entries() {
-  const auto before = std::exchange(endpoints_, config::effective_listeners(config_));
+  const auto before = std::exchange(endpoints_, config_.current().listeners());
   std::vector<std::shared_ptr<SecuredListener>> removed;
   std::erase_if(entries_, [&](const Entry& entry) {
     if (!entry.listener->use().accepts || is_listener_kept(entry.listener->name(), before, endpoints_)) return false;
@@ -488,7 +487,7 @@ runtime::Task<Result<>> NodeSecurity::validate(const config::NodeConfig& after,
 }
 
 NodeSecurity::SecuredListeners NodeSecurity::listeners_for(const config::NodeConfig& after) const {
-  const auto endpoints = config::effective_listeners(after);
+  const auto& endpoints = after.current().listeners();
   SecuredListeners out;
   for (const Entry& entry : entries_) {
     const SecuredListener& listener = *entry.listener;

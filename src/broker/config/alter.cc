@@ -8,6 +8,7 @@
 #include <base/ascii.h>
 #include <base/property_lists.h>
 
+#include "config/listener_checks.h"
 #include "config/remote_settings.h"
 
 namespace dohle::broker::config {
@@ -297,8 +298,12 @@ Result<> validate_broker(const NodeConfig& node, const TextMap& values, bool per
   TextMap texts = node.from_file().originals();
   lay_over(texts, per_broker ? node.cluster() : values);
   lay_over(texts, per_broker ? values : node.broker());
+  // New listeners must agree with the file. Stored ones may be older than it, and must not block other changes.
+  const bool has_new_listeners = per_broker && changes_listeners(node.broker(), values);
+  if (!has_new_listeners) restore_fixed_listeners(node.from_file(), texts);
   auto then = ServerConfig::from(std::move(texts));
   if (!then) return fail(Errc::kInvalidRequest, std::move(then.error().message));
+  if (has_new_listeners) DOHLE_TRY(check_listener_change(node, *then));
   return check_thread_counts(node.current().values(), then->values());
 }
 

@@ -6,6 +6,8 @@
 
 #include <broker/config/alter.h>
 
+#include "config/listener_checks.h"
+
 namespace dohle::broker::config {
 namespace {
 
@@ -38,6 +40,7 @@ Result<ServerConfig> layered_config(const ServerConfig& file, const TextMap& clu
   TextMap texts = file.originals();
   lay_over(texts, cluster);
   lay_over(texts, broker);
+  restore_fixed_listeners(file, texts);
   return ServerConfig::from(std::move(texts));
 }
 

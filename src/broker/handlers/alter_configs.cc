@@ -7,7 +7,6 @@
 
 #include "authentication/dynamic_settings.h"
 #include "authentication/node_security.h"
-#include "config/listener_checks.h"
 
 namespace dohle::broker {
 namespace {
@@ -82,8 +81,8 @@ std::optional<ConfigError> check_has_effect(const NodeSecurity& node_security, c
 
 std::optional<ConfigError> check_ports_are_free(runtime::Network& network, const config::NodeConfig& node,
                                                 const config::NodeConfig& proposed) {
-  const auto open = config::effective_listeners(node);
-  for (const config::Endpoint& endpoint : config::effective_listeners(proposed)) {
+  const auto& open = node.current().listeners();
+  for (const config::Endpoint& endpoint : proposed.current().listeners()) {
     if (std::ranges::count(open, endpoint.port, &config::Endpoint::port) > 0) continue;
     const runtime::Endpoint bind{endpoint.host.value_or(""), static_cast<std::uint16_t>(endpoint.port)};
     if (const auto free = network.listen(bind, 0); !free) {
@@ -107,7 +106,6 @@ runtime::Task<std::optional<ConfigError>> check_security(RequestContext& ctx, co
   if (!is_affected || ctx.broker.node_security() == nullptr) co_return std::nullopt;
   const config::NodeConfig proposed =
       per_broker ? node.with_dynamic(node.cluster(), values) : node.with_dynamic(values, node.broker());
-  if (auto allowed = config::check_listener_change(node, proposed); !allowed) co_return invalid(allowed.error().message);
   if (auto error = check_ports_are_free(ctx.here.shard().network(), node, proposed)) co_return error;
   if (auto error = check_has_effect(*ctx.broker.node_security(), node, proposed)) co_return error;
   const bool only_deletes =

@@ -81,6 +81,29 @@ def test_secured_listeners_are_added_to_a_plain_node_and_survive_a_restart(priva
     served(tls).socket.close()
 
 
+@pytest.mark.parametrize('edit', ['secure', 'add'])
+def test_file_decides_about_advertised_listeners_although_others_are_stored(shards, edit):
+    with dohle.Broker(shards=shards, listeners={'CLIENT': 'PLAINTEXT', 'INTERNAL': 'PLAINTEXT'}) as broker:
+        node, proxy, added = broker.nodes[0], broker.sandbox.reserve_port(), broker.sandbox.reserve_port()
+        alter(broker, with_listeners(broker, PROXY=('PLAINTEXT', proxy)))
+        assert node.stop() == 0
+        protocols = node.settings['listener.security.protocol.map']
+        if edit == 'secure':
+            name, port = 'client', int(node.addresses['CLIENT'].rpartition(':')[2])
+            protocols[protocols.index('CLIENT:PLAINTEXT')] = 'CLIENT:SASL_PLAINTEXT'
+        else:
+            name, port = 'added', added
+            protocols.append('ADDED:SASL_PLAINTEXT')
+            node.settings['listeners'].append(f'ADDED://127.0.0.1:{port}')
+        node.settings |= {'advertised.listeners': node.settings['listeners'], 'sasl.enabled.mechanisms': 'PLAIN',
+                          f'listener.name.{name}.plain.sasl.jaas.config': PLAIN_USERS}
+        node.start()
+        assert [login_error(port, password) for password in ('secret', 'wrong')] == [0, SASL_AUTHENTICATION_FAILED]
+        served(proxy).socket.close()
+        broker.sandbox.run([dohle.binary(), 'configs', '--bootstrap-server', node.addresses['INTERNAL'], '--alter', '--broker', 0,
+                            '--add-config', 'max.connections=1000'])
+
+
 def test_invalid_changes_are_rejected(private_broker):
     port, other = private_broker.sandbox.reserve_port(), private_broker.sandbox.reserve_port()
     valid = with_listeners(private_broker, EXTRA=('PLAINTEXT', port))
