@@ -124,8 +124,12 @@ std::vector<RecoveryTracker::Outcome> RecoveryTracker::decide(const ControlView&
       candidates = std::max(candidates, replica.was_complete ? Candidates::kComplete : Candidates::kIncomplete);
     }
     if (std::exchange(entry.candidates, candidates) != candidates) entry.since = now;
+    const bool lacks_report =
+        std::ranges::any_of(state.replicas, [](const ReplicaState& replica) { return replica.online && !replica.log; });
+    entry.unreported_since = lacks_report ? std::optional(entry.unreported_since.value_or(now)) : std::nullopt;
     if (candidates == Candidates::kNone) continue;
     state.waited = now - entry.since;
+    state.unreported = now - entry.unreported_since.value_or(now);
     state.unclean_allowed = configs_.unclean_leader_election(view.image, view.image.topics().find(id.topic)->name);
     auto choice = choose_recovery_leader(state);
     if (choice) choice->highest_epoch = entry.highest_epoch();

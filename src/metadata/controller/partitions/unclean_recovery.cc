@@ -103,7 +103,9 @@ bool needs_second_witness(const RecoveryState& state, const ReplicaLog& best) {
 std::optional<runtime::Duration> wait_without_proof(const RecoveryState& state, const ReplicaState& best) {
   const auto reported = std::ranges::count_if(state.replicas, is_reported_complete);
   const bool may_be_wiped = best.log->end_offset == 0 && reported == 1 && !best.directory_has_data;
-  if (may_be_wiped || needs_second_witness(state, *best.log)) return std::nullopt;
+  // No second report will come from running brokers that the controller cannot reach, as during an upgrade.
+  const bool is_only_report = count_reported(state) == 1 && state.unreported >= kRecoveryLongWait;
+  if (may_be_wiped || (needs_second_witness(state, *best.log) && !is_only_report)) return std::nullopt;
   const bool is_settled = !is_complete_replica_away(state) && std::ranges::none_of(state.replicas, is_expected_soon);
   return is_settled ? runtime::Duration(kRecoveryShortWait) : runtime::Duration(kRecoveryLongWait);
 }

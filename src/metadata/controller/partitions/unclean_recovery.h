@@ -33,8 +33,9 @@ struct ReplicaState {
 struct RecoveryState {
   std::vector<ReplicaState> replicas;  // in assignment order, which breaks ties
   std::int32_t last_known_leader = kNoLeader;
-  bool unclean_allowed = false;  // unclean.leader.election.enable
-  runtime::Duration waited{0};   // since a candidate came online
+  bool unclean_allowed = false;     // unclean.leader.election.enable
+  runtime::Duration waited{0};      // since a candidate came online
+  runtime::Duration unreported{0};  // for how long, without a break, some online replica has had no report
 };
 
 struct RecoveryChoice {

@@ -104,6 +104,7 @@ class UncleanRecoveryTest : public ControlFixture {
   std::map<std::int32_t, std::vector<Uuid>> directories;
   std::set<std::int32_t> up;
   bool brokers_respond = true;
+  std::set<std::int32_t> unreachable;
 
  private:
   bool try_to_join(std::int32_t id) {
@@ -133,7 +134,7 @@ class UncleanRecoveryTest : public ControlFixture {
   }
   void recover() {
     for (const auto& [id, queries] : tracker->queries(*image)) {
-      if (!up.contains(id) || !brokers_respond) continue;
+      if (!up.contains(id) || !brokers_respond || unreachable.contains(id)) continue;
       for (const auto& query : queries) tracker->on_response(*image, {id, epoch_of(id)}, query, logs[id]);
     }
     RecordList records;
@@ -400,6 +401,20 @@ TEST_F(UncleanRecoveryTest, FallsBackToTheLastKnownLeaderWhenNoBrokerResponds) {
   for (const std::int32_t id : {3, 2, 1}) boot(id);
   EXPECT_EQ(run(300s), kNoLeader);
   EXPECT_EQ(run(15s), 1);
+}
+
+// A dedicated controller has no login for brokers 1 and 3, which have not been upgraded yet.
+TEST_F(UncleanRecoveryTest, ALoneWitnessIsElectedWhenRunningBrokersCannotBeAsked) {
+  start(2);
+  cut_power();
+  unreachable = {1, 3};
+  boot(2);
+  ASSERT_EQ(run(400s), kNoLeader);
+  boot(1);
+  boot(3);
+  EXPECT_EQ(run(290s), kNoLeader) << "the wait begins when they are back";
+  EXPECT_EQ(run(20s), 2);
+  EXPECT_FALSE(was_clean());
 }
 
 // Broker 1 was away while an unclean election replaced its records.
