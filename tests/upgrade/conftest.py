@@ -5,9 +5,14 @@ import subprocess
 import pytest
 from fixtures import ROOT
 
+RELEASE_1_0 = 'cdfe87b4'
 # Later releases must open the stored data of these commits.
-PROMISED = ['4775288', '9bcd7c80']
+PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0]
 COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
+
+
+def includes(commit, ancestor):
+    return subprocess.run(['git', 'merge-base', '--is-ancestor', ancestor, commit], cwd=ROOT, check=False).returncode == 0
 
 
 @pytest.fixture(scope='session', params=COMMITS)

@@ -1,13 +1,14 @@
 """A cluster of an older commit stores some state, and is upgraded node by node under load, as docs/OPERATIONS.md describes."""
 import re
-import subprocess
 
 import dohle
 import pytest
-from fixtures import ROOT, eventually
+from fixtures import eventually
 from fixtures.manual_nodes import FormattedCluster, restart, start_nodes, stop_nodes
 from fixtures.probes import active_controller, request, wait_until_in_sync
 from fixtures.verified_load import VerifiedLoad
+
+from .conftest import includes
 
 FIRST_WITH_ACLS_AND_SHARE_GROUPS = '9bcd7c80'
 SETTINGS = {'auto.create.topics.enable': False, 'log.dir.reserve.bytes': None, 'log.dir.journal.bytes': None}
@@ -15,7 +16,7 @@ AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.Sta
 
 
 def has_acls(commit):
-    return subprocess.run(['git', 'merge-base', '--is-ancestor', FIRST_WITH_ACLS_AND_SHARE_GROUPS, commit], cwd=ROOT, check=False).returncode == 0
+    return includes(commit, FIRST_WITH_ACLS_AND_SHARE_GROUPS)
 
 
 @pytest.fixture
