@@ -20,7 +20,8 @@ constexpr std::size_t kMaxFuzzedFieldBytes = 10'000;
 // The cursor accepts all that the JSON library does, and compaction keeps the value.
 void check_cursor(std::string_view text) {
   JsonCursor cursor(text);
-  cursor.take_value();
+  const std::string_view value = cursor.take_value();
+  const bool was_compact = cursor.was_compact() && !value.empty();
   const auto tree = parse_json(text);
   if (!cursor.finish()) {
     // The library also accepts a byte order mark, and stops at a zero byte.
@@ -29,6 +30,7 @@ void check_cursor(std::string_view text) {
   }
   std::string compact;
   append_compact_json(compact, text);
+  DOHLE_CHECK(!was_compact || compact == value);
   const auto again = parse_json(compact);
   DOHLE_CHECK(!compact.contains('\n') && again.has_value() == tree.has_value() && (!tree || *again == *tree));
   // Only what the library cannot represent separates the two: unpaired surrogates, and numbers beyond a double.
@@ -66,7 +68,7 @@ void check_produce_bodies(std::string_view text) {
     for (const BatchEntry& entry : *batch) objects.emplace_back(entry.json);
   }
   for (const std::string& object : objects) {
-    if (const auto v3 = parse_v3_record(object, kMaxFuzzedFieldBytes)) encode_record(v3->record);
+    if (const auto v3 = parse_v3_record(object, kMaxFuzzedFieldBytes, true)) encode_record(v3->record);
   }
 }
 

@@ -34,8 +34,11 @@ Server::~Server() = default;
 Result<> Server::start(security::AuditLog* audit_log) {
   const ProxyConfig& config = proxy_->config;
   for (const std::string& warning : config.warnings) log::warn("config", "{}", warning);
-  for (const std::string& name : unknown_route_names(config.access))
-    log::warn("config", "No route has the name {}", name);
+  if (const auto unknown = unknown_route_names(config.access); !unknown.empty()) {
+    return fail(Errc::kInvalidConfig, "api.endpoints.allowlist, api.endpoints.blocklist or rate.limit.costs lists " +
+                                          unknown.front() +
+                                          ", but no route has this name; see x-route-name in /openapi.json");
+  }
   DOHLE_TRY(proxy_->schemas.open());
   DOHLE_TRY(proxy_->peers.open());
   http::ServerOptions options = config.http;
@@ -53,6 +56,7 @@ Result<> Server::start(security::AuditLog* audit_log) {
     url.port = *port;
     proxy_->listeners.push_back(std::move(listener));
   }
+  log::info("rest", "Server started, listening for requests");  // scripts for Confluent's proxy wait for these words
   return {};
 }
 

@@ -10,6 +10,23 @@ namespace dohle::rest {
 
 using runtime::Task;
 
+ConfigScope config_scope(const Call& call) {
+  return call.route.path.contains("/topics") ? ConfigScope::kTopic : ConfigScope::kBroker;
+}
+
+std::vector<ConfigChange> config_changes(const Call& call) {
+  if (call.route.path.ends_with("/{name}")) {
+    return {{call.parameter("name"), call.route.method == "DELETE", scalar_text(member_of(call.body, "value"))}};
+  }
+  std::vector<ConfigChange> changes;
+  for (const Json& item : member_of(call.body, call.route.path.ends_with(":alter") ? "data" : "configs").items()) {
+    const bool is_deletion = ascii_upper(item.text_of("operation")) == "DELETE";
+    changes.push_back(
+        {item.text_of("name"), is_deletion, is_deletion ? std::nullopt : scalar_text(member_of(item, "value"))});
+  }
+  return changes;
+}
+
 Task<Outcome<client::Reply<protocol::MetadataResponse>>> describe_topics(const Call& call, int missing_topic_code) {
   const auto missing = reject(missing_topic_code, fmt::format("The topic {} does not exist", call.topic));
   std::optional<std::vector<std::string>> names;

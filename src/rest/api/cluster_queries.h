@@ -1,4 +1,4 @@
-// The queries that v2 and v3 share.
+// The queries and the parts of requests that several files of routes share.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,10 @@
 #include <string>
 #include <vector>
 
+#include <base/ascii.h>
 #include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/metadata_response.h>
+#include <security/acl.h>
 
 #include "api/call.h"
 
@@ -15,6 +17,27 @@ namespace dohle::rest {
 
 // Kafka's types of config resources.
 enum class ConfigScope : std::int8_t { kTopic = 2, kBroker = 4 };
+
+struct ConfigChange {
+  std::string name;
+  bool is_deletion = false;
+  std::optional<std::string> value;
+};
+
+// Of the resource in the call's path.
+[[nodiscard]] ConfigScope config_scope(const Call& call);
+// Those of a request that creates a topic, or that changes one config or several.
+[[nodiscard]] std::vector<ConfigChange> config_changes(const Call& call);
+
+// The wire value of an ACL's enumerator that a member names; that of ANY if it is missing, and 0 if it is unknown.
+template <typename Enum>
+[[nodiscard]] std::int8_t acl_code(const Json& object, std::string_view member) {
+  const std::string name = ascii_upper(object.text_of(member, "ANY"));
+  for (std::int8_t code = 1; code < INT8_MAX && name != "UNKNOWN"; ++code) {
+    if (acl_name(static_cast<Enum>(code)) == name) return code;
+  }
+  return 0;
+}
 
 // The call's topic or else all topics, sorted, and only the call's partition if it has one. Fails with
 // `missing_topic_code` or kPartitionNotFound.

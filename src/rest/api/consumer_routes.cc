@@ -185,8 +185,9 @@ RouteTable consumer_routes() {
        on_instance(get_assignment), 200, partitions},
       {"POST", at + "/positions", "api.v2.consumers.seek-to-offset", "Seek to offsets or timestamps",
        on_instance(seek_to_positions), 204, "",
-       R"({"timestamps?": [{"topic": "string", "partition": "int32", "timestamp": "scalar"}], "offsets?": )" + offsets +
-           "}"},
+       R"({"timestamps?": [{"topic": "string", "partition": "int32", "timestamp": "scalar", "metadata?": "string"}],
+       "offsets?": )" +
+           offsets + "}"},
       {"POST", at + "/positions/beginning", "api.v2.consumers.seek-to-beginning", "Seek to the first offsets",
        on_instance(seek_to_either_end), 204, "", partitions},
       {"POST", at + "/positions/end", "api.v2.consumers.seek-to-end", "Seek to the end offsets",

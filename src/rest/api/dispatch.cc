@@ -8,7 +8,8 @@
 #include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
-#include <security/rest_audit.h>
+
+#include "api/audit.h"
 
 namespace dohle::rest {
 
@@ -95,7 +96,7 @@ Outcome<> read_query(Call& call, const Json& shape) {
   for (const Json::Member& member : shape.members()) {
     const std::string name(member_name(member));
     const auto text = call.request.find_query(name);
-    if (!text) continue;
+    if (!text || text->empty()) continue;
     const bool is_text = !member.value.as_string().starts_with("int") && member.value != Json("boolean");
     call.query.add(name, is_text ? Json(*text) : parse_json(ascii_lower(*text)).value_or(Json(*text)));
   }
@@ -138,18 +139,6 @@ Handled run_call(const Binding& binding, Call& call) {
   co_return co_await call.route.handler(call);
 }
 
-// The changes are those of v3 administration. Settings may be secrets, so the body is not recorded.
-void audit_call(security::AuditLog& log, const Call& call, int status) {
-  const Route& route = call.route;
-  if (route.is_v2() || route.method == "GET" || route.body_use == BodyUse::kUnparsed) return;
-  const std::string user =
-      call.identity != nullptr && call.proxy.config.propagates_login ? call.identity->user() : call.request.user;
-  security::ResourceUses uses;
-  const std::string topic(route.path.ends_with("/topics") ? call.body.text_of("topic_name") : call.topic);
-  if (!topic.empty()) uses.push_back({.type = security::kTopicType, .name = topic, .details = Json::object()});
-  security::record_rest_request(log, call.request, {.status = status, .user = user}, uses);
-}
-
 http::Response to_response(const Payload& payload) {
   http::Response response{.status = payload.status, .content_type = payload.content_type};
   if (!payload.text.empty()) response.body.push_back(Slice::copy_of(as_bytes(payload.text)));
@@ -167,7 +156,7 @@ Task<http::Response> dispatch(const Binding& binding, const http::Request& reque
   if (payload.status == 0) payload.status = binding.route.status;
   if (payload.content_type.empty()) payload.content_type = binding.route.is_v2() ? kV2MediaType : kJsonMediaType;
   if (!binding.route.name.empty()) ++proxy.counters.responses[payload.status];
-  if (binding.audit_log != nullptr) audit_call(*binding.audit_log, call, payload.status);
+  if (binding.audit_log != nullptr) audit_call(*binding.audit_log, call, payload);
   co_return to_response(payload);
 }
 
@@ -237,7 +226,7 @@ bool is_produce_stream(const http::Request& request) {
 }
 
 std::vector<std::string> unknown_route_names(const AccessConfig& config) {
-  std::set<std::string> known;
+  std::set<std::string> known{"api.v3.topic-configs.alter-multi"};  // only Confluent's proxy has it
   for (const Route& route : route_table()) {
     for (const std::string& name : names_of(route)) known.insert({name, route_family(name)});
   }

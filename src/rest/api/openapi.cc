@@ -60,7 +60,7 @@ Json openapi_operation(const Route& route) {
   if (!route.name.empty())
     operation.add("x-route-name", std::string(route.name) + (route.has_formats() ? "{format}" : ""));
   if (!route.body.empty() && route.method != "GET") {
-    Json content = openapi_content(media_types_of(route, true), openapi_schema(parse_shape(route.body)));
+    Json content = openapi_content(media_types_of(route, true), openapi_schema(parse_shape(route.body), true));
     operation.add("requestBody",
                   Json::object({{"required", route.body_use != BodyUse::kOptional}, {"content", std::move(content)}}));
   }

@@ -55,6 +55,8 @@ void append_v2_offset(std::string& out, const Outcome<StoredRecord>& result) {
 // If no record was stored, the response has the status and members of an error as well.
 Payload v2_response(const std::vector<OutgoingRecord>& records, const Encoding& key, const Encoding& value) {
   Payload out(200, R"({"offsets":[)");
+  constexpr std::size_t kEntryBytes = 72;
+  out.text.reserve(kEntryBytes * (records.size() + 1));
   const ApiError* cause = nullptr;
   bool is_any_stored = false;
   for (const OutgoingRecord& record : records) {
@@ -103,7 +105,7 @@ Handled produce_v2(Call& call) {
   co_return v2_response(records, key, value);
 }
 
-Json field_report(const Encoding& encoding, const std::string& bytes) {
+Json field_report(const Encoding& encoding, Bytes bytes) {
   Json report = Json::object({{"type", ascii_upper(format_name(encoding.format))}, {"size", std::ssize(bytes)}});
   if (encoding.schema == nullptr) return report;
   report.add("subject", encoding.subject).add("schema_id", encoding.schema_id);
@@ -118,7 +120,8 @@ Task<Outcome<>> prepare_v3_record(const Call& call, std::string_view json, Outgo
                      fmt::format("A record is larger than {} bytes of JSON", proxy.config.max_v3_record_bytes));
   }
   DOHLE_CO_TRY(proxy.access.admit_v3_record(json.size(), proxy.now_ms()));
-  DOHLE_CO_ASSIGN(V3Record parsed, parse_v3_record(json, proxy.config.max_field_bytes()));
+  const bool is_batch = call.route.path.ends_with(":batch");
+  DOHLE_CO_ASSIGN(V3Record parsed, parse_v3_record(json, proxy.config.max_field_bytes(), is_batch));
   out.input = std::move(parsed.record);
   Encoding key;
   Encoding value;
@@ -129,8 +132,8 @@ Task<Outcome<>> prepare_v3_record(const Call& call, std::string_view json, Outgo
     DOHLE_CO_ASSIGN(value, co_await proxy.schemas.encoding(parsed.value, call.topic, RecordPart::kValue));
   }
   DOHLE_CO_TRY(out.encode(key, value));
-  if (out.key) report.add("key", field_report(key, *out.key));
-  if (out.value) report.add("value", field_report(value, *out.value));
+  if (const auto bytes = out.key()) report.add("key", field_report(key, *bytes));
+  if (const auto bytes = out.value()) report.add("value", field_report(value, *bytes));
   co_return Outcome<>();
 }
 

@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/ascii.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/delete_acls_request.h>
@@ -12,6 +11,7 @@
 #include <protocol/messages/describe_acls_response.h>
 #include <security/acl.h>
 
+#include "api/cluster_queries.h"
 #include "api/v3_resource.h"
 
 namespace dohle::rest {
@@ -21,16 +21,6 @@ using security::AclOperation;
 using security::AclPattern;
 using security::AclPermission;
 using security::AclResource;
-
-// The wire value of an enumerator that a member names; that of ANY if it is missing, and 0 if it is unknown.
-template <typename Enum>
-std::int8_t acl_code(const Json& object, std::string_view member) {
-  const std::string name = ascii_upper(object.text_of(member, "ANY"));
-  for (std::int8_t code = 1; code < INT8_MAX && name != "UNKNOWN"; ++code) {
-    if (acl_name(static_cast<Enum>(code)) == name) return code;
-  }
-  return 0;
-}
 
 template <typename Filter>
 Outcome<> fill_acl_filter(Filter& filter, const Json& query) {

@@ -24,15 +24,11 @@ std::string_view config_source_name(std::int8_t source) {
   return source > 0 && source < std::ssize(kNames) ? kNames.at(static_cast<std::size_t>(source)) : kNames.front();
 }
 
-ConfigScope scope_of(const Call& call) {
-  return call.route.path.contains("/topics/") ? ConfigScope::kTopic : ConfigScope::kBroker;
-}
-
 // The resources that the path names. The empty name stands for the defaults of all brokers.
 runtime::Task<Outcome<std::vector<std::string>>> config_resources(const Call& call) {
   std::vector<std::string> names;
   if (call.route.path.contains("/broker-configs")) co_return std::vector{std::string()};
-  if (scope_of(call) == ConfigScope::kTopic) {
+  if (config_scope(call) == ConfigScope::kTopic) {
     DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kUnknownTopicOrPartition));
     for (const auto& topic : metadata->topics) {
       if (!topic.is_internal || !call.topic.empty()) names.push_back(topic.name.value_or("").str());
@@ -66,12 +62,12 @@ Json config_item(const protocol::DescribeConfigsResponse::DescribeConfigsResourc
 
 Items list_configs(const Call& call) {
   DOHLE_CO_ASSIGN(std::vector<std::string> names, co_await config_resources(call));
-  DOHLE_CO_ASSIGN(const auto replies, co_await describe_configs(call, scope_of(call), std::move(names)));
+  DOHLE_CO_ASSIGN(const auto replies, co_await describe_configs(call, config_scope(call), std::move(names)));
   std::vector<Json> items;
   for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
       Json::Member owner{"topic_name", result.resource_name.get()};
-      if (scope_of(call) == ConfigScope::kBroker) {
+      if (config_scope(call) == ConfigScope::kBroker) {
         const auto broker = parse_number<std::int32_t>(result.resource_name.get());
         owner = broker ? Json::Member{"broker_id", *broker} : Json::Member{"config_type", "BROKER"};
       }
@@ -89,21 +85,13 @@ Handled alter_configs(Call& call) {
   protocol::IncrementalAlterConfigsRequest request;
   request.validate_only = member_of(call.body, "validate_only").as_bool();
   auto& resource = request.resources.emplace_back();
-  resource.resource_type = std::to_underlying(scope_of(call));
+  resource.resource_type = std::to_underlying(config_scope(call));
   resource.resource_name = names.front();
-  const auto add_change = [&resource](std::string name, bool is_deletion, const Json& value) {
+  for (ConfigChange& change : config_changes(call)) {
     auto& config = resource.configs.emplace_back();
-    config.name = std::move(name);
-    config.config_operation = is_deletion ? kDelete : kSet;
-    config.value = is_deletion ? std::nullopt : scalar_text(value);
-  };
-  if (call.route.method == "POST") {
-    for (const Json& change : member_of(call.body, "data").items()) {
-      add_change(change.text_of("name"), ascii_upper(change.text_of("operation")) == "DELETE",
-                 member_of(change, "value"));
-    }
-  } else {
-    add_change(call.parameter("name"), call.route.method == "DELETE", member_of(call.body, "value"));
+    config.name = std::move(change.name);
+    config.config_operation = change.is_deletion ? kDelete : kSet;
+    config.value = std::move(change.value);
   }
   DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().incremental_alter_configs(std::move(request)));
   for (const auto& reply : replies) {

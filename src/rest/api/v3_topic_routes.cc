@@ -34,7 +34,8 @@ Json topic_item(const Json& name, bool is_internal, std::int64_t replicas, std::
 
 Items list_topics(const Call& call) {
   DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kUnknownTopicOrPartition));
-  const bool has_operations = member_of(call.query, "include_authorized_operations").as_bool();
+  const bool has_operations = member_of(call.query, "include_authorized_operations").as_bool() ||
+                              member_of(call.query, "includeAuthorizedOperations").as_bool();
   std::vector<Json> items;
   for (const auto& topic : metadata->topics) {
     if (topic.is_internal && call.topic.empty()) continue;
@@ -86,10 +87,10 @@ Handled create_topic(Call& call) {
     for (const Json& broker : brokers.items())
       assignment.broker_ids.push_back(static_cast<std::int32_t>(broker.as_integer()));
   }
-  for (const Json& given : member_of(call.body, "configs").items()) {
+  for (ConfigChange& change : config_changes(call)) {
     auto& config = topic.configs.emplace_back();
-    config.name = given.text_of("name");
-    config.value = scalar_text(member_of(given, "value"));
+    config.name = std::move(change.name);
+    config.value = std::move(change.value);
   }
   const int status = request.validate_only ? 200 : 201;
   DOHLE_CO_ASSIGN(const auto reply,
@@ -125,7 +126,9 @@ Handled delete_topic(Call& call) {
 }  // namespace
 
 RouteTable v3_topic_routes() {
-  constexpr std::string_view kQuery = R"({"include_authorized_operations?": "boolean"})";
+  // Confluent's list takes the second spelling.
+  constexpr std::string_view kQuery =
+      R"({"include_authorized_operations?": "boolean", "includeAuthorizedOperations?": "boolean"})";
   const Resource& topic = topic_resource();
   return {list_route("/topics", "api.v3.topics.list", "List topics", topic, kQuery),
           item_route("/topics/{topic}", "api.v3.topics.get", "Get a topic", topic, kQuery),

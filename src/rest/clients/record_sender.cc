@@ -34,6 +34,10 @@ std::optional<Bytes> optional_bytes(const std::optional<std::string>& text) {
   return text ? std::optional(as_bytes(*text)) : std::nullopt;
 }
 
+std::optional<Bytes> stored_bytes(const std::optional<std::string>& converted, std::string_view json) {
+  return converted || json.empty() ? optional_bytes(converted) : as_bytes(json);
+}
+
 Task<void> send_round(client::Producer& producer, const std::string& topic, const std::vector<OutgoingRecord*>& batch,
                       SendRound& round) {
   std::vector<records::Header> headers;
@@ -41,12 +45,8 @@ Task<void> send_round(client::Producer& producer, const std::string& topic, cons
   for (OutgoingRecord* record : batch) {
     headers.clear();
     for (const auto& [name, value] : record->input.headers) headers.push_back({name, optional_bytes(value)});
-    const client::ProducerRecord sent{topic,
-                                      record->input.partition,
-                                      record->input.timestamp_ms,
-                                      optional_bytes(record->key),
-                                      optional_bytes(record->value),
-                                      headers};
+    const client::ProducerRecord sent{topic,         record->input.partition, record->input.timestamp_ms,
+                                      record->key(), record->value(),         headers};
     // After one record has waited for max.block.ms in vain, the others do not wait.
     if (accepted || !accepted.error().is_retriable()) {
       client::Producer::Callback callback = [&round, record, pass = round.pending.enter()](const auto& result) mutable {
@@ -67,10 +67,18 @@ Task<void> send_round(client::Producer& producer, const std::string& topic, cons
 }  // namespace
 
 Outcome<> OutgoingRecord::encode(const Encoding& key_encoding, const Encoding& value_encoding) {
-  DOHLE_ASSIGN(key, encode_field(key_encoding, serde::RecordPart::kKey, input.key));
-  DOHLE_ASSIGN(value, encode_field(value_encoding, serde::RecordPart::kValue, input.value));
+  if (!input.is_compact || key_encoding.format != Format::kJson) {
+    DOHLE_ASSIGN(converted_key, encode_field(key_encoding, serde::RecordPart::kKey, input.key));
+  }
+  if (!input.is_compact || value_encoding.format != Format::kJson) {
+    DOHLE_ASSIGN(converted_value, encode_field(value_encoding, serde::RecordPart::kValue, input.value));
+  }
   return {};
 }
+
+std::optional<Bytes> OutgoingRecord::key() const { return stored_bytes(converted_key, input.key); }
+
+std::optional<Bytes> OutgoingRecord::value() const { return stored_bytes(converted_value, input.value); }
 
 Task<void> send_records(Identity& identity, const std::string& topic, std::vector<OutgoingRecord>& records) {
   if (std::ranges::none_of(records, [](const OutgoingRecord& record) { return record.result.has_value(); })) co_return;

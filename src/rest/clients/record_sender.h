@@ -20,12 +20,15 @@ struct StoredRecord {
 
 struct OutgoingRecord {
   RecordInput input;
-  std::optional<std::string> key;
-  std::optional<std::string> value;
+  // Unset for null, and for JSON that is stored as the request has it.
+  std::optional<std::string> converted_key;
+  std::optional<std::string> converted_value;
   Outcome<StoredRecord> result;  // a record that has failed already is not sent
 
-  // Fills `key` and `value` from the input.
   [[nodiscard]] Outcome<> encode(const Encoding& key_encoding, const Encoding& value_encoding);
+  // The bytes to store, after encode().
+  [[nodiscard]] std::optional<Bytes> key() const;
+  [[nodiscard]] std::optional<Bytes> value() const;
 };
 
 // Sets the result of each record. Those that are stored keep their order within a partition.

@@ -30,7 +30,7 @@ void JsonCursor::set_error() {
 }
 
 char JsonCursor::peek() {
-  while (position_ < text_.size() && is_json_space(text_[position_])) ++position_;
+  for (; position_ < text_.size() && is_json_space(text_[position_]); ++position_) was_compact_ = false;
   return position_ < text_.size() ? text_[position_] : '\0';
 }
 
@@ -77,6 +77,7 @@ void JsonCursor::skip_string() {
     const std::string_view special = text_.substr(position_);
     const std::size_t size = special.front() == '\\' ? escape_size(special) : decode_utf8(special).size;
     if (size < 2) return set_error();  // also a control character, or an invalid byte
+    if (special.front() == '\\') was_compact_ = false;
     position_ += size;
   }
 }
@@ -115,6 +116,7 @@ void JsonCursor::skip_value(std::size_t depth) {
 std::string_view JsonCursor::take_value() {
   const bool is_null = peek() == 'n';
   const std::size_t start = position_;
+  was_compact_ = true;
   skip_value(0);
   return is_null || error_position_ ? std::string_view() : text_.substr(start, position_ - start);
 }

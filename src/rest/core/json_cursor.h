@@ -24,6 +24,8 @@ class JsonCursor {
   [[nodiscard]] bool next_item();
   // The text of the next value. Empty for null.
   std::string_view take_value();
+  // Right after take_value(): the value has no whitespace between its tokens, and no escapes.
+  [[nodiscard]] bool was_compact() const { return was_compact_; }
   // Fails with kBadRequest after an error, or unless only whitespace remains.
   [[nodiscard]] Outcome<> finish();
 
@@ -41,6 +43,7 @@ class JsonCursor {
   std::string_view text_;
   std::size_t position_ = 0;
   bool is_first_ = false;  // no element has been read since enter()
+  bool was_compact_ = true;
   std::optional<std::size_t> error_position_;
 };
 

@@ -20,6 +20,11 @@ std::unexpected<ApiError> invalid_member(std::string_view name, std::string_view
   return reject(kInvalidBody, fmt::format("{} must be {}", name, expected));
 }
 
+Outcome<> reject_unless_null(std::string_view name, std::string_view json, int code, std::string_view hint) {
+  if (json.empty()) return {};
+  return reject(code, fmt::format("Unknown member {:.100}; {}", name, hint));
+}
+
 Outcome<> enter_or_reject(JsonCursor& cursor, char bracket, std::string_view name) {
   if (cursor.enter(bracket)) return {};
   return invalid_member(name, bracket == '{' ? "an object" : "an array");
@@ -87,12 +92,12 @@ Outcome<> read_headers_member(std::string_view json, std::vector<RecordHeader>& 
   return {};
 }
 
-// The members that are the same in v2 and v3. Unknown ones are ignored.
-Outcome<> read_record_member(std::string_view name, std::string_view json, RecordInput& record) {
+// The members that are the same in v2 and v3.
+Outcome<> read_record_member(std::string_view name, std::string_view json, int unknown_code, RecordInput& record) {
   if (json.empty()) return {};
   if (name == "partition" || name == "partition_id") return read_index_member(json, name, record.partition);
   if (name == "headers") return read_headers_member(json, record.headers);
-  if (name != "timestamp") return {};
+  if (name != "timestamp") return reject_unless_null(name, json, unknown_code, "a record has a key and a value");
   DOHLE_ASSIGN(const Json timestamp, parse_member(json, name));
   record.timestamp_ms = parse_timestamp_ms(timestamp);
   if (!record.timestamp_ms) return invalid_member(name, "an RFC 3339 time or milliseconds, from 1970 to 9999");
@@ -111,8 +116,9 @@ Outcome<> read_v2_records(JsonCursor& cursor, std::size_t max_field_bytes, std::
       const std::string_view json = cursor.take_value();
       if (name == "key" || name == "value") {
         DOHLE_TRY(read_data_member(json, max_field_bytes, name == "key" ? record.key : record.value));
+        record.is_compact = record.is_compact && cursor.was_compact();
       } else {
-        DOHLE_TRY(read_record_member(*name, json, record));
+        DOHLE_TRY(read_record_member(*name, json, kInvalidBody, record));
       }
     }
   }
@@ -125,7 +131,7 @@ Outcome<> read_v2_member(std::string_view name, std::string_view json, V2Produce
   if (name == "value_schema") return read_text_member(json, name, out.value.schema);
   if (name == "key_schema_id") return read_index_member(json, name, out.key.schema_id);
   if (name == "value_schema_id") return read_index_member(json, name, out.value.schema_id);
-  return {};
+  return reject_unless_null(name, json, kInvalidBody, "the body has records and their schemas");
 }
 
 Outcome<> read_spec_member(std::string_view name, std::string_view json, EncodingSpec& spec) {
@@ -135,15 +141,17 @@ Outcome<> read_spec_member(std::string_view name, std::string_view json, Encodin
   if (name == "schema") return read_text_member(json, name, spec.schema);
   if (name == "schema_id") return read_index_member(json, name, spec.schema_id);
   if (name == "schema_version") return read_index_member(json, name, spec.schema_version);
-  return {};
+  return reject_unless_null(name, json, kBadRequest, "a key or value has a type and data");
 }
 
-Outcome<> read_v3_field(JsonCursor& cursor, std::size_t max_bytes, EncodingSpec& spec, std::string_view& data) {
+Outcome<> read_v3_field(JsonCursor& cursor, std::size_t max_bytes, EncodingSpec& spec, std::string_view& data,
+                        bool& is_compact) {
   if (!cursor.enter('{')) {
     return cursor.take_value().empty() ? Outcome<>() : invalid_member("A key or value", "an object with type and data");
   }
   while (const auto name = cursor.next_member()) {
     const std::string_view json = cursor.take_value();
+    if (name == "data") is_compact = is_compact && cursor.was_compact();
     DOHLE_TRY(name == "data" ? read_data_member(json, max_bytes, data) : read_spec_member(*name, json, spec));
   }
   const int sources = (spec.schema_id ? 1 : 0) + (spec.schema_version ? 1 : 0) + (spec.schema.empty() ? 0 : 1);
@@ -183,17 +191,19 @@ Outcome<V2Produce> parse_v2_produce(std::string_view body, std::size_t max_field
   return out;
 }
 
-Outcome<V3Record> parse_v3_record(std::string_view json, std::size_t max_field_bytes) {
+Outcome<V3Record> parse_v3_record(std::string_view json, std::size_t max_field_bytes, bool is_batch_entry) {
   V3Record out;
   JsonCursor cursor(json);
   DOHLE_TRY(enter_or_reject(cursor, '{', "A record"));
   while (const auto name = cursor.next_member()) {
     if (name == "key") {
-      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.key, out.record.key));
+      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.key, out.record.key, out.record.is_compact));
     } else if (name == "value") {
-      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.value, out.record.value));
+      DOHLE_TRY(read_v3_field(cursor, max_field_bytes, out.value, out.record.value, out.record.is_compact));
+    } else if (name == "id" && is_batch_entry) {
+      cursor.take_value();
     } else {
-      DOHLE_TRY(read_record_member(*name, cursor.take_value(), out.record));
+      DOHLE_TRY(read_record_member(*name, cursor.take_value(), kBadRequest, out.record));
     }
   }
   DOHLE_TRY(cursor.finish());

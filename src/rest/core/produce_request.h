@@ -40,6 +40,7 @@ struct RecordInput {
   std::vector<RecordHeader> headers;
   std::string_view key;  // JSON; empty for null
   std::string_view value;
+  bool is_compact = true;  // both are, as JsonCursor defines it
 };
 
 struct V2Produce {
@@ -59,9 +60,11 @@ struct BatchEntry {
   std::string_view json;  // for parse_v3_record()
 };
 
-// `max_field_bytes` limits the JSON of each key and value.
+// `max_field_bytes` limits the JSON of each key and value. Unknown members are rejected: data in the wrong place would
+// otherwise be stored as a null value.
 [[nodiscard]] Outcome<V2Produce> parse_v2_produce(std::string_view body, std::size_t max_field_bytes);
-[[nodiscard]] Outcome<V3Record> parse_v3_record(std::string_view json, std::size_t max_field_bytes);
+[[nodiscard]] Outcome<V3Record> parse_v3_record(std::string_view json, std::size_t max_field_bytes,
+                                                bool is_batch_entry);
 [[nodiscard]] Outcome<std::vector<BatchEntry>> parse_v3_batch(std::string_view body, std::size_t max_entries);
 
 }  // namespace dohle::rest

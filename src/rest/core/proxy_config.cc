@@ -8,6 +8,7 @@
 #include <base/ascii.h>
 #include <base/config_keys.h>
 #include <base/property_lists.h>
+#include <base/settings_file.h>
 #include <fmt/format.h>
 #include <http/rest_options.h>
 
@@ -183,13 +184,18 @@ Result<> check_protections(const ProxyConfig& config) {
         Errc::kInvalidConfig,
         fmt::format("{} is not supported; login.propagation.enable=true passes the caller's login to Kafka", key));
   }
-  if (!config.propagates_login) return {};
+  // Confluent's guides set the protocol and the login both with and without a prefix.
+  const std::string unprefixed = ascii_upper(setting_text(config.settings, "security.protocol", "PLAINTEXT"));
   for (const ClientSettings* client : {&config.admin_client, &config.producer_client, &config.consumer_client}) {
-    const std::string mechanism = ascii_upper(setting_text(client->properties, "sasl.mechanism"));
-    if (ascii_upper(setting_text(client->properties, "security.protocol")).starts_with("SASL_") &&
-        (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"))) {
-      continue;
+    const std::string protocol = ascii_upper(setting_text(client->properties, "security.protocol"));
+    if (protocol.empty() && !unprefixed.empty() && unprefixed != "PLAINTEXT") {
+      return fail(Errc::kInvalidConfig,
+                  "security.protocol has no effect; Kafka's clients read client.security.protocol and client.sasl.*");
     }
+    const std::string mechanism = ascii_upper(setting_text(client->properties, "sasl.mechanism"));
+    const bool has_password =
+        protocol.starts_with("SASL_") && (mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"));
+    if (has_password || !config.propagates_login) continue;
     return fail(Errc::kInvalidConfig,
                 "login.propagation.enable needs client.security.protocol with SASL, and PLAIN or SCRAM as "
                 "client.sasl.mechanism");
@@ -197,10 +203,35 @@ Result<> check_protections(const ProxyConfig& config) {
   return {};
 }
 
+// For a key that the proxy does not read. The HTTP server does the same for the settings of its login.
+Result<> check_not_meant_to_protect(const std::string& key) {
+  // Spellings, and the settings that they stand for.
+  constexpr auto kProtections = std::to_array<std::pair<std::string_view, std::string_view>>({
+      {"endpoints.allowlist", "api.endpoints.allowlist"},
+      {"endpoints.whitelist", "api.endpoints.allowlist"},
+      {"endpoints.blocklist", "api.endpoints.blocklist"},
+      {"endpoints.denylist", "api.endpoints.blocklist"},
+      {"api.v2.enable", "api.v2.enable or api.v3.enable"},
+      {"api.v3.enable", "api.v2.enable or api.v3.enable"},
+      {"rate.limit.enable", "rate.limit.enable or api.v3.produce.rate.limit.enabled"},
+      {"login.propagation", "login.propagation.enable"},
+      {"propagation.enable", "login.propagation.enable"},
+      {"audit.file", "audit.log.file"},
+      {"audit.log.file", "audit.log.file"},
+      {"audit.topic", "audit.log.topic"},
+      {"audit.log.topic", "audit.log.topic"},
+  });
+  for (const auto& [spelling, setting] : kProtections) {
+    if (!resembles_setting(key, spelling)) continue;
+    return fail(Errc::kInvalidConfig, fmt::format("{} would have no effect: it resembles {}", key, setting));
+  }
+  return {};
+}
+
 bool is_read_elsewhere(std::string_view key) {
-  constexpr std::array<std::string_view, 10> kPrefixes{
-      "client.",          "admin.",     "producer.",  "consumer.",       "ssl.",
-      "listeners.https.", "peers.ssl.", "audit.log.", "authentication.", "schema.registry.ssl."};
+  constexpr auto kPrefixes =
+      std::to_array<std::string_view>({"client.", "admin.", "producer.", "consumer.", "ssl.", "listeners.https.",
+                                       "peers.ssl.", "config.providers", "authentication.", "schema.registry.ssl."});
   if (key == "consumer.threads" || key == "producer.threads" || key.starts_with("consumer.iterator.")) return false;
   return key == "bootstrap.servers" || http::is_rest_setting(key) ||
          std::ranges::any_of(kPrefixes, [key](std::string_view prefix) { return key.starts_with(prefix); });
@@ -223,11 +254,10 @@ Result<ProxyConfig> ProxyConfig::from(const PropertyMap& settings) {
   DOHLE_TRY(read_serializer(out, serializer_keys));
   DOHLE_TRY(check_protections(out));
   for (const auto& [key, value] : settings) {
-    if (defines_key(keys, key) || std::ranges::count(serializer_keys, key) > 0 || is_read_elsewhere(key)) continue;
-    const bool is_for_kafka = key.starts_with("sasl.") || key == "security.protocol";
-    if (is_for_kafka)
-      return fail(Errc::kInvalidConfig, fmt::format("{0} has no effect; Kafka's clients read client.{0}", key));
-    out.warnings.push_back(key + " has no effect here");
+    if (defines_key(keys, key) || std::ranges::count(serializer_keys, key) > 0 || key.starts_with("audit.log."))
+      continue;
+    DOHLE_TRY(check_not_meant_to_protect(key));
+    if (!is_read_elsewhere(key)) out.warnings.push_back(key + " has no effect here");
   }
   return out;
 }

@@ -1,5 +1,6 @@
 #include "core/shape.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <ranges>
 #include <utility>
@@ -34,11 +35,11 @@ bool has_type(const Json& value, const std::string& type) {
          ascii_upper("|" + type + "|").contains(ascii_upper("|" + value.as_string() + "|"));
 }
 
-Json object_schema(const Json& shape) {
+Json object_schema(const Json& shape, bool is_request) {
   Json properties = Json::object();
   Json required = Json::array();
   for (const Json::Member& member : shape.members()) {
-    Json schema = openapi_schema(member.value);
+    Json schema = openapi_schema(member.value, is_request);
     if (!member.name.ends_with('?')) {
       required.add(member.name);
     } else if (schema.find("type") != nullptr && schema.find("enum") == nullptr) {
@@ -47,6 +48,7 @@ Json object_schema(const Json& shape) {
     properties.add(std::string(member_name(member)), std::move(schema));
   }
   Json out = Json::object({{"type", "object"}, {"properties", std::move(properties)}});
+  if (is_request) out.add("additionalProperties", false);
   if (!required.items().empty()) out.add("required", std::move(required));
   return out;
 }
@@ -73,6 +75,10 @@ Outcome<> check_shape(const Json& value, const Json& shape, const std::string& p
   for (std::size_t index = 0; const Json& item : value.items()) {
     DOHLE_TRY(check_shape(item, shape.items().front(), fmt::format("{}[{}]", path, index++)));
   }
+  for (const auto& [name, given] : value.members()) {
+    if (given.is_null() || std::ranges::count(shape.members(), name, member_name) > 0) continue;
+    return reject(kInvalidBody, fmt::format("{} has the unknown member {:.100}", path, name));
+  }
   for (const Json::Member& member : shape.members()) {
     const Json& given = member_of(value, member_name(member));
     if (given.is_null() && member.name.ends_with('?')) continue;
@@ -83,9 +89,10 @@ Outcome<> check_shape(const Json& value, const Json& shape, const std::string& p
   return {};
 }
 
-Json openapi_schema(const Json& shape) {
-  if (shape.is_object()) return object_schema(shape);
-  if (shape.is_array()) return Json::object({{"type", "array"}, {"items", openapi_schema(shape.items().front())}});
+Json openapi_schema(const Json& shape, bool is_request) {
+  if (shape.is_object()) return object_schema(shape, is_request);
+  if (shape.is_array())
+    return Json::object({{"type", "array"}, {"items", openapi_schema(shape.items().front(), is_request)}});
   const std::string& type = shape.as_string();
   if (type == "any") return Json::object();
   if (type == "scalar") return Json::object({{"type", "string"}});

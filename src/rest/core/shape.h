@@ -4,7 +4,7 @@
 //   "scalar"               a string, number or boolean
 //   "SET|DELETE"           one of these words, in any case
 //   [shape]                an array
-//   {"a": shape, "b?": shape}   an object, in which b may be null or missing; other members are ignored
+//   {"a": shape, "b?": shape}   an object, in which b may be null or missing; other members must be null
 #pragma once
 
 #include <optional>
@@ -21,8 +21,8 @@ namespace dohle::rest {
 [[nodiscard]] Json parse_shape(std::string_view text);
 // Fails with kInvalidBody, naming the member below `path`.
 [[nodiscard]] Outcome<> check_shape(const Json& value, const Json& shape, const std::string& path);
-// A schema object of OpenAPI 3.0.
-[[nodiscard]] Json openapi_schema(const Json& shape);
+// A schema object of OpenAPI 3.0. A later release may add members to a response.
+[[nodiscard]] Json openapi_schema(const Json& shape, bool is_request = false);
 
 // Without the question mark.
 [[nodiscard]] std::string_view member_name(const Json::Member& member);

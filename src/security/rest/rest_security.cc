@@ -10,8 +10,8 @@
 #include <base/property_lists.h>
 #include <base/settings_file.h>
 #include <fmt/format.h>
-#include <security/grants.h>
 #include <fmt/ranges.h>
+#include <security/grants.h>
 #include <security/jaas.h>
 #include <security/options.h>
 
@@ -149,7 +149,8 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
                 "authentication.roles cannot restrict the users of rest.password.file, which have no roles");
   }
   if (method == "basic" && !security.basic) {
-    DOHLE_ASSIGN(PasswordFile users, jaas_passwords(input, "SCHEMA_REGISTRY_OPTS", text("authentication.realm")));
+    constexpr const char* kVariables = "the registry's SCHEMA_REGISTRY_OPTS or the REST proxy's KAFKAREST_OPTS";
+    DOHLE_ASSIGN(PasswordFile users, jaas_passwords(input, kVariables, text("authentication.realm")));
     if (!admits_all) users.keep_roles(roles);
     security.basic = {std::move(users), std::string(text("authentication.realm"))};
   }

@@ -193,6 +193,11 @@ PERFORMANCE = [
         Row('A field filter with two conditions on JSON: CPU per GB', 'console', 'field filter*', 's'),
         Row('Peak resident memory, with idle topics', 'console', 'peak resident memory, MiB', 'MiB'),
     ], against=None),
+    Block('rest_proxy', [
+        Row('Records per second', 'rest_proxy', 'records a second', is_higher_better=True),
+        Row("The proxy's CPU per record", 'rest_proxy', "the proxy's CPU*", 'µs'),
+        Row('Resident memory with 1,000 consumer instances', 'rest_proxy', 'resident memory, MiB', 'MiB'),
+    ], against='Native producer'),
     Block('streams', [
         *streams('Word count, 10 million words', 'word count, a word'),
         *streams('Windowed count, 2 million records', 'windowed count'),

@@ -10,7 +10,9 @@ SCHEMA = json.dumps({'type': 'object', 'properties': {'이름': {'type': 'string
 
 def test_each_caller_has_its_own_acls(production):
     topic = production.create_topic('web.orders')
-    settings = {'login.propagation.enable': True, 'schema.registry.url': production.registry.url, 'schema.registry.basic.auth.user.info': ':'.join(REST_LOGIN),
+    audit = production.cluster.sandbox.directory / 'rest-audit.log'
+    settings = {'audit.log.file': audit, 'login.propagation.enable': True,
+                'schema.registry.url': production.registry.url, 'schema.registry.basic.auth.user.info': ':'.join(REST_LOGIN),
                 'client.request.timeout.ms': 50_000, 'client.default.api.timeout.ms': 50_000}
     proxy = production.cluster.start_rest_proxy(settings, user=production.add_user('rest', []), https=True)
     url = production.network.publish(proxy.url, KEEP_HOST)
@@ -35,3 +37,6 @@ def test_each_caller_has_its_own_acls(production):
     denied = writer.call('POST', '/consumers/웹배송팀', {})['base_uri'].removeprefix(url)
     assert writer.request('POST', f'{denied}/subscription', {'topics': [topic]}).json()['error_code'] == 40301
     assert proxy.stop() == 0
+    denied = {(event['action'], event['principal']) for event in map(json.loads, audit.read_text().splitlines()) if event.get('outcome') == 'denied'}
+    assert denied >= {('GET /topics', 'User:ANONYMOUS'), ('GET /topics/{topic_name}/partitions/{partition}/records', 'User:웹상점'),
+                      ('DELETE /v3/clusters/{cluster}/topics/{topic}', 'User:웹상점')}

@@ -1,4 +1,6 @@
 """The metadata of v2 and the administration of v3, compared with librdkafka's view."""
+import json
+
 import dohle
 import pytest
 from deployment.clients import Clients
@@ -31,6 +33,7 @@ def check_topics(api):
     assert api.call('PATCH', f'{v3}/topics/{name}', {'partitions_count': 3})['partitions_count'] == 3
     eventually_equal(lambda: by('topic_name', api.get(f'{v3}/topics'))[name]['partitions_count'], 3)
     assert 'WRITE' in api.get(f'{v3}/topics/{name}', include_authorized_operations=True)['authorized_operations']
+    assert by('topic_name', api.get(f'{v3}/topics', includeAuthorizedOperations=True))[name]['authorized_operations']
 
     [node] = api.get('/brokers')['brokers']
     described = api.get(f'/topics/{name}')
@@ -104,9 +107,45 @@ def test_acls(api, broker):
     [found] = api.get(path, resource_type='TOPIC', operation='READ')['data']
     assert acl.items() <= found.items()
     assert api.call('DELETE', found['metadata']['self'].removeprefix(api.url)) == {'data': [found]}
-    assert len(api.get(path)['data']) == 2
+    assert len(api.get(path, principal='', host='')['data']) == 2
     for method, body, query in (('POST', acl | {'operation': 'ANY'}, {}), ('GET', None, {'operation': 'SING'}), ('DELETE', None, {})):
         assert error_of(api.request(method, path, body, params=query)) == 400
+
+
+def test_audit_log_has_each_change_and_no_secret(start_proxy, broker):
+    file = broker.sandbox.directory / 'rest-changes.log'
+    api = start_proxy({'audit.log.file': file})
+    v3, topic = api.v3, api.topic(configs=[{'name': 'retention.ms', 'value': 1000}], replication_factor=1)
+    acl = {'resource_type': 'TOPIC', 'resource_name': topic, 'pattern_type': 'LITERAL', 'principal': 'User:ann', 'host': '*', 'operation': 'READ', 'permission': 'ALLOW'}
+    secrets = {'listener.name.other.ssl.key.password': '1234', 'plugin.login': 'secret'}
+    for method, path, body in (
+            ('POST', 'topics', {'topic_name': 'checked', 'validate_only': True}),
+            ('PATCH', f'topics/{topic}', {'partitions_count': 2}),
+            ('PUT', f'topics/{topic}/configs/retention.ms', {'value': 'secret'}),
+            ('DELETE', f'topics/{topic}/configs/retention.ms', None),
+            ('POST', 'brokers/0/configs:alter', {'data': [{'name': name, 'value': value} for name, value in (secrets | {'log.cleaner.backoff.ms': 99}).items()]}),
+            ('POST', 'acls:batch', {'data': [acl, acl | {'principal': 'User:bob'}]}),
+            ('DELETE', f'acls?resource_type=topic&resource_name={topic}&pattern_type=any&operation=any&permission=any', None),
+            ('DELETE', f'topics/{topic}', None)):
+        api.request(method, f'{v3}/{path}', body)
+    assert api.process.stop() == 0
+
+    def config(name, value):
+        return {'name': name, 'operation': 'SET', 'value': value}
+
+    events = [event for event in map(json.loads, file.read_text().splitlines()) if event['category'] == 'change']
+    changes = [(event['action'].split()[0], event['outcome'], *event['resource'].values(),
+                {name: value for name, value in event['details'].items() if name not in ('cluster', 'name')}) for event in events]
+    entries = [{'pattern': 'LITERAL', 'principal': f'User:{user}', 'host': '*', 'operation': 'READ', 'permission': 'ALLOW'} for user in ('ann', 'bob')]
+    changes[7:9] = sorted(changes[7:9], key=str)
+    assert changes == [
+        ('POST', 'success', 'TOPIC', topic, {'partition_count': 1, 'replication_factor': 1, 'configs': [config('retention.ms', '1000')]}),
+        ('PATCH', 'success', 'TOPIC', topic, {'partition_count': 2}),
+        ('PUT', 'failure', 'TOPIC', topic, {'configs': [config('retention.ms', '[hidden]')]}),
+        ('DELETE', 'success', 'TOPIC', topic, {'configs': [{'name': 'retention.ms', 'operation': 'DELETE'}]}),
+        ('POST', 'success', 'BROKER', '0', {'configs': [*(config(name, '[hidden]') for name in secrets), config('log.cleaner.backoff.ms', '99')]}),
+        *((method, 'success', 'TOPIC', topic, entry) for method in ('POST', 'DELETE') for entry in entries),
+        ('DELETE', 'success', 'TOPIC', topic, {})]
 
 
 def test_reassignment_is_shown_while_it_is_throttled():

@@ -137,6 +137,8 @@ def test_instance_lifecycle_and_errors(api):
     instance = created['base_uri'].removeprefix(api.url)
     assert error_of(api.request('POST', '/consumers/회계 팀', {'name': '가/나'})) == 40902
     assert error_of(api.request('POST', '/consumers/g', {'auto.offset.reset': 'sometimes'})) == 42204
+    assert error_of(api.request('POST', '/consumers/g', {'enable.auto.commit': False})) == 422
+    assert error_of(api.request('POST', f'{instance}/offsets', {'partitions': [at(topic, offset=0)]})) == 422
     assert error_of(api.request('GET', f'{instance}/records')) == 40903
     assert error_of(api.request('POST', f'{instance}/subscription', {'topic_pattern': '('})) == 422
     assert error_of(api.request('POST', f'{instance}/assignments', {'partitions': [at(topic, 1)]})) == 40402

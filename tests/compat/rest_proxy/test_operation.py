@@ -31,13 +31,12 @@ def test_instance_limit_and_stream_duration(start_proxy):
 
 
 def test_disabled_routes(start_proxy):
-    api = start_proxy({'api.endpoints.blocklist': 'api.v2.consumers.*,api.v3.topics.delete,api.v2.produce-to-topic.binary,api.v2.typo'})
+    api = start_proxy({'api.endpoints.blocklist': 'api.v2.consumers.*,api.v3.topics.delete,api.v2.produce-to-topic.binary'})
     topic = api.topic()
     api.produce(topic, [1])
     assert [api.request(method, path).status_code for method, path in (
         ('POST', '/consumers/g'), ('POST', '/share-consumers/g'), ('GET', f'/topics/{topic}/partitions/0/records'), ('DELETE', f'{api.v3}/topics/{topic}'))] == [405, 405, 404, 405]
     assert error_of(api.send(topic, [{'value': b64(b'x')}], 'binary')) == error_of(api.send(topic, [{'value': 'x'}], 'string')) == 405
-    assert re.findall(r'No route has the name (\S+)', api.process.log) == ['api.v2.typo']
     api = start_proxy({'api.endpoints.allowlist': 'api.v2.topics.list,api.v3.clusters.*', 'api.v3.enable': False})
     assert [api.request('GET', path).status_code for path in ('/topics', '/brokers', '/v3/clusters', '/health')] == [200, 404, 404, 200]
 
@@ -66,7 +65,9 @@ def test_https_logins_and_audit(start_proxy, broker):
 
 
 @pytest.mark.parametrize('setting', ['kafka.rest.resource.extension.class=com.example.Guard', 'login.propagation.enable=true', 'security.protocol=SSL',
-                                     'producer.transactional.id=a', 'authentication.method=BEARER', 'peers=nowhere', 'bootstrap.servers='])
+                                     'producer.transactional.id=a', 'authentication.method=BEARER', 'peers=nowhere', 'bootstrap.servers=',
+                                     'api.endpoints.blocklist=api.v3.topic.delete', 'api.endpoints.blacklist=api.v3.topics.delete', 'api.v3.enabled=false',
+                                     'rate.limit.enabled=true', 'client.login.propagation.enable=true', 'audit.file=a', 'password.file=a'])
 def test_unsafe_setting_stops_the_start(sandbox, setting):
     overrides = [f'bootstrap.servers=127.0.0.1:{sandbox.reserve_port()}', 'listeners=http://127.0.0.1:0', 'schema.registry.url=', setting]
     with pytest.raises(dohle.CommandError, match=setting.partition('=')[0]):
@@ -92,6 +93,21 @@ def test_jaas_file_in_confluents_variable(broker):
     proxy = broker.sandbox.spawn('rest', [dohle.binary(), 'rest-proxy', file], env={'KAFKAREST_OPTS': f'-Djava.security.auth.login.config={directory}/jaas'})
     proxy.wait_until(lambda: Api(url, ('ann', 'a')).request('GET', '/topics').ok)
     assert Api(url).request('GET', '/topics').status_code == 401
+    with pytest.raises(dohle.CommandError, match='KAFKAREST_OPTS'):
+        broker.sandbox.run([dohle.binary(), 'rest-proxy', file])
+
+
+def test_variables_of_confluents_guides(sandbox):
+    """They have the login both with and without the clients' prefix."""
+    with dohle.Broker(security='SASL_PLAINTEXT') as broker:
+        api = Api(f'http://127.0.0.1:{sandbox.reserve_port()}')
+        settings = {prefix + name: value for name, value in broker.java_config().items() for prefix in ('', 'client.')}
+        settings |= {'listeners': api.url, 'host.name': 'rest-proxy', 'bootstrap.servers': f'SASL_PLAINTEXT://{broker.bootstrap_servers}'}
+        proxy = sandbox.spawn('rest', [dohle.binary(), 'rest-proxy'], env={f'KAFKA_REST_{name.upper().replace(".", "_")}': value for name, value in settings.items()})
+        proxy.wait_until(lambda: 'Server started, listening for requests' in proxy.log)
+        api.produce(api.topic(), [1])
+        assert api.call('POST', '/consumers/g')['base_uri'].startswith(api.url.replace('127.0.0.1', 'rest-proxy'))
+        assert 'sasl.jaas.config has no effect' in proxy.log
 
 
 def test_stop_ends_polls_and_leaves_the_group(start_proxy, broker):

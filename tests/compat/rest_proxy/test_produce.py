@@ -66,7 +66,7 @@ def test_generated_json_is_stored_compactly(api, clients):
 
     topic, sent = api.topic(), [value(generator.randrange(4)) for _ in range(300)]
     api.produce(topic, sent)
-    body = ''.join(json.dumps({'value': field(each)}, indent=generator.choice([None, 1]), ensure_ascii=False) for each in sent).encode()
+    body = ''.join(json.dumps({'value': field(each)}, **generator.choice([{'indent': 1}, {'separators': (',', ':')}]), ensure_ascii=generator.random() < 0.5) for each in sent).encode()
     reports = api.send_v3(topic, (body[at:at + 97] for at in range(0, len(body), 97)))
     assert [report['offset'] for report in reports] == list(range(300, 600))
     assert clients.values(topic) == [json.dumps(each, separators=(',', ':'), ensure_ascii=False) for each in sent] * 2
@@ -106,6 +106,7 @@ def test_subject_name_strategy(api):
     ('binary', {'records': [{'value': b64(b'x')}, {'value': '*'}]}, 400), ('json', {'records': []}, 422), ('json', b'', 42206),
     ('json', b'{"records": [{"value": 1}, {"value": 01}]}', 400), ('json', b'{"records": [{"value": "\xff"}]}', 400),
     ('json', b'{"records": [{"value": ' + b'[' * 100_000 + b'}]}', 400), ('json', {'records': [{'partition': -1}]}, 422), ('xml', {'records': [{}]}, 415),
+    ('json', {'records': [{'key': 1, 'total': 12}]}, 422), ('json', {'records': [{'value': 1}], 'partition': 0}, 422),
 ], ids=lambda each: str(each)[:20])
 def test_invalid_request_stores_nothing(api, format, body, code):
     topic = api.topic()
@@ -157,6 +158,14 @@ def test_v3_stream_reports_each_record_before_the_next_is_sent(api):
 def test_v3_stream_ends_at_a_syntax_error(api):
     assert [report['error_code'] for report in api.send_v3(api.topic(), iter([b'{} x {}']))] == [200, 400]
     assert [report['error_code'] for report in api.send_v3(api.topic(), b'{} {"key": ')] == [200, 400]
+
+
+def test_v3_data_in_the_wrong_place_is_not_stored_as_null(api):
+    topic = api.topic()
+    for record in ({'key': field(1), 'value': {'total': 12}}, {'records': [{'value': 1}]}, {'id': 7}):
+        [report] = api.send_v3(topic, record)
+        assert (report['error_code'], report['message'][:14]) == (400, 'Unknown member')
+    assert api.get(f'/topics/{topic}/partitions/0/offsets')['end_offset'] == 0
 
 
 def test_v3_batch(api):
