@@ -1,5 +1,6 @@
 // Produce: v2, and the streams and batches of v3.
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <optional>
 #include <string>
@@ -37,9 +38,11 @@ Task<Outcome<Encoding>> v2_encoding(const Call& call, const EncodingSpec& spec, 
 
 void append_v2_offset(std::string& out, const Outcome<StoredRecord>& result) {
   if (result) {
-    fmt::format_to(std::back_inserter(out),
-                   FMT_COMPILE(R"({{"partition":{},"offset":{},"error_code":null,"error":null}})"), result->partition,
-                   result->offset);
+    std::array<char, 128> entry{};  // formatting into a string resizes it for each part
+    char* end =
+        fmt::format_to(entry.data(), FMT_COMPILE(R"({{"partition":{},"offset":{},"error_code":null,"error":null}})"),
+                       result->partition, result->offset);
+    out.append(entry.data(), end);
     return;
   }
   // A record has only these four codes.
