@@ -35,9 +35,11 @@ runtime::Task<Result<int>> restore_from(ArchiveSession session, std::int64_t at_
   std::fflush(stdout);
   if (!summary.is_consistent() && !accepts_doubts) {
     DOHLE_CO_ASSIGN(const auto consistent_ms, co_await backup::newest_consistent_ms(session.archive));
-    co_return exit_with(fmt::format(
-        "Add --accept-doubts to restore it{}.",
-        consistent_ms ? ", or choose the newest consistent one with --at " + backup::time_text(*consistent_ms) : ""));
+    // A later point may have the damage that --at is meant to avoid.
+    const std::string choice = consistent_ms && *consistent_ms < summary.time_ms
+                                   ? "the newest consistent one with --at " + backup::time_text(*consistent_ms)
+                                   : "another from `dohle backup --list`";
+    co_return exit_with(fmt::format("Add --accept-doubts to restore it, or choose {}.", choice));
   }
   DOHLE_CO_ASSIGN(const auto restored, co_await backup::restore(*session.cluster, session.archive, session.meter, point,
                                                                 std::move(options)));
@@ -61,8 +63,7 @@ Checked<int> restore_with(const ParsedOptions& options) {
 int run_restore(const Arguments& arguments) {
   const OptionParser parser(
       "Restores topics with their offsets, groups, ACLs and quotas from a backup into a cluster of Dohle. It changes "
-      "no "
-      "existing topic. If it is interrupted, run it again.",
+      "no existing topic. If it is interrupted, run it again.",
       {{"from", Takes::kText, "location", "REQUIRED: a directory, or s3://bucket/prefix."},
        {"to", Takes::kText, "host:port", "REQUIRED: the target cluster."},
        {"to-config", Takes::kText, "properties file", "Client settings for the cluster."},

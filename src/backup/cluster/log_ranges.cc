@@ -118,6 +118,7 @@ class RangeReader {
   static constexpr std::int64_t kMinFetchBytes = 16 << 10;
   static constexpr std::int64_t kMaxFetchBytes = 4 << 20;
   static constexpr std::ptrdiff_t kMaxFetchPartitions = 256;
+  static constexpr std::int32_t kMinPartitionBytes = 1 << 20;
   static constexpr std::int16_t kLastFetchByName = 12;
   // The records exist, but a broker may have to read them from remote storage.
   static constexpr std::int32_t kFetchWaitMs = 2'000;
@@ -133,6 +134,9 @@ class RangeReader {
     request.min_bytes = 1;
     request.max_bytes = fetch_bytes_;
     request.isolation_level = std::to_underlying(reading_.isolation);
+    // Several partitions alternate in a pack, so that a restore can fill its requests and write them concurrently.
+    const std::int32_t partition_bytes =
+        std::max(fetch_bytes_ / static_cast<std::int32_t>(indexes.size()), std::min(fetch_bytes_, kMinPartitionBytes));
     for (const std::size_t index : indexes) {
       const LogRange& range = ranges_[index];
       if (request.topics.empty() || request.topics.back().topic.get() != range.partition.topic)
@@ -141,7 +145,7 @@ class RangeReader {
       asked.partition = range.partition.partition;
       asked.current_leader_epoch = range.leader_epoch;
       asked.fetch_offset = range.from;
-      asked.partition_max_bytes = fetch_bytes_;
+      asked.partition_max_bytes = partition_bytes;
     }
     return request;
   }

@@ -27,7 +27,7 @@ void limit_groups_to_logs(BackupRun& run) {
 }
 
 // Sets the summary's doubts to those that another attempt would have too.
-Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, std::set<TopicPartition>& watched) {
+Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, std::set<std::string>& watched) {
   Summary& summary = run.manifest.summary;
   DOHLE_CO_ASSIGN(LogRanges ranges, co_await copier.catch_up());
   DOHLE_CO_ASSIGN(summary.doubts, co_await read_groups(run));
@@ -64,7 +64,7 @@ Task<Result<Summary>> take_backup(client::Cluster& source, Archive& archive, Met
   DOHLE_CO_TRY(result_of(co_await run.admin.refresh_metadata(std::vector<std::string>{}), "reach the source"));
   DOHLE_CO_ASSIGN(run.manifest, co_await run.writer.begin(source.metadata().cluster_id, run.options.is_full));
   StableCopier copier(run);
-  std::set<TopicPartition> watched;
+  std::set<std::string> watched;
   Result<Window> window;
   for (int attempt = 1;; ++attempt) {
     window = co_await attempt_point(run, copier, watched);

@@ -30,10 +30,11 @@ class WindowTaker {
     for (std::size_t index = 0; index < ranges_.size(); ++index) indexes_[ranges_[index].partition] = index;
   }
 
-  Task<Result<Window>> take(std::set<TopicPartition>& watched) {
+  Task<Result<Window>> take(std::set<std::string>& watched) {
     DOHLE_CO_TRY(co_await await_commits());
-    run_.manifest.summary.time_ms = run_.wall_ms();
     DOHLE_CO_TRY(co_await observe(watched));
+    // After the last round, so that --at never restores a record that was written after its time.
+    run_.manifest.summary.time_ms = run_.wall_ms();
     co_await check_metadata();
     for (std::size_t index = 0; index < ranges_.size(); ++index) ranges_[index].to = rounds_.ends.back()[index];
     CutFinder finder(std::move(rounds_));
@@ -45,7 +46,7 @@ class WindowTaker {
     DOHLE_CO_TRY(read);
     DOHLE_CO_TRY(check_ranges(ranges_, "read"));
     const Cut cut = finder.finish();
-    for (const std::size_t index : cut.ambiguous_partitions) watched.insert(ranges_[index].partition);
+    for (const std::size_t index : cut.ambiguous_partitions) watched.insert(ranges_[index].partition.topic);
     apply(cut);
     co_return std::move(window_);
   }
@@ -86,12 +87,12 @@ class WindowTaker {
     co_return Result<>{};
   }
 
-  Task<Result<>> observe(const std::set<TopicPartition>& watched) {
+  Task<Result<>> observe(const std::set<std::string>& watched) {
     constexpr std::size_t kUsualRounds = 12;
     constexpr std::size_t kRoundsPerPause = 4;
     const std::size_t count = rounds_.idle.empty() ? kMinRounds : watched.empty() ? kUsualRounds : kMaxRounds;
     std::vector<bool> selected;
-    for (const LogRange& range : ranges_) selected.push_back(watched.contains(range.partition));
+    for (const LogRange& range : ranges_) selected.push_back(watched.contains(range.partition.topic));
     for (std::size_t round = 0; round < count; ++round) {
       // A boundary needs two rounds in quick succession; the pauses let slow commits end.
       if (round > 0 && round % kRoundsPerPause == 0) co_await runtime::sleep_for(std::chrono::milliseconds(10));
@@ -232,7 +233,7 @@ class WindowTaker {
 
 }  // namespace
 
-Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges, std::set<TopicPartition>& watched) {
+Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges, std::set<std::string>& watched) {
   WindowTaker taker(run, std::move(ranges));
   co_return co_await taker.take(watched);
 }

@@ -20,8 +20,8 @@ struct Window {
 // `ranges` are empty, at last stable offsets that were listed before the manifest's groups. Sets the manifest's time
 // and the ends of its logs, and corrects the offsets of its groups.
 //
-// If `watched` has partitions, there are more rounds, and most ask only those. Adds the ones where that could help.
+// If `watched` has topics, there are more rounds, and most ask only those. Adds the topics where that could help.
 [[nodiscard]] runtime::Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges,
-                                                        std::set<TopicPartition>& watched);
+                                                        std::set<std::string>& watched);
 
 }  // namespace dohle::backup

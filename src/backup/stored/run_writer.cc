@@ -91,6 +91,8 @@ Task<Result<Manifest>> RunWriter::begin(std::string cluster_id, bool is_full) {
 }
 
 Task<Result<>> RunWriter::add(std::string lifetime, Chunk chunk, Bytes batches) {
+  // Otherwise the reader of each broker would fill a pack of its own while the store is behind.
+  const auto turn = co_await adding_.lock();
   OpenPack& pack = open_packs_[lifetime];
   chunk.position = std::ssize(pack.bytes);
   chunk.size = std::ssize(batches);
@@ -111,7 +113,6 @@ Task<void> RunWriter::upload_largest() {
   const std::string key = data_key(run_, ++sequence_, "pack");
   packs_.push_back({key, std::move(pack.chunks)});
   if (pack.bytes.empty()) co_return;
-  const auto turn = co_await uploading_.lock();
   co_await await_uploads(kMaxPackUploads - 1);
   if (!uploaded_) co_return;
   std::vector<Task<Result<>>> upload;

@@ -27,7 +27,7 @@ class RunWriter {
   [[nodiscard]] runtime::Task<Result<Manifest>> begin(std::string cluster_id, bool is_full);
 
   // Appends the chunk to a pack that has only chunks of the same `lifetime`, so that its chunks expire together. Waits
-  // while the store is behind. `batches` is copied before that.
+  // while the store is behind. `batches` outlives the call.
   [[nodiscard]] runtime::Task<Result<>> add(std::string lifetime, Chunk chunk, Bytes batches);
   // Waits for the uploads, and returns the packs since the last call. Follows add() even after an error.
   [[nodiscard]] runtime::Task<Result<Index>> finish_packs();
@@ -60,7 +60,7 @@ class RunWriter {
 
   std::map<std::string, OpenPack> open_packs_;  // by lifetime
   std::size_t open_bytes_ = 0;
-  runtime::Mutex uploading_;
+  runtime::Mutex adding_;
   std::deque<runtime::Future<std::vector<Result<>>>> uploads_;
   Result<> uploaded_;  // the first error
   Index packs_;

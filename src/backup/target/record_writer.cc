@@ -27,9 +27,9 @@ std::uint32_t digest_batches(Bytes batches, std::uint32_t digest) {
     if (batch->record_count().value_or(0) == 0) continue;
     const Bytes bytes = batch->bytes();
     const auto bits = static_cast<std::uint8_t>(batch->attribute_bits() & ~records::attributes::kTransactional);
-    for (const Bytes part : {bytes.first(layout::kLength), Bytes(&bits, 1),
-                             bytes.first(layout::kProducerId).subspan(layout::kLastOffsetDelta),
-                             bytes.subspan(layout::kRecordCount)}) {
+    for (const Bytes part :
+         {bytes.first(layout::kLength), Bytes(&bits, 1),
+          bytes.first(layout::kProducerId).subspan(layout::kLastOffsetDelta), bytes.subspan(layout::kRecordCount)}) {
       digest = crc32c(part, digest);
     }
   }
@@ -202,9 +202,10 @@ class RecordWriter {
       LogRange& range = ranges[index];
       const Log& log = *partitions_[index].log;
       if (range.from > log.start || range.to != log.end) {
-        co_return fail(Errc::kCorrupt, fmt::format("{}-{} has the offsets [{}, {}) on the target, and [{}, {}) in the backup",
-                                                   range.partition.topic, range.partition.partition, range.from, range.to,
-                                                   log.start, log.end));
+        co_return fail(
+            Errc::kCorrupt,
+            fmt::format("{}-{} has the offsets [{}, {}) on the target, and [{}, {}) in the backup",
+                        range.partition.topic, range.partition.partition, range.from, range.to, log.start, log.end));
       }
       range.from = std::max(range.from, partitions_[index].verified);
     }

@@ -70,9 +70,10 @@ class Restorer {
         } else if (!topic.is_optional) {
           co_return fail(Errc::kAlreadyExists, conflict_text(name, link));
         } else if (cluster_.metadata().topic(name)->id != topic.stored->id) {
-          options_.warn(fmt::format("The target has another {0}, so schema ids in the records may not resolve. To give "
-                                    "a second registry the schemas, restore {0} with --rename",
-                                    name));
+          options_.warn(
+              fmt::format("The target has another {0}, so schema ids in the records may not resolve. To give "
+                          "a second registry the schemas, restore {0} with --rename",
+                          name));
         }
         plan_.erase(name);
       }
@@ -83,8 +84,9 @@ class Restorer {
   static std::string conflict_text(const std::string& name, const mirror::LinkedTopic& link) {
     if (!link.mirror_source.starts_with("backup/"))
       return fmt::format("The target already has the topic {}; leave it out with --topics, or use --rename", name);
-    return fmt::format("{} is being restored from another restore point ({}); choose that with --at, or delete the topic",
-                       name, log::single_line(link.mirror_source));
+    return fmt::format(
+        "{} is being restored from another restore point ({}); choose that with --at, or delete the topic", name,
+        log::single_line(link.mirror_source));
   }
 
   Task<Result<>> create_topics() {
@@ -102,7 +104,8 @@ class Restorer {
       co_return fail(error_of(created.error(), "create the topic " + name));
     }
     if (reduced > 0)
-      options_.warn(fmt::format("{} topics get fewer replicas than they had, because the target lacks brokers", reduced));
+      options_.warn(
+          fmt::format("{} topics get fewer replicas than they had, because the target lacks brokers", reduced));
     co_return Result<>{};
   }
 
@@ -113,7 +116,8 @@ class Restorer {
                     co_await mirror::describe_settings(admin_, mirror::ConfigResource::kTopic, names));
     std::map<std::string, mirror::SettingChanges> changes;
     for (const std::string& name : names) {
-      if (!links.contains(name) || !present.contains(name)) co_return client::failure(ErrorCode::kUnknownTopicOrPartition);
+      if (!links.contains(name) || !present.contains(name))
+        co_return client::failure(ErrorCode::kUnknownTopicOrPartition);
       if (links.at(name).mirror_source != plan_.at(name).link)
         co_return client::failure(ErrorCode::kTopicAlreadyExists, conflict_text(name, links.at(name)));
       const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
@@ -132,9 +136,9 @@ class Restorer {
     for (const std::string& name : names) {
       SettingSteps& steps = steps_.at(name);
       if (steps.extended_retention_ms.empty()) continue;
-      options_.warn(fmt::format("{} has retention.ms={} instead of {}, because its records would otherwise expire at once",
-                                name, steps.after_writing["retention.ms"].value_or(""),
-                                std::exchange(steps.extended_retention_ms, {})));
+      options_.warn(fmt::format(
+          "{} has retention.ms={} instead of {}, because its records would otherwise expire at once", name,
+          steps.after_writing["retention.ms"].value_or(""), std::exchange(steps.extended_retention_ms, {})));
     }
     DOHLE_CO_ASSIGN(const auto brokers, co_await admin_.brokers());
     for (const std::int32_t broker : brokers) {
@@ -165,8 +169,9 @@ class Restorer {
     std::erase_if(configured, [&groups](const std::string& name) { return groups.at(name).settings.empty(); });
     for (auto& names : in_batches(configured)) {
       constexpr auto kGroup = mirror::ConfigResource::kGroup;
-      DOHLE_CO_ASSIGN(const auto present, result_of(co_await mirror::describe_settings(admin_, kGroup, std::move(names)),
-                                                    "read the settings of groups"));
+      DOHLE_CO_ASSIGN(const auto present,
+                      result_of(co_await mirror::describe_settings(admin_, kGroup, std::move(names)),
+                                "read the settings of groups"));
       std::map<std::string, mirror::SettingChanges> changes;
       for (const auto& [name, settings] : present) {
         for (const auto& [key, value] : groups.at(name).settings) {
@@ -196,7 +201,8 @@ class Restorer {
       acls.insert(std::move(acl));
     }
     const auto created = co_await mirror::create_acls(admin_, std::move(acls));
-    if (created || created.error().code != ErrorCode::kSecurityDisabled) co_return result_of(created, "restore the ACLs");
+    if (created || created.error().code != ErrorCode::kSecurityDisabled)
+      co_return result_of(created, "restore the ACLs");
     options_.warn("The target has no authorizer: the ACLs were not restored, and everyone has access to everything");
     co_return Result<>{};
   }

@@ -36,7 +36,8 @@ mirror::EffectiveSettings wanted_settings(const Manifest& manifest, const Planne
 mirror::SettingChanges changes_to_reach(const mirror::EffectiveSettings& wanted,
                                         const mirror::EffectiveSettings& present) {
   const auto all = [](std::string_view /*key*/) { return true; };
-  return mirror::settings_to_copy(wanted, present, nullptr, {.is_migration = true, .keeps_offsets = true, .copies = all});
+  return mirror::settings_to_copy(wanted, present, nullptr,
+                                  {.is_migration = true, .keeps_offsets = true, .copies = all});
 }
 
 }  // namespace
@@ -55,14 +56,16 @@ Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions
   for (const auto& [name, stored] : manifest.topics) {
     if (!is_selected(name) && name != manifest.schemas_topic) continue;
     const std::string& new_name = options.new_names.contains(name) ? options.new_names.at(name) : name;
-    const PlannedTopic topic{name, &stored, fmt::format("backup/{}/{}/{}", time_text(point.name.time_ms), point.name.run, name),
+    const PlannedTopic topic{name, &stored,
+                             fmt::format("backup/{}/{}/{}", time_text(point.name.time_ms), point.name.run, name),
                              options.replicas.value_or(std::min(stored.replicas, brokers)), !is_selected(name)};
     if (is_internal_topic(new_name) || !plan.try_emplace(new_name, topic).second)
       return fail(Errc::kInvalidConfig, fmt::format("{} cannot be restored as {}: that name is taken", name, new_name));
   }
   if (options.selects_topic && std::ranges::all_of(plan, [](const auto& entry) { return entry.second.is_optional; }))
-    return fail(Errc::kNotFound, fmt::format("The restore point of {} has no such topic; choose an earlier one with --at",
-                                             time_text(point.name.time_ms)));
+    return fail(Errc::kNotFound,
+                fmt::format("The restore point of {} has no such topic; choose an earlier one with --at",
+                            time_text(point.name.time_ms)));
   return plan;
 }
 
@@ -89,7 +92,8 @@ SettingSteps plan_settings(const Manifest& manifest, const PlannedTopic& topic, 
   // Records keep their timestamps, so the target would at once delete those of as long a time as the point is old.
   constexpr std::int64_t kMaxLostFraction = 10;
   const std::int64_t age_ms = now_ms - manifest.summary.time_ms;
-  const std::int64_t retention_ms = parse_number<std::int64_t>(setting_text(wanted.values, "retention.ms")).value_or(-1);
+  const std::int64_t retention_ms =
+      parse_number<std::int64_t>(setting_text(wanted.values, "retention.ms")).value_or(-1);
   if (setting_text(wanted.values, "cleanup.policy").contains("delete") && !options.settings.contains("retention.ms") &&
       retention_ms >= 0 && age_ms > retention_ms / kMaxLostFraction) {
     steps.after_writing["retention.ms"] = std::to_string(retention_ms + std::min(age_ms, INT64_MAX - retention_ms));

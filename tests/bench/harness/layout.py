@@ -45,6 +45,12 @@ def mirror(name: str, codec: str) -> list[Row]:
             Row(f'{name}: CPU per GiB', 'mirror', f'compression {codec}: CPU-s/GiB', 's')]
 
 
+def backup(name: str, title: str) -> list[Row]:
+    return [*(Row(f'{name}: {step}', 'backup', f'{title}: {step}, MiB/s', 'MiB/s', is_higher_better=True) for step in ('backup', 'restore')),
+            *(Row(f'{name}: peak memory of the {step}', 'backup', f'{title}: {step}, peak MiB', 'MiB') for step in ('backup', 'restore')),
+            Row(f'{name}: a backup with nothing new', 'backup', f'{title}: a backup with nothing new, s', 's')]
+
+
 def streams(name: str, title: str) -> list[Row]:
     return [Row(f'{name}: CPU per record', 'streams', f'{title}: ns CPU', 'ns'), Row(f'{name}: memory', 'streams', f'{title}: MiB', 'MiB')]
 
@@ -182,6 +188,8 @@ PERFORMANCE = [
         Row('50 ms of round trip to the source: time per GiB', 'mirror', '* to the source: s/GiB', 's'),
         Row('50 ms of round trip to the target: time per GiB', 'mirror', '* to the target: s/GiB', 's'),
     ]),
+    Block('backup', [*backup('8 partitions', '8 partitions'), *backup('Ten times the data', 'ten times the data'),
+                     *backup('10,000 partitions', '*00 partitions')], against='Mirror'),
     Block('console', [
         Row('Start', 'console', 'start, ms', 'ms'),
         Row('First list after the start, which waits for the first sample of the cluster', 'console', 'first list*', 'ms'),

@@ -1,14 +1,21 @@
 """`dohle backup` and `dohle restore` between nodes of Dohle, through a directory and MinIO."""
+import collections
 import contextlib
+import datetime
 import os
+import random
 import re
+import shutil
+import threading
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 import dohle
 import pytest
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, Producer, ShareConsumer
 from fixtures import WAIT_S, eventually
+from fixtures.probes import request
 
 from .site import Backup, Bank, Site
 
@@ -59,6 +66,115 @@ def test_transfers_are_whole_in_every_point_in_minio(source, target, sandbox, bu
     assert len(sizes) == 4 and sizes == sorted(set(sizes))
     assert 'Removed 3 restore points' in backup.run('--prune', '--keep', '1ms')
     assert 'intact' in backup.run('--verify')
+
+
+@pytest.mark.long
+def test_producers_that_never_pause_on_a_wide_topic_leave_no_doubts(source, target, backup):
+    producers, partitions, records = 6, 1000, 3
+    stopping, committed = threading.Event(), collections.Counter()
+
+    def transact(name):
+        draw, producer = random.Random(name), Producer({**source.config, 'transactional.id': f'wide-{name}', 'linger.ms': 0})
+        producer.init_transactions(WAIT_S)
+        producer.list_topics('wide', WAIT_S)
+        while not stopping.is_set():
+            producer.begin_transaction()
+            for _ in range(records):
+                producer.produce('wide', f'{name}.{committed[name]}', partition=draw.randrange(partitions))
+            producer.commit_transaction(WAIT_S)
+            committed[name] += 1
+
+    source.create('wide', partitions)
+    source.create('quiet', 9000)
+    with ThreadPoolExecutor(producers) as threads:
+        running = [threads.submit(transact, name) for name in range(producers)]
+        try:
+            eventually(lambda: len(committed) == producers)
+            for _ in range(2):
+                backup.take(source)
+        finally:
+            stopping.set()
+    for each in running:
+        each.result()
+    backup.restore(target, '--topics', 'wide')
+    assert set(collections.Counter(target.values('wide')).values()) == {records}
+
+
+def test_a_point_has_no_record_from_after_its_time(source, target, backup):
+    with Bank(source).running() as bank:
+        bank.await_transfers(5)
+        source.create('clock', message_timestamp_type='LogAppendTime')
+        writer = source.cluster.spawn('producer-perf-test', '--topic', 'clock', '--num-records', 10**6, '--record-size', 1, '--throughput', 500)
+        writer.wait_until(lambda: source.read('clock'))
+        backup.take(source)
+        writer.kill()
+    backup.restore(target, '--topics', 'clock')
+    [point] = backup.points()
+    assert target.read('clock')[-1][4][1] <= round(datetime.datetime.fromisoformat(point).timestamp() * 1000)
+
+
+def test_a_share_group_continues_at_its_start_offset(source, target, backup):
+    def consume_until(consumer, last):
+        values = []
+        eventually(lambda: values.extend(record.value() for record in consumer.poll(0.1)) or last in values)
+        consumer.commit_sync()
+        return values
+
+    source.create('jobs')
+    source.cluster.run('configs', '--alter', '--group', 'workers', '--add-config', 'share.auto.offset.reset=earliest')
+    with ShareConsumer({**source.config, 'group.id': 'workers'}) as consumer:
+        consumer.subscribe(['jobs'])
+        # The stored start offset is one acknowledgement behind.
+        for values in (numbered(0, 5), numbered(5, 8)):
+            source.write('jobs', values)
+            consume_until(consumer, values[-1])
+    start = int(re.search(r'jobs +0 +(\d+)', source.cluster.run('share-groups', '--describe', '--group', 'workers'))[1])
+    backup.take(source)
+    backup.restore(target)
+    target.write('jobs', [b'8'])
+    with ShareConsumer({**target.config, 'group.id': 'workers'}) as consumer:
+        consumer.subscribe(['jobs'])
+        assert start > 0 and consume_until(consumer, b'8') == numbered(start, 9)
+
+
+@pytest.mark.parametrize('rewritten', [2, 20])
+def test_a_truncated_source_is_copied_again(source, target, backup, sandbox, rewritten):
+    [node] = source.cluster.nodes
+    log, saved = node.log_dirs[0] / 't-0', sandbox.directory / 'saved'
+    source.create('t')
+    source.write('t', numbered(0, 5))
+    node.stop()
+    shutil.copytree(log, saved)
+    node.start()
+    source.write('t', numbered(5, 10))
+    backup.take(source)
+    # As after an unclean election: the log loses its end, and gets a new leader epoch.
+    node.stop()
+    shutil.rmtree(log)
+    shutil.move(saved, log)
+    node.start()
+    source.write('t', numbered(100, 100 + rewritten))
+    assert 'Gap: The source truncated t-0 below offset 10' in backup.take(source)
+    backup.restore(target)
+    backup.restore(target, '--at', backup.points()[0], '--rename', 't=before')
+    assert target.values('t') == numbered(0, 5) + numbered(100, 100 + rewritten)
+    assert target.values('before') == numbered(0, 10)
+
+
+def test_a_registry_on_the_target_resolves_the_schema_of_a_restored_record(source, target, backup):
+    def register(registry, subject, schema):
+        return request(f'{registry.url}/subjects/{subject}/versions', 'POST', json={'schema': schema}).json()['id']
+
+    registry = source.cluster.start_registry()
+    ids = [register(registry, subject, schema) for subject, schema in (('other-value', '"long"'), ('t-value', '"string"'))]
+    source.create('t')
+    source.write('t', [b'\0' + ids[1].to_bytes(4) + b'\2x'])
+    backup.take(source)
+    backup.restore(target, '--topics', 't')
+    registry = target.cluster.start_registry()
+    [value] = target.values('t')
+    assert request(f'{registry.url}/schemas/ids/{int.from_bytes(value[1:5])}').json()['schema'] == '"string"'
+    assert register(registry, 'new-value', '"int"') > max(ids)
 
 
 def test_an_open_transaction_hides_only_itself(source, target, backup):
@@ -235,8 +351,12 @@ def test_a_partition_without_a_leader_is_a_doubt(target, backup, shards):
         source.write('t', ['y'], partition=0)
         patience = cluster.properties_file({'default.api.timeout.ms': 3000})
         assert 'Doubt: Failed to read t-1' in backup.take(source, '--from-config', patience, code=2)
-    assert f'--at {backup.points()[0]}' in backup.restore(target, code=1)
-    backup.restore(target, '--accept-doubts')
+        assert f'--at {backup.points()[0]}' in backup.restore(target, code=1)
+        cluster.nodes[2].start()
+        backup.take(source)
+    _, doubtful, later = backup.points()
+    assert later not in backup.restore(target, '--at', doubtful, code=1)
+    backup.restore(target, '--at', doubtful, '--accept-doubts')
     assert target.values('t') == [b'x', b'y']
 
 
