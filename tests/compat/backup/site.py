@@ -109,7 +109,8 @@ class Bank:
     def __init__(self, site):
         self.site, self.transfers = site, 0
         self._stopping = threading.Event()
-        site.create('balances', 3, cleanup_policy='compact', segment_ms=300, min_cleanable_dirty_ratio=0.01)
+        # Without the lag, the cleaner overtakes a backup on a loaded machine, which is a doubt.
+        site.create('balances', 3, cleanup_policy='compact', segment_ms=300, min_cleanable_dirty_ratio=0.01, min_compaction_lag_ms=3000)
         site.create('journal', self.TELLERS)
         site.create('orders', self.TELLERS)
         for teller in range(self.TELLERS):
