@@ -99,6 +99,34 @@ Task<EnlistmentErrors> enlist_patiently(BrokerShard& here, ShardTransactions& tr
   }
 }
 
+// `asked` is not empty, and has one producer. Sets `out` for the items that the coordinator does not confirm.
+Task<void> ask_coordinator(BrokerShard& here, ShardTransactions& transactions, std::string_view transactional_id,
+                           std::span<const Asked> asked, Enlistment how, std::span<AppendOutcome> out) {
+  const auto image = here.image();
+  coordinator::TransactionToAdd request;
+  request.transactional_id = Text(transactional_id);
+  request.producer_id = asked.front().producer_id.value();
+  request.producer_epoch = asked.front().epoch;
+  std::vector<std::pair<TopicPartition, std::size_t>> in_question;  // and their items
+  for (const Asked& each : asked) {
+    const auto* topic = image->topics().find(each.id.topic);
+    if (topic == nullptr) {
+      out[each.item] = refusal(ErrorCode::kUnknownTopicOrPartition, how);
+      continue;
+    }
+    if (request.topics.empty() || request.topics.back().name.get() != topic->name) {
+      request.topics.emplace_back().name = Text(topic->name);
+    }
+    request.topics.back().partitions.push_back(each.id.partition);
+    in_question.emplace_back(TopicPartition{topic->name, each.id.partition}, each.item);
+  }
+  if (in_question.empty()) co_return;
+  const EnlistmentErrors errors = co_await enlist_patiently(here, transactions, request, how);
+  for (const auto& [partition, item] : in_question) {
+    if (const auto error = errors.find(partition); error != errors.end()) out[item] = refusal(error->second, how);
+  }
+}
+
 }  // namespace
 
 Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTransactions& transactions,
@@ -118,33 +146,24 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTra
     co_return out;
   }
   const auto begun = co_await call_partitions(here, asked, &begin_verification);
-
-  const auto image = here.image();
-  coordinator::TransactionToAdd request;
-  request.transactional_id = Text(transactional_id);
-  request.producer_id = asked.front().producer_id.value();
-  request.producer_epoch = asked.front().epoch;
-  std::vector<std::pair<TopicPartition, std::size_t>> in_question;  // and their items
+  std::vector<Asked> opening;
+  std::vector<Asked> repeated;
   for (std::size_t i = 0; i < asked.size(); ++i) {
     const std::size_t item = asked[i].item;
     items[item].transaction = {.must_be_open = must_be_open, .guard = begun[i].guard};
-    if (begun[i].error != ErrorCode::kNone) out[item] = refusal(begun[i].error, how);
-    if (begun[i].guard == 0) continue;
-    const auto* topic = image->topics().find(asked[i].id.topic);
-    if (topic == nullptr) {
-      out[item] = refusal(ErrorCode::kUnknownTopicOrPartition, how);
-      continue;
+    if (begun[i].error != ErrorCode::kNone) {
+      out[item] = refusal(begun[i].error, how);
+    } else if (begun[i].guard != 0) {
+      opening.push_back(asked[i]);
+    } else if (how == Enlistment::kAdd && asked[i].first_sequence == 0) {
+      repeated.push_back(asked[i]);
     }
-    if (request.topics.empty() || request.topics.back().name.get() != topic->name) {
-      request.topics.emplace_back().name = Text(topic->name);
-    }
-    request.topics.back().partitions.push_back(asked[i].id.partition);
-    in_question.emplace_back(TopicPartition{topic->name, asked[i].id.partition}, item);
   }
-  if (in_question.empty()) co_return out;
-  const EnlistmentErrors errors = co_await enlist_patiently(here, transactions, request, how);
-  for (const auto& [partition, item] : in_question) {
-    if (const auto error = errors.find(partition); error != errors.end()) out[item] = refusal(error->second, how);
+  if (!opening.empty()) co_await ask_coordinator(here, transactions, transactional_id, opening, how, out);
+  // The first batch of an open transaction is a retry only if the coordinator knows that transaction. If the
+  // coordinator was restored from an older copy, it is a new producer's, and must not be dropped as a duplicate.
+  if (!repeated.empty()) {
+    co_await ask_coordinator(here, transactions, transactional_id, repeated, Enlistment::kVerifyAndTellAbort, out);
   }
   co_return out;
 }

@@ -1,6 +1,7 @@
 // Transactions through a whole node: from InitProducerId to what readers of committed records get, on one shard and on
 // four, where the coordinator, the partitions and the connection live apart.
 #include <deque>
+#include <map>
 
 #include <gtest/gtest.h>
 
@@ -154,6 +155,28 @@ TEST_P(NodeTransactions, GoOnAfterARestart) {
   EXPECT_EQ(end("a", producer, true).error_code, 0);
   world.shards.advance(std::chrono::seconds(1));
   EXPECT_EQ(committed(2).first, 3);
+}
+
+TEST_P(NodeTransactions, NewProducerOfARestoredCoordinatorIsNotTakenForARetry) {
+  begin("a");
+  world.stop();
+  std::map<std::string, std::string> copy;
+  const auto is_coordinators = [](const std::string& path) { return path.starts_with("/data/__transaction_state-"); };
+  for (const std::string& path : world.files().files_below("/data")) {
+    if (is_coordinators(path)) copy[path] = world.files().content(path).value();
+  }
+  world.start();
+  const Producer before = begin("a");
+  for (int attempt = 0; attempt < 2; ++attempt) ASSERT_EQ(write("a", before, 0), ErrorCode::kNone);
+  world.stop();
+  for (const std::string& path : world.files().files_below("/data")) {
+    if (is_coordinators(path)) ASSERT_TRUE(world.files().remove_file(path));
+  }
+  for (const auto& [path, content] : copy) ASSERT_TRUE(runtime::write_file_atomically(world.files(), path, content));
+  world.start();
+  const Producer after = begin("a");
+  ASSERT_EQ(std::pair(after.id, after.epoch), std::pair(before.id, before.epoch));
+  EXPECT_EQ(write("a", after, 0), ErrorCode::kTransactionAbortable);
 }
 
 TEST_P(NodeTransactions, EndByThemselvesWhenNobodyEndsThem) {

@@ -52,6 +52,12 @@ Result<> check_marker_epoch(const records::BatchView& batch, const ProducerEntry
                           batch.producer_id().value(), batch.producer_epoch()));
 }
 
+// No producer awaits a response for a batch of a transaction that has ended. A batch with the same numbers is from
+// another producer, to which a coordinator that was restored from an older copy has given the same id and epoch.
+bool may_be_retry(const records::BatchView& batch, const ProducerBatch& original, const ProducerEntry& entry) {
+  return !batch.is_transactional() || (entry.txn_first_offset && *entry.txn_first_offset <= original.last_offset);
+}
+
 }  // namespace
 
 ProducerBatch ProducerBatch::of(const records::BatchView& batch) {
@@ -236,7 +242,7 @@ Result<const ProducerBatch*> ProducerState::prepare_all(Bytes batches, AppendOri
     if (const auto* known = origin == AppendOrigin::kClient ? find(batch->producer_id()) : nullptr) {
       const auto* duplicate =
           known->find_duplicate(batch->producer_epoch(), batch->base_sequence(), batch->last_sequence());
-      if (duplicate != nullptr) return duplicate;
+      if (duplicate != nullptr && may_be_retry(*batch, *duplicate, *known)) return duplicate;
     }
     if (check.must_be_open && batch->is_transactional() && !batch->is_control()) DOHLE_TRY(check_open(*batch, check));
     DOHLE_TRY(prepare(*batch, origin, update, check));
