@@ -348,9 +348,23 @@ void check_orders(std::size_t nodes, std::size_t starts, bool with_step) {
 TEST(RestoreDisks, CombinedNodesKeepAllThatWasCopied) { check_orders(3, 6, true); }
 TEST(RestoreDisks, DedicatedControllerKeepsAllThatWasCopied) { check_orders(4, 1, true); }
 TEST(RestoreDisks, WithoutTheStepNewRecordsAreStoredOrRejected) { check_orders(4, 1, false); }
-// With --gtest_also_run_disabled_tests: all 576 pairs of orders.
+// All 576 pairs of orders. A long case of tests/cluster/runbooks runs it.
 TEST(RestoreDisks, DISABLED_AllPairsOfOrders) {
   for (const bool with_step : {true, false}) check_orders(4, 24, with_step);
+}
+
+TEST(RestoreDisks, IsCancelledIfAnUnpreparedControllerIsElected) {
+  RestoredCluster cluster(true, 1);
+  Backups backups = run_and_copy(cluster, {0, 1, 2});
+  cluster.nodes[2]->replace_disk(backups.disks.extract(2).mapped());
+  restore_and_start(cluster, backups, {0, 1, 2}, true);
+  // The others elect a controller that was prepared.
+  cluster.nodes[2]->stop();
+  cluster.world.advance(20s);
+  EXPECT_TRUE(cluster.write("after").contains("0/after/idempotent"));
+  for (const auto& node : cluster.nodes) EXPECT_FALSE(node->disk.exists("/data/__cluster_metadata-0/quorum-restored"));
+  cluster.nodes[0]->stop();
+  cluster.nodes[1]->stop();
 }
 
 // The logs' leader epochs are then millions ahead of the metadata.

@@ -24,7 +24,15 @@ void Controller::on_batch_committed(const MetadataUpdate& update) {
                              term_ == nullptr ? *update.image : *term_->image);
   managers_->complete.on_change(*update.previous, *update.image, *update.changes);
   std::string& marker = managers_->restore_marker;
-  if (marker.empty() || !loader_.has_caught_up() || marker == restore_marker(*update.image)) return;
+  if (marker.empty() || update.image->provenance().last_epoch != raft_.leader_and_epoch().epoch) return;
+  if (marker == restore_marker(*update.image)) {
+    // An active controller applies a restore before it registers any node. If the file stayed, a failover could apply
+    // it weeks later, and each partition would then wait for all its replicas.
+    if (!update.changes->controllers && update.changes->brokers.empty()) return;
+    log::error("metadata",
+               "The restore is cancelled, because the active controller was not prepared for it. If the disks were "
+               "restored, stop all nodes, and run dohle restore-disks on every one of them.");
+  }
   marker.clear();
   static_cast<void>(shard_.files().remove_file(config_.restore_file));  // if this fails, the next start tries again
 }
