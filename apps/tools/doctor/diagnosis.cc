@@ -171,10 +171,11 @@ class Examination {
     if (broker == nullptr) return;
     const auto missing = std::ranges::count_if(broker->directories, [&](const Uuid& id) { return !here.contains(id); });
     if (missing > 0) {
-      return hinder(
-          fmt::format("{} of the {} log directories that the node had when it last ran were not found: pass all of "
-                      "log.dirs",
-                      missing, broker->directories.size()));
+      const std::string what = fmt::format("{} of the {} log directories that the node had when it last ran were not found",
+                                           missing, broker->directories.size());
+      // A node starts with an empty directory in place of a lost one.
+      const auto empty = std::ranges::count_if(found_.directories, [](const auto& each) { return !each.meta; });
+      return empty >= missing ? found_.damages.push_back(what) : hinder(what + ": pass all of log.dirs");
     }
     find_missing_logs(*node);
   }

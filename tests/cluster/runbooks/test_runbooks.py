@@ -1,12 +1,13 @@
 """Causes each incident of docs/RUNBOOKS.md, runs the page's commands as they are written there, and checks their effects."""
 import re
 import shutil
+import subprocess
 import tarfile
 
 import dohle
 import pytest
 from confluent_kafka import Producer
-from fixtures import eventually
+from fixtures import built, eventually
 from fixtures.manual import Section, commands_by_section
 from fixtures.manual_nodes import restart, start_nodes, stop_nodes
 from fixtures.outcomes import WAIT_S
@@ -197,12 +198,22 @@ def test_copies_from_different_times_are_restored_up_to_the_newest(shards, copy_
         cluster.wait_until_ready()
         for node in brokers:
             page.run('find-hanging', {'BROKER_ID': node.id})
+        cluster.run('consumer-groups', '--group', 'shop', '--topic', 'orders', '--reset-offsets', '--to-offset', 5, '--execute')
+        page.run('--all-groups')
+        page.run('--shift-by', {'GROUP': 'shop'})
         assert f'before-copy-{controllers[-1].id}' in cluster.run('topics', '--list').split()
         write_orders(cluster, 30, 40)
         write_transaction(cluster, '30')
         assert_has_orders(cluster, 40)
         assert cluster.run('console-consumer', '--topic', 'payments', '--from-beginning', '--max-messages', 4,
                            '--isolation-level', 'read_committed').split() == ['0', '10', '20', '30']
+
+
+@pytest.mark.long
+@pytest.mark.builds('tools_test')
+def test_all_orders_of_copying_and_starting():
+    command = [built('apps/tools_test'), '--gtest_also_run_disabled_tests', '--gtest_filter=RestoreDisks.DISABLED_AllPairsOfOrders']
+    assert '[  PASSED  ] 1 test' in subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
 
 def test_two_emptied_controllers_follow_the_intact_third(cluster):
