@@ -173,9 +173,8 @@ class Examination {
     if (missing > 0) {
       const std::string what = fmt::format("{} of the {} log directories that the node had when it last ran were not found",
                                            missing, broker->directories.size());
-      // A node starts with an empty directory in place of a lost one.
-      const auto empty = std::ranges::count_if(found_.directories, [](const auto& each) { return !each.meta; });
-      return empty >= missing ? found_.damages.push_back(what) : hinder(what + ": pass all of log.dirs");
+      const bool were_replaced = here.size() >= broker->directories.size();
+      return were_replaced ? found_.damages.push_back(what) : hinder(what + ": pass all of log.dirs");
     }
     find_missing_logs(*node);
   }

@@ -64,7 +64,7 @@ Result<Diagnosis> check_copy(runtime::FileSystem& files, const broker::config::S
   DOHLE_ASSIGN(Diagnosis copy, diagnose_stopped_node(files, paths, config.is_controller()));
   // The metadata log, which would show that a directory is missing, may have been in that directory.
   for (const storage::StoredDirectory& directory : copy.directories) {
-    if (!directory.meta) copy.damages.push_back(directory.path + " holds no copy of a log directory");
+    if (!directory.meta) copy.obstacles.push_back(directory.path + " holds no copy: restore it, or format it");
   }
   if (copy.node_id.value_or(config.node_id()) == config.node_id()) return copy;
   return fail(Errc::kInvalidConfig, fmt::format("This is a copy of node {}, but node.id is {}.",

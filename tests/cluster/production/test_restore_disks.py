@@ -1,6 +1,7 @@
 """The runbook "Restoring disks", with copies that were taken under load."""
 import shutil
 
+import dohle
 import pytest
 from confluent_kafka import TopicPartition
 from deployment import production_deployment
@@ -54,7 +55,7 @@ def test_cluster_continues_from_copies_of_different_times():
                 shutil.rmtree(directory)
                 directory.with_suffix('.copy').rename(directory)
             shutil.rmtree(brokers[1].log_dirs[1])
-            brokers[1].log_dirs[1].mkdir()
+            cluster.sandbox.run([dohle.binary(), 'storage', 'format', '-t', cluster.cluster_id, '-c', brokers[1].config_file, '--ignore-formatted'])
             assert '--accept-damage' in failure_of(page.run, 'restore-disks', {'my.properties': brokers[1].config_file})
             page.run('restore-disks', {'my.properties': f'{brokers[1].config_file} --accept-damage'})
             for node in [brokers[0], brokers[2], *controllers] * 2:  # it may be repeated

@@ -51,7 +51,7 @@ def test_reused_producer_epoch_is_rejected_without_the_step(payments):
 
 
 @pytest.mark.parametrize('lost', [0, 1])
-def test_directory_without_a_copy_needs_consent(lost):
+def test_directory_without_a_copy_must_be_formatted(lost):
     """The first directory has the metadata log."""
     with dohle.Cluster(brokers=1, controllers=1, log_dirs=2) as cluster:
         node = cluster.nodes[0]
@@ -59,7 +59,8 @@ def test_directory_without_a_copy_needs_consent(lost):
         shutil.rmtree(node.log_dirs[lost])
         node.log_dirs[lost].mkdir()
         command = [dohle.binary(), 'restore-disks', '--config', node.config_file]
-        assert 'The copy is incomplete' in failure_of(cluster.sandbox.run, command)
+        assert 'holds no copy' in failure_of(cluster.sandbox.run, command)
+        cluster.sandbox.run([dohle.binary(), 'storage', 'format', '-t', cluster.cluster_id, '-c', node.config_file, '--ignore-formatted'])
         cluster.sandbox.run([*command, '--accept-damage'])
         node.start()
 
