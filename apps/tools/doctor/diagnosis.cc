@@ -171,10 +171,10 @@ class Examination {
     if (broker == nullptr) return;
     const auto missing = std::ranges::count_if(broker->directories, [&](const Uuid& id) { return !here.contains(id); });
     if (missing > 0) {
-      return hinder(
-          fmt::format("{} of the {} log directories that the node had when it last ran were not found: pass all of "
-                      "log.dirs",
-                      missing, broker->directories.size()));
+      const std::string what = fmt::format("{} of the {} log directories that the node had when it last ran were not found",
+                                           missing, broker->directories.size());
+      const bool were_replaced = here.size() >= broker->directories.size();
+      return were_replaced ? found_.damages.push_back(what) : hinder(what + ": pass all of log.dirs");
     }
     find_missing_logs(*node);
   }
