@@ -37,7 +37,7 @@ await test('acls: a user without rights sees nothing, and is told why', async ()
   const { groups, topics, gaps, brokers } = await (await asAda('/overview')).json();
   assert.deepEqual([groups, topics, brokers[0].replicas, gaps.filter(({ denied }) => !denied)], [null, null, null, []]);
   await page.goto(SECURED_URL);
-  await see('Your ACLs do not let you see');
+  await see('Your role or ACLs do not let you see');
   assert.equal(await page.locator('.notice:not(.neutral)').count(), 0);
   await screenshot('overview-without-rights');
 });

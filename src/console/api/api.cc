@@ -204,10 +204,9 @@ void Api::record_call(const Call& call, Effect effect, std::string_view user, co
   const Json result =
       call.result.is_null() ? parse_json(as_text(response.body.front().bytes())).value_or(Json()) : call.result;
   security::ResourceUses uses = request_uses(call.request, effect, call.body, has_effect ? &result : nullptr);
-  for (security::ResourceUse& use : uses) {
-    // A rejected value may be a secret under the wrong name.
-    if (has_effect && !call.details.empty() && use.details.is_object()) use.details.add("summary", call.details);
-  }
+  // The summary is that of the whole request, so only its first event has it. A rejected value may be a secret.
+  const auto first = std::ranges::find_if(uses, [](const auto& use) { return use.details.is_object(); });
+  if (has_effect && !call.details.empty() && first != uses.end()) first->details.add("summary", call.details);
   record(call.request, effect, user, response.status, uses, is_partial);
 }
 

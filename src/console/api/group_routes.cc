@@ -71,7 +71,8 @@ Reply list_groups(Call& call) {
 
 Answer<GroupState> find_group(const Snapshot& snapshot, const std::string& id) {
   if (const auto found = snapshot.groups.find(id); found != snapshot.groups.end()) return found->second;
-  if (const auto gap = std::ranges::find(snapshot.gaps, "groups", &Gap::part); gap != snapshot.gaps.end()) {
+  const auto is_outage = [](const Gap& gap) { return gap.part == "groups" && !gap.is_denied(); };
+  if (const auto gap = std::ranges::find_if(snapshot.gaps, is_outage); gap != snapshot.gaps.end()) {
     return client::failure(ErrorCode::kCoordinatorNotAvailable,
                            fmt::format("Broker {} did not list its groups: {}", gap->broker, gap->message));
   }
@@ -120,11 +121,13 @@ Reply get_group(Call& call) {
                         {"owners", array_of(owners[partition])}}));
   }
   const History& history = call.monitor.history();
+  Json gaps =
+      group.has_hidden_offsets ? gaps_json(*snapshot, {"offsets", "topics"}) : gaps_json(*snapshot, {"offsets"});
   co_return Body(offsets.finish("offsets", object({{"group", group_json(*snapshot, history, id, group)},
                                                    {"members", members_json(group)},
                                                    {"graphs", object({{"times", array_of(history.times())},
                                                                       {"lag", series_json(history, history.lag(id))}})},
-                                                   {"gaps", gaps_json(*snapshot, {"offsets"})}})));
+                                                   {"gaps", std::move(gaps)}})));
 }
 
 Reply delete_group(Call& call) {

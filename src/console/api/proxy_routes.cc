@@ -12,6 +12,7 @@
 #include "api/connector_secrets.h"
 #include "api/json_fields.h"
 #include "api/masks.h"
+#include "api/request_uses.h"
 #include "records/masks.h"
 
 namespace dohle::console {
@@ -126,9 +127,29 @@ Answer<Json> visible_subjects(const Json& response, const security::Rights& righ
   return Json::array(std::move(items));
 }
 
+// The registry follows an alias with the console's rights, so the user needs `role` for its target too.
+Task<Answer<>> check_alias_target(Call& call, std::string subject, Role role) {
+  using security::ResourceUse;
+  if (call.rights.role_on(security::kSubjectType, "", ResourceUse::Scope::kPrefix) >= role) co_return Answer<>{};
+  DOHLE_CO_ASSIGN(const Body config, co_await send(call.monitor.registry_api(), "GET",
+                                                   "/config/" + http::encode_percent(subject), "", kRegistryTimeout));
+  if (config.status != 200 && config.status != 404)
+    co_return client::failure(protocol::ErrorCode::kNetworkException, "The subject's configuration cannot be read.");
+  const std::string alias = parse_json(config.text).value_or(Json()).text_of("alias");
+  if (alias.empty()) co_return Answer<>{};
+  ResourceUse target{security::kSubjectType, qualified_subject(alias, subject), role};
+  const auto allowed = call.rights.check({&target, 1});
+  if (!allowed) co_return client::failure(protocol::ErrorCode::kClusterAuthorizationFailed, allowed.error().message);
+  co_return Answer<>{};
+}
+
 Reply forward_to_registry(Call& call, Forwarded route) {
   DOHLE_CO_TRY(co_await check_service_rights(call, route.effect));
   DOHLE_CO_ASSIGN(std::string target, target_of(call, route.path));
+  if (route.path.contains("/subjects/")) {
+    const Role role = request_uses(call.request, route.effect, call.body, nullptr).front().role;
+    DOHLE_CO_TRY(co_await check_alias_target(call, call.parameter("subject"), role));
+  }
   call.details = call.request.query;
   DOHLE_CO_ASSIGN(Body response, co_await send(call.monitor.registry_api(), route.method, std::move(target),
                                                call.request.body, kRegistryTimeout));
@@ -189,9 +210,9 @@ Task<Answer<>> check_service_rights(Call& call, Effect effect) {
 }
 
 Task<Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subject) {
-  if (!call.rights.is_limited() || (id <= 0 && call.rights.may_see(security::kSubjectType, subject)))
-    co_return Answer<>{};
-  if (id <= 0) co_return hidden_schema();
+  if (!call.rights.is_limited()) co_return Answer<>{};
+  if (id <= 0 && !call.rights.may_see(security::kSubjectType, subject)) co_return hidden_schema();
+  if (id <= 0) co_return co_await check_alias_target(call, std::move(subject), Role::kViewer);
   std::string target = fmt::format("/schemas/ids/{}/versions?subject={}", id, http::encode_percent(subject));
   DOHLE_CO_ASSIGN(const Body places,
                   co_await send(call.monitor.registry_api(), "GET", std::move(target), "", kRegistryTimeout));

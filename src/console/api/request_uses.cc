@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <re2/re2.h>
 #include <security/acl.h>
@@ -189,15 +190,13 @@ class UseFinder {
 
   void add_subject() {
     const std::string subject = parameter("subject");
-    // A reference without ":.context:" is in the context of its subject.
-    const std::size_t name_start = subject.starts_with(":.") ? subject.find(':', 1) + 1 : 0;
     ResourceUse& use = add_target(kSubjectType, subject);
+    // It skips the compatibility check, as a change of the level would.
+    if (is_change_ && ascii_lower(request_.find_query("force").value_or("")) == "true") use.role = Role::kAdministrator;
     if (result_ != nullptr && has(*result_, "id")) use.details.add("id", member_or_null(result_, "id"));
     if (result_ != nullptr && result_->is_array()) use.details.add("versions", *result_);
-    for (const Json& reference : member("references").items()) {
-      const std::string name = reference.text_of("subject");
-      uses_.push_back({kSubjectType, name.starts_with(":.") ? name : subject.substr(0, name_start) + name});
-    }
+    for (const Json& reference : member("references").items())
+      uses_.push_back({kSubjectType, qualified_subject(reference.text_of("subject"), subject)});
     // These show the schemas that a version refers to.
     if (request_.find_query("format") || request_.find_query("findTags"))
       uses_.push_back({kSubjectType, "", Role::kViewer, Scope::kPrefix});
@@ -262,6 +261,11 @@ class UseFinder {
 
 ResourceUses request_uses(const http::Request& request, Effect effect, const Json& body, const Json* result) {
   return UseFinder(request, effect, body, result).run();
+}
+
+std::string qualified_subject(const std::string& name, const std::string& subject) {
+  const bool takes_context = subject.starts_with(":.") && !name.starts_with(":.");
+  return takes_context ? subject.substr(0, subject.find(':', 1) + 1) + name : name;
 }
 
 }  // namespace dohle::console

@@ -27,8 +27,10 @@ namespace dohle::console {
 // Copies the topics' retention from `previous`, which may be null, and reads again that of the 2,000 least recent.
 [[nodiscard]] runtime::Task<void> collect_retention(client::Cluster& cluster, const Snapshot* previous,
                                                     Snapshot& snapshot);
-// The groups that `broker` coordinates, with their members and committed offsets.
+// The groups that `broker` coordinates, with their members and committed offsets. With `avoids_denials`, a group that
+// was denied in `previous`, which may be null, is requested again only after the ACLs for groups have changed.
 [[nodiscard]] runtime::Task<runtime::Unit> collect_groups(client::Cluster& cluster, std::int32_t broker,
+                                                          const Snapshot* previous, bool avoids_denials,
                                                           Snapshot& snapshot);
 // The log directories of `broker`, and the offsets of the partitions that it leads.
 [[nodiscard]] runtime::Task<runtime::Unit> collect_logs(client::Cluster& cluster, std::int32_t broker,

@@ -1,6 +1,7 @@
 // collect_groups(): one request of each kind for a few hundred groups at a time.
 #include <algorithm>
 #include <cctype>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -11,6 +12,8 @@
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
 #include <protocol/messages/consumer_group_describe_response.h>
+#include <protocol/messages/describe_acls_request.h>
+#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_groups_request.h>
 #include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/describe_share_group_offsets_request.h>
@@ -35,6 +38,7 @@ using runtime::Task;
 using Groups = std::map<std::string, GroupState, std::less<>>;
 
 constexpr std::size_t kGroupsPerRequest = 250;
+constexpr std::int16_t kGroupDenied = protocol::number(protocol::ErrorCode::kGroupAuthorizationFailed);
 
 // Groups of one type on one coordinator.
 struct GroupBatch {
@@ -43,6 +47,7 @@ struct GroupBatch {
   std::vector<Text> ids;
   Groups& groups;
   std::int16_t& refusal;  // the last error for a single group
+  std::size_t acls;       // see GroupState::denied_by_acls
 
   [[nodiscard]] std::int32_t timeout_ms() const { return collect_timeout_ms(cluster); }
 
@@ -54,6 +59,7 @@ struct GroupBatch {
       refusal = described.error_code;
       found->second.is_hidden = true;
     }
+    if (described.error_code == kGroupDenied) found->second.denied_by_acls = acls;
     return described.error_code == 0 ? &found->second : nullptr;
   }
 };
@@ -202,23 +208,59 @@ Task<Answer<>> describe_members(std::string_view type, const GroupBatch& batch) 
   return type == "streams" ? describe_streams(batch) : describe_classic(batch);
 }
 
-Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker, Groups& groups,
-                                          std::int16_t& refusal) {
+// Of the ACLs that `broker` applies to groups, in any order; 0 if they cannot be read.
+Task<std::size_t> hash_group_acls(Cluster& cluster, std::int32_t broker) {
+  constexpr std::int8_t kAny = 1;
+  constexpr std::int8_t kGroupResource = 3;
+  protocol::DescribeAclsRequest request;
+  request.resource_type_filter = kGroupResource;
+  request.pattern_type_filter = request.operation = request.permission_type = kAny;
+  request.resource_name_filter = request.principal_filter = request.host_filter = std::nullopt;
+  const auto reply = co_await cluster.send(broker, std::move(request), {collect_timeout_ms(cluster)});
+  if (!reply || reply->body.error_code != 0) co_return 0;
+  std::size_t sum = 1;
+  for (const auto& resource : reply->body.resources) {
+    for (const auto& acl : resource.acls) {
+      sum += std::hash<std::string>()(fmt::format("{} {} {} {} {} {}", resource.resource_name.get(),
+                                                  resource.pattern_type, acl.principal.get(), acl.host.get(),
+                                                  acl.operation, acl.permission_type));
+    }
+  }
+  co_return sum;
+}
+
+bool was_denied(const Snapshot* previous, std::string_view id, std::size_t acls) {
+  if (previous == nullptr || acls == 0) return false;
+  const auto found = previous->groups.find(id);
+  return found != previous->groups.end() && found->second.denied_by_acls == acls;
+}
+
+Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker, const Snapshot* previous,
+                                          std::size_t acls, Groups& groups, std::int16_t& refusal) {
   DOHLE_CO_ASSIGN(const auto listed,
                   co_await cluster.send(broker, protocol::ListGroupsRequest{}, {collect_timeout_ms(cluster)}));
   std::map<std::string, std::vector<Text>> by_type;
   for (const auto& group : listed->groups) {
     std::string type = group.group_type.empty() ? "classic" : group.group_type.str();
     for (char& c : type) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    groups[group.group_id.str()] = {broker, type, group.protocol_type.str(), group.group_state.str()};
-    by_type[type].push_back(group.group_id);
+    GroupState& state = groups[group.group_id.str()];
+    state = {broker, type, group.protocol_type.str(), group.group_state.str()};
+    if (was_denied(previous, group.group_id.get(), acls)) {
+      state.is_hidden = true;
+      state.denied_by_acls = acls;
+      refusal = kGroupDenied;
+    } else {
+      by_type[type].push_back(group.group_id);
+    }
   }
   for (const auto& [type, ids] : by_type) {
     for (std::span<const Text> left = ids; !left.empty();) {
       const auto some = left.first(std::min(left.size(), kGroupsPerRequest));
       left = left.subspan(some.size());
-      const GroupBatch batch{cluster, broker, {some.begin(), some.end()}, groups, refusal};
+      GroupBatch batch{cluster, broker, {some.begin(), some.end()}, groups, refusal, acls};
       DOHLE_CO_TRY(co_await describe_members(type, batch));
+      std::erase_if(batch.ids, [&groups](const Text& id) { return groups.at(id.str()).denied_by_acls.has_value(); });
+      if (batch.ids.empty()) continue;
       DOHLE_CO_TRY(co_await (type == "share" ? fetch_share_offsets(batch) : fetch_committed_offsets(batch)));
     }
   }
@@ -228,10 +270,18 @@ Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker,
 
 }  // namespace
 
-Task<runtime::Unit> collect_groups(Cluster& cluster, std::int32_t broker, Snapshot& snapshot) {
+Task<runtime::Unit> collect_groups(Cluster& cluster, std::int32_t broker, const Snapshot* previous, bool avoids_denials,
+                                   Snapshot& snapshot) {
+  const auto is_denied = [](const auto& entry) { return entry.second.denied_by_acls.has_value(); };
+  std::size_t acls = 0;
+  // Only a principal that may describe the cluster is given the groups that it may not describe.
+  if (avoids_denials && snapshot.allows(AclOperation::kDescribe) &&
+      (previous == nullptr || std::ranges::any_of(previous->groups, is_denied))) {
+    acls = co_await hash_group_acls(cluster, broker);
+  }
   Groups groups;
   std::int16_t refusal = 0;
-  const auto collected = co_await collect_coordinated_groups(cluster, broker, groups, refusal);
+  const auto collected = co_await collect_coordinated_groups(cluster, broker, previous, acls, groups, refusal);
   if (!collected) snapshot.add_gap("groups", broker, collected.error());
   if (refusal != 0) snapshot.add_gap("groups", broker, client::failure(refusal).error());
   snapshot.groups.merge(groups);

@@ -110,8 +110,9 @@ Task<void> Monitor::refresh() {
 }
 
 Task<void> Monitor::collect_details(Snapshot& snapshot) {
-  if (config_->has_kafka_login && snapshot.denies(AclOperation::kClusterAction))
-    co_await collect_topic_operations(cluster_, snapshot);
+  const std::shared_ptr<const Snapshot> previous = latest_.value_or(nullptr);
+  const bool avoids_denials = config_->has_kafka_login && snapshot.denies(AclOperation::kClusterAction);
+  if (avoids_denials) co_await collect_topic_operations(cluster_, snapshot);
   // Committed offsets come before end offsets, so that no group is ahead of its partition.
   std::vector<Task<Unit>> first;
   first.push_back(collect_quorum(cluster_, snapshot));
@@ -121,7 +122,8 @@ Task<void> Monitor::collect_details(Snapshot& snapshot) {
   if (!config_->connect.urls.empty() && !may_read_connect) {
     snapshot.add_gap("connect", -1, client::failure(protocol::ErrorCode::kClusterAuthorizationFailed).error());
   }
-  for (const std::int32_t broker : snapshot.live_brokers()) first.push_back(collect_groups(cluster_, broker, snapshot));
+  for (const std::int32_t broker : snapshot.live_brokers())
+    first.push_back(collect_groups(cluster_, broker, previous.get(), avoids_denials, snapshot));
   co_await runtime::start_all(std::move(first));
   co_await collect_reassignments(cluster_, snapshot);
 
@@ -134,7 +136,6 @@ Task<void> Monitor::collect_details(Snapshot& snapshot) {
   co_await runtime::start_all(std::move(second));
 
   co_await lag_probe_.measure_all(snapshot);
-  const std::shared_ptr<const Snapshot> previous = latest_.value_or(nullptr);
   co_await collect_retention(cluster_, previous.get(), snapshot);
   if (previous) co_await collect_hanging_transactions(cluster_, *previous, config_->hanging_transaction_ms, snapshot);
   add_connectors(connectors, snapshot);

@@ -35,6 +35,7 @@ std::int64_t PartitionState::bytes_on(std::int32_t broker) const {
 }
 
 std::int64_t GroupState::lag() const {
+  if (has_hidden_offsets) return kUnknown;
   std::int64_t sum = kUnknown;
   for (const auto& [partition, offset] : offsets) {
     if (offset.lag < 0 && offset.committed >= 0) return kUnknown;

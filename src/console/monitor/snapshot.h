@@ -148,10 +148,13 @@ struct GroupState {
   std::vector<GroupMemberState> members;
   std::map<TopicPartition, GroupOffset> offsets;
   std::map<TopicPartition, Stall> stalls;
-  bool is_hidden = false;    // it is listed, but its members or offsets cannot be read
-  bool had_members = false;  // in this snapshot or an earlier one
+  bool is_hidden = false;           // it is listed, but its members or offsets cannot be read
+  bool had_members = false;         // in this snapshot or an earlier one
+  bool has_hidden_offsets = false;  // those of topics that the user may not see have been removed
+  // If the group was denied: a hash of the ACLs for groups at that time, or 0 if they are unknown.
+  std::optional<std::size_t> denied_by_acls = {};
 
-  // The sum over the partitions that have a committed offset; kUnknown if that of one of them is.
+  // The sum over the partitions that have a committed offset; kUnknown if that of one of them is, or is hidden.
   [[nodiscard]] std::int64_t lag() const;
   // The maximum of the ages that are known.
   [[nodiscard]] std::int64_t lag_ms() const;

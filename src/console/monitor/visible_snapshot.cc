@@ -14,14 +14,16 @@ Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights) {
   const auto is_hidden = [&rights](const TopicPartition& one) {
     return !rights.may_see(security::kTopicType, one.topic);
   };
-  // The gap makes the totals lower bounds, as for a user whose ACLs hide topics.
+  // The gaps make the totals lower bounds, as for a user whose ACLs hide topics and groups.
   if (keep_visible(snapshot.topics, security::kTopicType) > 0)
     snapshot.add_gap("topics", -1, client::failure(protocol::ErrorCode::kTopicAuthorizationFailed).error());
-  keep_visible(snapshot.groups, security::kGroupType);
+  if (keep_visible(snapshot.groups, security::kGroupType) > 0)
+    snapshot.add_gap("groups", -1, client::failure(protocol::ErrorCode::kGroupAuthorizationFailed).error());
   keep_visible(snapshot.connectors, security::kConnectorType);
   std::erase_if(snapshot.hanging_transactions, is_hidden);
   for (auto& [id, group] : snapshot.groups) {
-    std::erase_if(group.offsets, [&](const auto& entry) { return is_hidden(entry.first); });
+    group.has_hidden_offsets =
+        std::erase_if(group.offsets, [&](const auto& entry) { return is_hidden(entry.first); }) > 0;
     std::erase_if(group.stalls, [&](const auto& entry) { return is_hidden(entry.first); });
     for (GroupMemberState& member : group.members) std::erase_if(member.partitions, is_hidden);
   }

@@ -85,6 +85,15 @@ void record_resource_use(AuditLog& log, const http::Request& request, const Rest
               .cluster = cluster});
 }
 
+// For a request that was rejected before its resources were determined.
+ResourceUse resource_in_path(const http::Request& request) {
+  for (const std::string_view type : {kSubjectType, kTopicType, kGroupType}) {
+    const auto found = request.parameters.find(ascii_lower(type));
+    if (found != request.parameters.end()) return {type, found->second};
+  }
+  return {"PATH", request.path};
+}
+
 }  // namespace
 
 std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log) {
@@ -93,7 +102,7 @@ std::shared_ptr<http::AccessObserver> rest_audit(AuditLog* log) {
 
 void record_rest_request(AuditLog& log, const http::Request& request, const RestOutcome& outcome,
                          std::span<const ResourceUse> uses) {
-  if (uses.empty()) record_resource_use(log, request, outcome, {"PATH", request.path});
+  if (uses.empty()) record_resource_use(log, request, outcome, resource_in_path(request));
   for (const ResourceUse& use : uses) {
     if (use.is_denied || !use.details.is_null()) record_resource_use(log, request, outcome, use);
   }

@@ -31,6 +31,21 @@ std::vector<std::string> read_grant_members(std::string_view text) {
   return members;
 }
 
+// Whether a distinguished name is in quotes, or has run together with other members, and would then match nobody.
+bool is_malformed_name(const std::string& member) {
+  const auto is_leaf = [](std::string_view part) { return part.starts_with("cn=") || part.starts_with("uid="); };
+  const auto is_root = [](std::string_view part) {
+    return part.starts_with("dc=") || part.starts_with("o=") || part.starts_with("c=");
+  };
+  const std::vector<std::string> parts = list_items(ascii_lower(member));
+  for (std::size_t at = 0; at < parts.size(); ++at) {
+    if (at > 0 && parts[at - 1].ends_with('\\')) continue;  // an escaped comma
+    if (member.contains('=') && !parts[at].contains('=')) return true;
+    if (at > 0 && is_leaf(parts.front()) && is_root(parts[at - 1]) && is_leaf(parts[at])) return true;
+  }
+  return member.starts_with('"');
+}
+
 // `item` is *, TYPE:NAME or TYPE:PREFIX*, where the type * stands for each of `types`.
 Result<> add_permissions(std::string_view item, Role role, std::span<const std::string_view> types, Grant& grant) {
   if (item == "*") {
@@ -63,6 +78,11 @@ Result<Grant> read_grant(const std::string& prefix, const PropertyMap& fields,
   constexpr std::array kRoles{Role::kViewer, Role::kOperator, Role::kAdministrator};
   Grant grant{.members = read_grant_members(setting_text(fields, "members"))};
   if (grant.members.empty()) return fail(Errc::kInvalidConfig, prefix + "members is missing or empty");
+  if (const auto found = std::ranges::find_if(grant.members, is_malformed_name); found != grant.members.end()) {
+    return fail(Errc::kInvalidConfig, fmt::format("{}members: '{}' is not one name; put semicolons between "
+                                                  "distinguished names and other members, and no quotes",
+                                                  prefix, *found));
+  }
   const auto* const role =
       std::ranges::find(kRoles, setting_text(fields, "role"), [](Role one) { return to_string(one); });
   if (role == kRoles.end())

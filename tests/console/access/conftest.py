@@ -23,6 +23,7 @@ class Server:
         self._sessions = {}
 
     def request(self, user, method, path, body=None):
+        """A body that is a string is sent as it is."""
         if user not in self._sessions:
             session = self._sessions[user] = requests.Session()
             session.trust_env = False
@@ -30,7 +31,8 @@ class Server:
                 assert self.request(user, 'POST', '/login', {'user': user, 'password': PASSWORDS[user]}).ok
             else:
                 session.auth = user, PASSWORDS[user]
-        return self._sessions[user].request(method, self.process.url + self.prefix + path, json=body, timeout=WAIT_S)
+        content = {'data': body, 'headers': {'Content-Type': 'application/json'}} if isinstance(body, str) else {'json': body}
+        return self._sessions[user].request(method, self.process.url + self.prefix + path, **content, timeout=WAIT_S)
 
     def call(self, user, method, path, body=None):
         response = self.request(user, method, path, body)
@@ -39,13 +41,13 @@ class Server:
 
     def events(self):
         """All so far. They are written in order, so a request from a foreign origin marks their end."""
-        marker = secrets.token_hex(8)
+        marker = f'marker-{secrets.token_hex(8)}'
         with requests.Session() as session:
             session.trust_env = False
             session.get(f'{self.process.url}{self.prefix}/topics/{marker}', headers={'Origin': 'https://foreign.invalid'}, timeout=WAIT_S)
         text = eventually(self.process.settings['audit.log.file'].read_text, lambda text: marker in text and text.endswith('\n'))
         assert 'SECRET' not in text
-        return [event for event in map(json.loads, text.splitlines()) if event['category'] != 'login' and event.get('resource', {}).get('type') != 'PATH']
+        return [event for event in map(json.loads, text.splitlines()) if event['category'] != 'login' and 'marker-' not in event.get('resource', {}).get('name', '')]
 
     def audited(self, user, method, path, body=None):
         """The response, and the events that the request has caused."""

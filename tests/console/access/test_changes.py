@@ -160,6 +160,7 @@ def test_a_change_needs_its_role_and_can_be_reconstructed(servers, name):
         cluster = {'console': 'local', 'connect': 'connect-cluster', 'registry': 'schema-registry'}[name]
         assert {(each['action'], each['outcome'], each['principal'], each['cluster']) for each in events} == {(action, 'success', f'User:{case.user}', cluster)}
         assert not missing_facts(case, events), (case.route, events)
+        assert not any('summary' in each.get('details', {}) for each in events[1:]), case.route
 
 
 def test_routine_requests_are_not_changes(servers):
@@ -177,6 +178,11 @@ def test_a_rejected_value_is_not_recorded(servers):
                           ('connect', ('PUT', '/connectors/pay-bad/config', SINK | {'tasks.max': 'SECRET'}))]:
         response, [event] = servers[name].audited('root', *request)
         assert (response.status_code, event['outcome']) == (400, 'failure')
+
+
+def test_a_malformed_request_names_its_subject(servers):
+    response, [event] = servers['registry'].audited('operator', 'POST', '/subjects/pay-malformed/versions', '{')
+    assert (response.status_code, event['outcome'], resource_of(event)) == (400, 'failure', 'SUBJECT:pay-malformed')
 
 
 def test_reading_and_exporting_records(cluster, servers):

@@ -4,7 +4,9 @@ import json
 
 import dohle
 import pytest
-from fixtures import eventually
+import requests
+from fixtures import WAIT_S, eventually
+from fixtures.token_issuer import Provider
 
 from .conftest import GRANT_SETTINGS, Server
 from .routes import ROUTES
@@ -100,7 +102,58 @@ def test_a_request_cannot_reach_another_team_through_its_own_names(servers, name
         for request in requests:
             response, events = servers[name].audited('administrator', *request)
             assert (response.status_code, {event['outcome'] for event in events}) == (403, {'denied'}), (name, request, response.text)
-    assert registry.request('operator', 'POST', f'/subjects/{OWN}/versions?force=true', schema('Forced')).status_code == 403
+
+
+@pytest.mark.parametrize(('user', 'method', 'path', 'body'), [
+    ('operator', 'POST', '/subjects/pay-guarded/versions?force=TRUE', schema('Forced')),
+    ('viewer', 'GET', '/subjects/pay-link/versions', None),
+    ('viewer', 'POST', '/compatibility/subjects/pay-link/versions?verbose=true', schema('Other')),
+    ('operator', 'POST', '/subjects/pay-link/versions', schema('HIDDEN_linked', field='bytes')),
+    ('administrator', 'DELETE', '/subjects/pay-link', None),
+])
+def test_the_console_allows_no_more_than_the_registry(servers, user, method, path, body):
+    registry, console = servers['registry'], servers['console']
+    registry.call('root', 'POST', f'/subjects/{HIDDEN}-linked/versions', schema('HIDDEN_linked'))
+    registry.call('root', 'POST', '/subjects/pay-guarded/versions', schema('Guarded'))
+    for alias, target in {'pay-link': f'{HIDDEN}-linked', 'pay-own-link': 'pay-guarded'}.items():
+        registry.call('root', 'PUT', f'/config/{alias}', {'alias': target})
+    assert [registry.request(user, method, path, body).status_code, console.request(user, method, f'/registry{path}', body).status_code] == [403, 403]
+    assert [console.request(user, 'POST', '/record-template', {'subject': alias}).status_code for alias in ('pay-link', 'pay-own-link')] == [403, 200]
+
+
+def test_hidden_readers_and_offsets_are_not_reported_as_none(cluster, servers, names):
+    console = servers['console']
+    for topic in ('pay-shared', 'other-busy'):
+        console.call('root', 'POST', '/topics', {'name': topic, 'partitions': 1})
+    console.call('root', 'POST', '/topics/other-busy/records', {'value': None})
+    for group, topics in {'other-reader': ['pay-shared'], 'pay-behind': [OWN, 'other-busy']}.items():
+        console.call('root', 'PUT', f'/groups/{group}/offsets', {'offsets': [{'topic': topic, 'partition': 0, 'offset': 0} for topic in topics]})
+
+    def view(user):
+        group = console.call(user, 'GET', '/groups/pay-behind')
+        [topic] = (topic for topic in console.call(user, 'GET', '/topics')['topics'] if topic['name'] == 'pay-shared')
+        gaps = [*group['gaps'], *console.call(user, 'GET', '/topics/pay-shared')['gaps']]
+        return group['group']['lag'], topic['groups'], [gap['part'] for gap in gaps if gap['denied']]
+
+    eventually(lambda: view('root') == ('1', 1, []))
+    assert view('viewer') == (None, None, ['topics', 'groups'])
+    assert console.request('viewer', 'GET', '/groups/pay-absent').status_code == 404
+
+
+def test_members_may_be_distinguished_names_in_a_claim(cluster, pki):
+    with Provider(pki) as provider:
+        console = cluster.start_console({
+            'oidc.issuer.url': provider.url, 'oidc.client.id': 'console',
+            'oidc.redirect.uri': 'http://localhost/api/v1/oidc/callback', 'authorization.team.role': 'operator',
+            'authorization.team.members': 'staff, guests; CN=결제 Team, OU=Groups, DC=example; CN=Doe\\, Jo,DC=example', 'authorization.team.resources': '*:pay-*'})
+        roles = {'guests': 'operator', 'cn=결제 team,ou=groups,dc=example': 'operator', 'CN=Doe\\, Jo,DC=example': 'operator', 'DC=example': None}
+        for group, role in roles.items():
+            with requests.Session() as session:
+                session.trust_env = False
+                provider.log_in(session, console.url, [group])
+                [shown] = session.get(f'{console.url}/api/v1/clusters', timeout=WAIT_S).json()['clusters']
+                assert (shown['role'], shown['limited']) == (role, role is not None), group
+        console.kill()
 
 
 def test_the_page_learns_the_rights_for_each_name(servers, names):
@@ -133,6 +186,8 @@ def test_an_operator_cannot_alter_an_audit_topic(cluster, servers):
     ({'authorization.root.resource': '*'}, 'authorization.root.resource '),
     ({'staging.authorization.root.members': 'jo'}, 'staging.authorization.root.members'),
     ({'authorization.root.resources': 'schema:a'}, 'schema:a'),
+    ({'authorization.root.members': 'root, CN=jo,O=shop'}, 'semicolons'),
+    ({'authorization.root.members': 'CN=al,DC=shop, CN=jo,DC=shop'}, 'semicolons'),
     ({'rest.password.file': None, 'password.file': None}, 'needs a login'),
 ])
 def test_a_grant_without_effect_stops_the_start(cluster, servers, name, change, message):

@@ -19,13 +19,20 @@ export const queryClient: QueryClient = new QueryClient({
   },
 });
 
-/** Reads from the API, and again every few seconds while the page is visible. */
+/** Reads from the API, and again every few seconds while the page is visible, unless it was denied: that is audited. */
 export function useApi<T>(
   queryKey: unknown[],
   request: () => Promise<{ data?: T }>,
   options: { refetchInterval?: number | false; enabled?: boolean } = {},
 ) {
-  return useQuery({ queryKey, queryFn: () => body(request()), ...options });
+  const { refetchInterval = REFRESH_MS } = options;
+  return useQuery({
+    queryKey,
+    queryFn: () => body(request()),
+    ...options,
+    refetchInterval: ({ state }) =>
+      state.error instanceof ApiError && state.error.status === 403 ? false : refetchInterval,
+  });
 }
 
 /** A change to the cluster. A failed one may have been applied in part, so the page always reads again. */

@@ -118,7 +118,9 @@ export function GapLines({ gaps }: { gaps: Gap[] }) {
             {part !== 'broker' && <span className="muted">{message}</span>}
           </div>
         ))}
-      {hidden.size > 0 && <div>{t('Your ACLs do not let you see: {parts}.', { parts: [...hidden].join(', ') })}</div>}
+      {hidden.size > 0 && (
+        <div>{t('Your role or ACLs do not let you see: {parts}.', { parts: [...hidden].join(', ') })}</div>
+      )}
     </>
   );
 }

@@ -620,7 +620,7 @@ export const korean = {
   'You have no role in this cluster': '이 클러스터에 대한 역할이 없습니다',
   'Your account has no role in this console. Ask an administrator for one.':
     '이 계정에는 콘솔 역할이 없습니다. 관리자에게 요청하세요.',
-  'Your ACLs do not let you see: {parts}.': 'ACL 권한이 없어 볼 수 없는 항목: {parts}.',
+  'Your role or ACLs do not let you see: {parts}.': '역할이나 ACL 권한이 없어 볼 수 없는 항목: {parts}.',
   '{count} deleted unread': '읽기 전에 삭제됨: {count}',
   '{count} offline': '{count}개 오프라인',
   '{count} out of sync': '{count}개 동기화 안 됨',
