@@ -98,8 +98,8 @@ def test_a_request_cannot_reach_another_team_through_its_own_names(servers, name
                     ('PATCH', f'/groups/{OWN}/configs', {'configs': {'errors.deadletterqueue.topic.name': HIDDEN}}),
                     ('POST', '/reassignments/plan', {'goal': 'balance'}), ('POST', '/leader-elections/preview', {'topics': 'all'})],
     }
-    for name, requests in denied.items():
-        for request in requests:
+    for name, attempts in denied.items():
+        for request in attempts:
             response, events = servers[name].audited('administrator', *request)
             assert (response.status_code, {event['outcome'] for event in events}) == (403, {'denied'}), (name, request, response.text)
 
