@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <metadata/storage_format.h>
 #include <registry/registry_config.h>
+#include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 
 #include "dohle/command.h"
@@ -127,7 +128,8 @@ class TemporaryDirectory {
   std::string path_;
 };
 
-Result<broker::config::ServerConfig> make_config(const DevOptions& options, const std::string& directory) {
+Result<broker::config::ServerConfig> make_config(const DevOptions& options, const std::string& directory,
+                                                 const std::string& registry_url) {
   broker::config::TextMap properties{
       {"process.roles", "broker,controller"},
       {"node.id", "1"},
@@ -149,6 +151,7 @@ Result<broker::config::ServerConfig> make_config(const DevOptions& options, cons
   if (!options.metrics_port.empty()) {
     properties["metrics.listener"] = host_and_port(options.http_host(), options.metrics_port);
   }
+  if (!registry_url.empty()) properties["confluent.schema.registry.url"] = registry_url;
   for (const auto& text : options.overrides) DOHLE_TRY(broker::config::apply_override(properties, text));
   DOHLE_ASSIGN(auto config, broker::config::ServerConfig::from(std::move(properties)));
   if (std::ranges::count(config.listeners(), "PLAINTEXT", &broker::config::Endpoint::listener) == 0) {
@@ -221,6 +224,12 @@ class DevAddresses {
   std::uint16_t console_port_ = 0;
   std::uint16_t rest_port_ = 0;
 };
+
+// The broker's settings need the URL before the node's shards exist.
+std::string choose_registry_url(DevAddresses& addresses) {
+  runtime::LiveShards probe;
+  return addresses.url(addresses.registry_port(probe.at(0)));
+}
 
 std::function<void(const std::vector<std::uint16_t>&)> say_where(const char* name, const DevAddresses& addresses) {
   return [name, &addresses](const std::vector<std::uint16_t>& ports) {
@@ -298,12 +307,12 @@ int run_dev(const Arguments& arguments) {
   const auto files = runtime::make_system_files();
   const auto random = runtime::make_system_random();
   const TemporaryDirectory directory(*files, temporary_path("dohle-dev-" + random->uuid().to_string()));
-  auto config = make_config(*options, directory.path());
+  DevAddresses addresses(*options);
+  auto config = make_config(*options, directory.path(), options->with_registry ? choose_registry_url(addresses) : "");
   if (!config) return complain(config.error());
   if (auto formatted = format(*files, *random, *config); !formatted) return complain(formatted.error());
   const bool warns = std::ranges::any_of(config->listeners(), is_exposed);
   ServerProcess process{.config = std::move(*config), .advertise_peer_address = true};
-  DevAddresses addresses(*options);
   process.on_ready = [&](const broker::Node& node) {
     std::printf("%s\n", addresses.brokers(node).c_str());
     if (node.metrics_port() != 0) std::printf("%s/metrics\n", addresses.url(node.metrics_port()).c_str());

@@ -17,6 +17,8 @@ constexpr std::array<std::string_view, 2> kCompactionLimits{"delete.retention.ms
 // The second is that of Kafka 3.
 constexpr std::array<std::string_view, 2> kAgeLimits{"message.timestamp.before.max.ms",
                                                      "message.timestamp.difference.max.ms"};
+constexpr std::array<std::string_view, 2> kSchemaValidations{"confluent.key.schema.validation",
+                                                             "confluent.value.schema.validation"};
 
 std::int64_t limit_in(const PropertyMap& topic, std::string_view key) {
   const std::int64_t limit = parse_number<std::int64_t>(setting_text(topic, key)).value_or(-1);
@@ -69,6 +71,12 @@ std::vector<Shortfall> find_shortfalls(const PropertyMap& copy, const PropertyMa
   // The source applied its own limit when a record was new, so no finite one is enough.
   for (const std::string_view key : kAgeLimits) {
     if (limit_in(copy, key) < INT64_MAX) add(key, std::to_string(INT64_MAX), kRejectsOld);
+  }
+  // Records may be older than the source's validation, and their schemas may reach the target after them.
+  for (const std::string_view key : kSchemaValidations) {
+    if (ascii_lower(setting_text(copy, key)) == "true" && setting_text(copy, "schema.validation.mode") != "count") {
+      add(key, "false", kRejectsOld);
+    }
   }
   if (setting_text(copy, "message.timestamp.type") == "LogAppendTime") {
     add("message.timestamp.type", "CreateTime", kChangesTimestamps);

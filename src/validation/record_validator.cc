@@ -10,7 +10,7 @@
 #include <runtime/io_thread.h>
 
 #include "batch_check.h"
-#include "deferred_batches.h"
+#include "failed_batches.h"
 #include "schema_cache.h"
 
 namespace dohle::validation {
@@ -38,8 +38,12 @@ class RegistryValidator final : public security::RecordValidator {
     const records::BatchView batch = *records::BatchView::parse(produced.bytes);
     const BatchPosition position{produced.partition, produced.leader_epoch, batch.producer_id(), batch.producer_epoch(),
                                  batch.base_sequence()};
-    if (deferred_.is_behind_deferred(position, clock_.now())) {
+    const BatchFailure earlier = failed_.failure_before(position, clock_.now());
+    if (earlier == BatchFailure::kDeferred) {
       return unchecked(batch, "an earlier batch of this producer is waiting for the Schema Registry");
+    }
+    if (earlier == BatchFailure::kRejected && !rules.counts_only) {
+      return SchemaVerdict{.violations = {{0, "An earlier batch of this producer failed schema validation"}}};
     }
     auto decompressor = batch.is_compressed() ? std::move(spare_decompressor_) : nullptr;
     if (batch.is_compressed() && decompressor == nullptr) decompressor = std::make_unique<records::Decompressor>();
@@ -110,10 +114,14 @@ class RegistryValidator final : public security::RecordValidator {
 
   SchemaVerdict finish(Job& job, SchemaVerdict verdict) {
     if (job.decompressor != nullptr) spare_decompressor_ = std::move(job.decompressor);
-    const bool is_deferred =
-        !job.requester.counts_only && verdict.unchecked_records > 0 && verdict.invalid_records == 0;
-    deferred_.on_verdict(job.position, is_deferred, clock_.now());
+    failed_.on_verdict(job.position, failure_of(job, verdict), clock_.now());
     return verdict;
+  }
+
+  static BatchFailure failure_of(const Job& job, const SchemaVerdict& verdict) {
+    if (job.requester.counts_only) return BatchFailure::kNone;
+    if (verdict.invalid_records > 0) return job.batch.is_transactional() ? BatchFailure::kRejected : BatchFailure::kNone;
+    return verdict.unchecked_records > 0 ? BatchFailure::kDeferred : BatchFailure::kNone;
   }
 
   Task<QueryResult> fetch(SchemaQuery query) {
@@ -139,7 +147,7 @@ class RegistryValidator final : public security::RecordValidator {
   runtime::Clock& clock_;
   registry::RegistryConnection registry_;
   SchemaCache cache_;
-  DeferredBatches deferred_;
+  FailedBatches failed_;
   std::unique_ptr<records::Decompressor> spare_decompressor_;
   bool is_closed_ = false;
   runtime::Gate gate_;

@@ -1,6 +1,7 @@
 #include "json_schema/validation.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
@@ -66,7 +67,10 @@ void dump_start(const Json& value, std::string& out) {
 
 class Validator {
  public:
-  explicit Validator(std::size_t& work_left) : work_left_(work_left) {}
+  // The specification counts 1.0 as an integer since draft 6, and so do Python's serializers. Java's do not.
+  enum class Integers : std::uint8_t { kByValue, kByNotation };
+
+  Validator(std::size_t& work_left, Integers integers) : work_left_(work_left), integers_(integers) {}
 
   Result<> run(const Node& schema, const Json& value) {
     auto out = check(schema, value);
@@ -96,9 +100,18 @@ class Validator {
     const Node* unevaluated = nullptr;  // the schema for the others
   };
 
+  // For keywords that can fail because a subschema matches.
+  enum class Match : std::uint8_t { kNo, kYes, kUnknown };
+  Match match(const Node& schema, const Json& value) {
+    const std::size_t before = skipped_keywords_;
+    if (!check(schema, value)) return Match::kNo;
+    return skipped_keywords_ == before ? Match::kYes : Match::kUnknown;
+  }
+
   // Subschemas that apply to the same value (allOf, $ref, if ...) pass on what they evaluated if they succeed.
   Result<> check_in_scope(const Node& schema, const Json& value) {
     const bool reports = scope_ != nullptr && scope_->value == &value && !scope_->evaluated.empty();
+    if (value.is_string() && schema.find("format") != nullptr) ++skipped_keywords_;
     Scope own{schema.source, &value};
     if (reports || schema.find(value.is_array() ? "unevaluatedItems" : "unevaluatedProperties") != nullptr) {
       own.evaluated.resize(value.items().size() + value.members().size());
@@ -159,9 +172,7 @@ class Validator {
         return value.is_null() ? Result<>() : wrong_type("null", value);
       case Kind::kNumber:
         if (!ExactNumber::is_number(value)) return schema.is_typed ? wrong_type(described(schema), value) : Result<>();
-        if (schema.number->is_integer && value.dump().find_first_of(".eE") != std::string::npos) {
-          return wrong_type("integer", value);  // 1.0 is none, as Confluent has it
-        }
+        if (schema.number->is_integer && !is_integer(value)) return wrong_type("integer", value);
         return check_number(*schema.number, value);
       case Kind::kString:
         if (!value.is_string()) return schema.is_typed ? wrong_type("string", value) : Result<>();
@@ -184,17 +195,24 @@ class Validator {
                    ? Result<>()
                    : refuse(fmt::format("{} is not {}", shown(value), shown(*schema.values)));
       case Kind::kNot:
-        return check(*schema.parts.front(), value) ? refuse(fmt::format("{} matches a schema that it must not match",
-                                                                        shown(value)))
-                                                   : Result<>();
+        if (match(*schema.parts.front(), value) != Match::kYes) return {};
+        return refuse(fmt::format("{} matches a schema that it must not match", shown(value)));
       case Kind::kCombined:
         return check_combination(schema, value);
       case Kind::kConditional: {
-        const Node* then = schema.parts[check(*schema.parts[0], value) ? 1 : 2];
-        return then == nullptr ? Result<>() : check(*then, value);
+        const auto branch = [&](const Node* part) { return part == nullptr ? Result<>() : check(*part, value); };
+        const Match condition = match(*schema.parts[0], value);
+        auto out = branch(schema.parts[condition == Match::kNo ? 2 : 1]);
+        if (!out && condition == Match::kUnknown) return branch(schema.parts[2]);
+        return out;
       }
     }
     return {};
+  }
+  [[nodiscard]] bool is_integer(const Json& number) const {
+    if (number.is_integer() || number.dump().find_first_of(".eE") == std::string::npos) return true;
+    return integers_ == Integers::kByValue &&
+           ExactNumber(number).is_multiple_of(ExactNumber(Json(std::int64_t{1}))).value_or(false);
   }
   static std::string shown(const Json& value) {
     std::string text;
@@ -233,7 +251,7 @@ class Validator {
     return *is_multiple ? Result<>() : violates("not a multiple of", limit("multipleOf"));
   }
 
-  Result<> check_string(const StringRules& rules, const std::string& value) const {
+  Result<> check_string(const StringRules& rules, const std::string& value) {
     const std::int64_t length = count_utf8_characters(value);
     if (rules.min_length && length < *rules.min_length) {
       return refuse(fmt::format("{} characters are less than {}", length, *rules.min_length));
@@ -241,10 +259,11 @@ class Validator {
     if (rules.max_length && length > *rules.max_length) {
       return refuse(fmt::format("{} characters are more than {}", length, *rules.max_length));
     }
-    if (rules.pattern && !is_found(*rules.pattern, value).value_or(true)) {
-      return refuse(fmt::format("\"{}\" does not match {}", value.substr(0, 100), rules.pattern->substr(0, 100)));
-    }
-    return {};
+    if (!rules.pattern) return {};
+    const std::optional<bool> matches = is_found(*rules.pattern, value);
+    if (!matches) ++skipped_keywords_;
+    if (matches.value_or(true)) return {};
+    return refuse(fmt::format("\"{}\" does not match {}", value.substr(0, 100), rules.pattern->substr(0, 100)));
   }
 
   Result<> check_count(std::string_view what, std::size_t count, const std::optional<std::int64_t>& least,
@@ -308,9 +327,10 @@ class Validator {
       bool is_known = named != rules.by_name.end();
       if (is_known) DOHLE_TRY(check_inner(named->second, member.value, member.name));
       for (const auto& [pattern, schema] : rules.patterns) {
-        if (!is_found(pattern, member.name).value_or(false)) continue;
-        is_known = true;
-        DOHLE_TRY(check_inner(schema, member.value, member.name));
+        const std::optional<bool> matches = is_found(pattern, member.name);
+        if (!matches) ++skipped_keywords_;
+        is_known = is_known || matches.value_or(true);
+        if (matches == true) DOHLE_TRY(check_inner(schema, member.value, member.name));
       }
       if (is_known || covers_rest) mark_evaluated(at);
       if (!is_known && !rules.allows_more)
@@ -333,11 +353,14 @@ class Validator {
 
   Result<> check_combination(const Node& schema, const Json& value) {
     std::size_t fitting = 0;
+    std::size_t certain = 0;
     Result<> first;
     for (const Node* part : schema.parts) {
+      const std::size_t before = skipped_keywords_;
       auto one = check(*part, value);
       if (one) {
         ++fitting;
+        if (skipped_keywords_ == before) ++certain;
       } else if (schema.criterion == Node::Criterion::kAll) {
         return one;
       } else if (first) {
@@ -346,7 +369,7 @@ class Validator {
     }
     if (schema.criterion == Node::Criterion::kAll || schema.parts.empty() || fitting == 1) return {};
     if (fitting > 1) {
-      return schema.criterion == Node::Criterion::kAny
+      return schema.criterion == Node::Criterion::kAny || certain < 2
                  ? Result<>()
                  : refuse(fmt::format("{} matches {} of the schemas, but must match exactly one",
                                       shown(value), fitting));
@@ -360,6 +383,8 @@ class Validator {
   std::string place_;
   std::size_t steps_left_ = 10'000'000;
   std::size_t& work_left_;
+  Integers integers_;
+  std::size_t skipped_keywords_ = 0;  // formats, and patterns that RE2 cannot compile; they count as matching
   int depth_ = 0;
 };
 
@@ -367,11 +392,11 @@ class Validator {
 
 Result<> validate(const Node& schema, const Json& value) {
   std::size_t unlimited = SIZE_MAX;
-  return validate(schema, value, unlimited);
+  return Validator(unlimited, Validator::Integers::kByNotation).run(schema, value);
 }
 
 Result<> validate(const Node& schema, const Json& value, std::size_t& work_left) {
-  return Validator(work_left).run(schema, value);
+  return Validator(work_left, Validator::Integers::kByValue).run(schema, value);
 }
 
 }  // namespace dohle::registry::json_schema

@@ -55,6 +55,10 @@ def failover(name: str, table: str) -> list[Row]:
             Row(f'{name}: a client with minimal backoff', 'failover', 'a client that hardly waits, ms', 'ms', table)]
 
 
+def validation(label: str, title: str) -> list[Row]:
+    return [Row(label, 'schema_validation', f'{title}: ns CPU a record', 'ns'), Row(f'{label}: relative', 'schema_validation', f'{title}: relative')]
+
+
 def plan(situation: str, title: str) -> Row:
     return Row(f'A plan for 1,000 brokers and a million replicas: {situation}', 'balancer', f'{title}: *', 's', is_optional=True)
 
@@ -147,6 +151,13 @@ PERFORMANCE = [
         Row('Produce during 500 concurrent TLS handshakes: p99 latency', 'security', 'p99, us', 'µs'),
         Row('Produce of one record with 10,000 ACLs: CPU per request', 'security', f'32 connections: {CPU_REQUEST}', 'µs'),
     ]),
+    Block('schema-validation', [
+        *validation('Avro, single records of 100 bytes', 'AVRO, 1 x *'),
+        *validation('Avro, 150 records of 100 bytes', 'AVRO, 150 x *'),
+        *validation('Avro, 128 records of 1 KB, zstd', 'AVRO, * zstd'),
+        *validation('Protobuf, 128 records of 1 KB', 'PROTOBUF, *'),
+        *validation('JSON Schema, 128 records of 1 KB', 'JSON, *'),
+    ], columns={'No validation': 'no check', 'Schema ids': 'Dohle', 'Payloads': 'payloads'}),
     Block('startup', [
         Row('Format and start, to the first accepted Produce', 'start', 'format and start*', 'ms'),
         Row('An idle node: resident memory', 'start', 'resident memory idle, MiB', 'MiB'),

@@ -43,12 +43,14 @@ public class Producers {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(order("java-transactional", arguments[2], "aborted", true));
-      await(producer.send(order("java-transactional", arguments[2], "aborted", false)));
+      Future<?> rejected = producer.send(order("java-transactional", arguments[2], "aborted", false));
       try {
+        for (int index = 0; index < 20; index++) producer.send(order("java-transactional", arguments[2], "aborted", true));
         producer.commitTransaction();
       } catch (KafkaException expected) {
         producer.abortTransaction();
       }
+      await(rejected);
       producer.beginTransaction();
       producer.send(order("java-transactional", arguments[2], "committed", true));
       producer.commitTransaction();

@@ -1,9 +1,10 @@
 """Producers continue in order after a rejection, and while the registry is unavailable."""
 import contextlib
+import itertools
 import random
 
 import pytest
-from confluent_kafka import KafkaException
+from confluent_kafka import KafkaError, KafkaException
 from fixtures import JAVA, ROOT, WAIT_S, eventually, jars
 
 from .validated import IDS, INVALID, PAYLOADS, RETRIABLE, RawProducer, batch_of, order, send, validated_cluster
@@ -28,36 +29,33 @@ def test_an_idempotent_producer_stores_exactly_what_was_acknowledged(shared, con
     assert shared.stored(topic) == [value for value in values if value != b'text']
 
 
-def commits(producer, topic, value):
+def commits(producer, topic, values):
+    """Fails if librdkafka waits for its records to expire."""
     producer.begin_transaction()
-    producer.produce(topic, value, key=value)
-    while True:
-        try:
-            producer.commit_transaction(0.5)
-            return True
-        except KafkaException as failure:
-            error = failure.args[0]
-            assert error.retriable() or error.txn_requires_abort(), error
-            if error.txn_requires_abort():
-                producer.abort_transaction(WAIT_S)
-                return False
-
-
-@pytest.mark.parametrize('topic', ['validated', 'compacted'])
-def test_a_transactional_producer_aborts_and_continues(shared, topic):
-    """librdkafka needs the same steps as after a record without a key on a compacted topic."""
-    schema = shared.topic(topic, PAYLOADS if topic == 'validated' else {'cleanup.policy': 'compact'})
-    producer = shared.producer({'transactional.id': topic, 'batch.num.messages': 1})
-    producer.init_transactions(WAIT_S)
-    for bad_index in range(3):
-        producer.begin_transaction()
-        # No batch follows the rejected one: librdkafka would queue it again, and may wait until it expires.
-        errors = send(producer, topic, [{'value': order(schema, 'aborted'), 'key': 'key'}] * bad_index + [b'text'])
-        assert [error and error.code() for error in errors] == [None] * bad_index + [INVALID]
+    try:
+        for value in values:
+            producer.produce(topic, value)
+        producer.commit_transaction(WAIT_S)
+        return True
+    except KafkaException as failure:
+        assert failure.args[0].txn_requires_abort() or failure.args[0].code() == KafkaError._STATE, failure
         producer.abort_transaction(WAIT_S)
-        # librdkafka finds the gap in its sequence only in the next transaction.
-        assert commits(producer, topic, order(schema, str(bad_index))) or commits(producer, topic, order(schema, str(bad_index)))
-    eventually(lambda: shared.stored(topic), lambda stored: stored == [order(schema, str(index)) for index in range(3)])
+        return False
+
+
+@pytest.mark.parametrize('config', [IDS, PAYLOADS], ids=['ids', 'payloads'])
+def test_a_transactional_producer_aborts_and_continues(shared, config):
+    topic = f'transactional-{len(config)}'
+    schema, expected = shared.topic(topic, config), []
+    producer = shared.producer({'transactional.id': topic, 'batch.num.messages': 1, 'transaction.timeout.ms': 900_000})
+    producer.init_transactions(WAIT_S)
+    for before, after in itertools.product([0, 1, 7], [20, 1, 0]):
+        assert not commits(producer, topic, [order(schema, 'aborted')] * before + [b'text'] + [order(schema, 'aborted')] * after)
+        values = [order(schema, str(len(expected) + index)) for index in range(10)]
+        # If no batch was in flight behind the rejected one, librdkafka finds the gap in its sequence only now.
+        assert commits(producer, topic, values) or commits(producer, topic, values)
+        expected += values
+    eventually(lambda: shared.stored(topic), lambda stored: stored == expected)
 
 
 @pytest.mark.long
@@ -139,5 +137,5 @@ def test_followers_do_not_validate_and_a_new_leader_does():
         eventually(lambda: len(three.partitions('replicated')[0].isrs) == 3)
         three.brokers[0].stop()
         assert [error and error.code() for error in send(producer, 'replicated', [b'new', order(schema, 'b')])] == [INVALID, None]
-        assert three.partitions('replicated')[0].leader == 1
+        eventually(lambda: three.partitions('replicated')[0].leader == 1)  # Another broker may learn it later.
         assert three.stored('replicated') == [b'old', order(schema, 'a'), order(schema, 'b')]

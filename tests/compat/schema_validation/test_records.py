@@ -1,4 +1,5 @@
 """Which records a validated topic accepts."""
+import functools
 import gzip
 import json
 import random
@@ -40,6 +41,20 @@ def test_confluents_serializers_with_each_format_strategy_and_place_of_the_id(sh
                    record_of(cases[index - 6])]  # The last has the same strategy, and belongs to another topic.
         codes = [error and error.code() for error in send(producer, case['topic'], records)]
         assert codes == [None, None, None, INVALID, INVALID, INVALID, None if case['strategy'] == 'RecordNameStrategy' else INVALID], case['topic']
+
+
+def test_generated_payloads_get_the_verdict_of_confluents_deserializers(shared, raw):
+    python = python_with('schemas-python', ROOT / 'tests/compat/registry/requirements.txt')
+    cases = json.loads(shared.cluster.sandbox.run([python, ROOT / 'tests/compat/schema_validation/generate.py', shared.registry.url]))
+    results(shared.admin.create_topics([admin.NewTopic(case['topic'], 1, config=PAYLOADS) for case in cases]))
+    shared.wait_for_metadata()
+    wrong = []
+    for case in cases:
+        values = [bytes.fromhex(value) for value in case['valid'] + case['invalid']]
+        reasons = eventually(functools.partial(raw.produce, case['topic'], values), lambda response: response.error in (0, INVALID)).record_errors
+        wrong += [(case['schema'], value, reasons.get(index)) for index, value in enumerate(values) if (index in reasons) == (index < len(case['valid']))]
+    assert not wrong, '\n'.join(map(str, wrong))
+    assert min(sum(len(case[verdict]) for case in cases) for verdict in ('valid', 'invalid')) > 500
 
 
 def test_the_response_names_each_record_with_its_field_and_reason(shared, raw):

@@ -1,10 +1,11 @@
 """The broker's settings for the registry, and the topic settings in mirrors and in Apache Kafka."""
 import json
+import re
 import socket
 
 import dohle
 import pytest
-from fixtures import JAVA, eventually, jars
+from fixtures import JAVA, ROOT, eventually, jars
 from fixtures.probes import outcome_of, request
 
 from .validated import IDS, INVALID, PAYLOADS, RETRIABLE, RawProducer, order, wait_for_leader
@@ -21,6 +22,24 @@ def produce_after_restart(node, settings, values):
     node.start()
     with RawProducer(node) as raw:
         return raw.produce('orders', values)
+
+
+def test_commands_of_the_guide(sandbox):
+    start, *blocks = re.findall(r'(?s)```sh\n(.*?)```', (ROOT / 'docs/SCHEMA-VALIDATION.md').read_text())
+    dev = sandbox.spawn('dev', [dohle.binary(), *start.split()[1:], '--host', '127.0.0.1', '--port', 0])
+    registry = eventually(lambda: re.search(r'Schema Registry: (\S+)', dev.log))[1]
+    brokers = re.search(r'(?m)^127\.0\.0\.1:\d+$', dev.log)[0]
+
+    def run(script):
+        script = script.replace('--property', f'--property schema.registry.url={registry} --property').replace('localhost:9092', brokers)
+        script = re.sub(r'bin/kafka-([a-z-]+)(\.sh)?', rf'{dohle.binary()} \1', script)
+        return sandbox.run(['bash'], input=f'exec 2>&1\n{script}\ntrue', env={'PATH': '/usr/bin:/bin'})
+
+    assert 'Invalid value: it was not written with a Schema Registry' in run(blocks[0])
+    run(blocks[1])
+    eventually(lambda: 'Invalid value' not in run(blocks[0].splitlines()[-1]))
+    assert run('bin/kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic orders').strip() == 'orders:0:2'
+    assert dev.stop() == 0
 
 
 def test_https_and_logins_with_confluents_names(dohle_broker):
@@ -65,6 +84,27 @@ def test_a_mirror_that_keeps_offsets_is_not_validated(shared, raw, dohle_broker)
     dohle_broker.sandbox.spawn('mirror', mirror_command(shared.cluster, dohle_broker, 'kept', '--keep-offsets'))
     eventually(lambda: end_offset(dohle_broker, 'kept') == '2')
     assert 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'kept')
+
+
+def test_an_ordinary_copy_is_validated_only_after_its_promotion(shared, raw, dohle_broker):
+    topic_with_an_invalid_record(shared, raw, 'moved')
+    command = mirror_command(shared.cluster, dohle_broker, 'moved')
+    mirror = dohle_broker.sandbox.spawn('mirror', command)
+    eventually(lambda: end_offset(dohle_broker, 'moved') == '2')
+    eventually(lambda: 'run --promote for setting:confluent.value.schema.validation:moved' in mirror.log)
+    mirror.stop()
+    dohle_broker.sandbox.run([*command, '--promote'])
+    eventually(lambda: 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'moved'))
+
+
+def test_a_restore_is_not_validated(shared, raw, dohle_broker):
+    """The target has no registry."""
+    topic_with_an_invalid_record(shared, raw, 'restored')
+    backups = dohle_broker.sandbox.directory / 'backups'
+    dohle_broker.sandbox.run([dohle.binary(), 'backup', '--from', shared.cluster.bootstrap_servers, '--to', backups, '--topics', 'restored'])
+    dohle_broker.sandbox.run([dohle.binary(), 'restore', '--from', backups, '--to', dohle_broker.bootstrap_servers, '--topics', 'restored'])
+    assert end_offset(dohle_broker, 'restored') == '2'
+    assert 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'restored')
 
 
 def test_mirrormaker_does_not_copy_the_settings(shared, raw, dohle_broker):
