@@ -40,7 +40,7 @@ class ZooKeeperSession {
   runtime::Task<Result<>> open() {
     for (const std::string& server : list_items(servers_)) {
       const std::size_t colon = server.rfind(':');
-      const auto port = parse_number<std::uint16_t>(server.substr(colon + 1)).value_or(2181);
+      const auto port = dohle::parse_number<std::uint16_t>(server.substr(colon + 1)).value_or(2181);
       auto connection = co_await shard_.network().connect({server.substr(0, colon), port}, kZooKeeperTimeout);
       if (!connection) continue;
       connection_ = std::move(*connection);
