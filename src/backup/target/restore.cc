@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/base64.h>
 #include <base/log_text.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
@@ -20,6 +21,17 @@ namespace {
 
 using protocol::ErrorCode;
 using runtime::Task;
+
+// Dohle's Streams commits its input's topic id in Base64, and reads a topic with another id from its beginning.
+void replace_topic_id(std::string& metadata, const Uuid& original, const Uuid& restored) {
+  const auto decoded = base64_decode(metadata);
+  if (!decoded || original.is_zero()) return;
+  std::string bytes(as_text(*decoded));
+  const auto id = original.bytes();
+  const std::size_t at = bytes.find(as_text(id));
+  if (at == std::string::npos) return;
+  metadata = base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(restored.bytes()))));
+}
 
 class Restorer {
  public:
@@ -161,7 +173,14 @@ class Restorer {
   }
 
   Task<Result<>> restore_groups() {
-    const std::map<std::string, Group> groups = plan_groups(point_.manifest, plan_, options_);
+    std::map<std::string, Group> groups = plan_groups(point_.manifest, plan_, options_);
+    for (auto& [name, group] : groups) {
+      for (auto& [partition, committed] : group.offsets) {
+        const client::TopicInfo* topic = cluster_.metadata().topic(partition.topic);
+        if (topic == nullptr) co_return fail(Errc::kNotFound, "The target has lost the topic " + partition.topic);
+        replace_topic_id(committed.metadata, plan_.at(partition.topic).stored->id, topic->id);
+      }
+    }
     restored_.groups = std::ssize(groups);
     DOHLE_CO_TRY(co_await for_each_group(
         names_in(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
