@@ -23,7 +23,8 @@ struct BatchPosition {
 enum class BatchFailure : std::uint8_t {
   kNone,
   // A retriable error, which the batches behind it must get too. A partition that does not know the producer yet would
-  // append them out of order. One that does would report a gap in the sequence, at which librdkafka aborts a transaction.
+  // append them out of order. One that does would report a gap in the sequence, at which librdkafka aborts a
+  // transaction.
   kDeferred,
   // INVALID_RECORD in a transaction. librdkafka keeps its epoch and leaves a gap in the sequence. It would queue the
   // batches that get OUT_OF_ORDER_SEQUENCE_NUMBER again, never send them, and block its commit until they expire.

@@ -120,7 +120,8 @@ class RegistryValidator final : public security::RecordValidator {
 
   static BatchFailure failure_of(const Job& job, const SchemaVerdict& verdict) {
     if (job.requester.counts_only) return BatchFailure::kNone;
-    if (verdict.invalid_records > 0) return job.batch.is_transactional() ? BatchFailure::kRejected : BatchFailure::kNone;
+    if (verdict.invalid_records > 0)
+      return job.batch.is_transactional() ? BatchFailure::kRejected : BatchFailure::kNone;
     return verdict.unchecked_records > 0 ? BatchFailure::kDeferred : BatchFailure::kNone;
   }
 

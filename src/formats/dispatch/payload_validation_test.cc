@@ -109,9 +109,9 @@ TEST(PayloadValidation, NamesTheJsonProperty) {
 }
 
 TEST(PayloadValidation, DoesNotRejectJsonForAKeywordThatItSkips) {
-  for (const char* schema : {R"({"type":"string","oneOf":[{"format":"ipv4"},{"format":"ipv6"}]})",
-                             R"json({"not":{"pattern":"^(?=x)"}})json",
-                             R"({"if":{"format":"email"},"then":{"maxLength":1},"else":{"minLength":1}})"}) {
+  for (const char* schema :
+       {R"({"type":"string","oneOf":[{"format":"ipv4"},{"format":"ipv6"}]})", R"json({"not":{"pattern":"^(?=x)"}})json",
+        R"({"if":{"format":"email"},"then":{"maxLength":1},"else":{"minLength":1}})"}) {
     EXPECT_EQ(payload_problem("JSON", schema, R"("10.0.0.1")"), "") << schema;
   }
   EXPECT_NE(payload_problem("JSON", R"({"oneOf":[{"minLength":1},{"maxLength":9}]})", R"("10.0.0.1")"), "");

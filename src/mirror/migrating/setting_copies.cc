@@ -39,6 +39,10 @@ SettingChanges settings_to_copy(const EffectiveSettings& source, const Effective
       // The target rejects a topic with a setting that it does not know; the operator has to exclude it.
       const bool may_set = is_own || (!is_equal && copy.values.contains(key));
       if (may_set && !is_deferred && is_required_setting(key, source, copy)) changes[key] = value;
+      // Dohle lists a setting of schema validation only if it is set, and a promotion changes only listed ones.
+      if (is_deferred && is_own && !copy.values.contains(key) && key.ends_with(".schema.validation")) {
+        changes[key] = "false";
+      }
     } else if (source.is_from(key, SettingOrigin::kDefault) && !rules.copies_defaults) {
       if (has_own) changes[key] = std::nullopt;
     } else if (!source.is_from(key, SettingOrigin::kFile) && !(is_equal && has_own)) {
