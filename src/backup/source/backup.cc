@@ -61,7 +61,8 @@ Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, std::se
 Task<Result<Summary>> take_backup(client::Cluster& source, Archive& archive, Meter& meter, BackupOptions options) {
   constexpr int kMaxAttempts = 7;
   BackupRun run{source, meter, std::move(options), RunWriter(archive, source.shard())};
-  DOHLE_CO_TRY(result_of(co_await run.admin.refresh_metadata(std::vector<std::string>{}), "reach the source"));
+  DOHLE_CO_TRY(result_of(co_await run.admin.refresh_metadata(), "reach the source"));
+  DOHLE_CO_TRY(check_selection(run));
   DOHLE_CO_ASSIGN(run.manifest, co_await run.writer.begin(source.metadata().cluster_id, run.options.is_full));
   StableCopier copier(run);
   std::set<std::string> watched;

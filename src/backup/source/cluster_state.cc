@@ -53,6 +53,14 @@ Task<Result<>> read_group_settings(BackupRun& run) {
   co_return Result<>{};
 }
 
+std::vector<std::string> excluded_topics(const BackupRun& run) {
+  std::vector<std::string> names;
+  for (const auto& [name, info] : run.cluster.metadata().topics) {
+    if (!is_broker_topic(name) && !run.copies_topic(name)) names.push_back(name);
+  }
+  return names;
+}
+
 Task<Result<>> find_blind_spots(BackupRun& run) {
   Summary& summary = run.manifest.summary;
   mirror::NameFilters filters = run.options.names;
@@ -86,6 +94,14 @@ Task<Result<>> find_blind_spots(BackupRun& run) {
 
 }  // namespace
 
+Result<> check_selection(const BackupRun& run) {
+  for (const auto& [name, info] : run.cluster.metadata().topics) {
+    if (!is_broker_topic(name) && run.options.names.copies_topic(name)) return {};
+  }
+  if (excluded_topics(run).empty()) return {};
+  return fail(Errc::kNotFound, "--topics and --exclude-topics select none of the topics that the backup may describe");
+}
+
 Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
   std::map<std::string, bool> is_share_group;
   for (const auto& [broker, reply] : co_await run.admin.list_groups({})) {
@@ -107,6 +123,10 @@ Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
 Task<Result<>> read_access(BackupRun& run) {
   Manifest& manifest = run.manifest;
   Summary& summary = manifest.summary;
+  if (const auto excluded = excluded_topics(run); !excluded.empty()) {
+    add_sentence(summary.lacks,
+                 fmt::format("{} topics that were not selected: {}", excluded.size(), fmt::join(excluded, ", ")));
+  }
   DOHLE_CO_ASSIGN(manifest.acls, optional_part(co_await mirror::list_acls(run.admin), "the ACLs", summary));
   DOHLE_CO_ASSIGN(manifest.quotas, optional_part(co_await mirror::list_quotas(run.admin), "the quotas", summary));
   DOHLE_CO_ASSIGN(const auto users,

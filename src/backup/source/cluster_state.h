@@ -8,6 +8,10 @@
 
 namespace dohle::backup {
 
+// Fails if the source has topics and none is selected: an empty restore point would count as good, and outlive the
+// others in a prune. The cluster must have the metadata of all topics.
+[[nodiscard]] Result<> check_selection(const BackupRun& run);
+
 // Replaces the manifest's groups by those that have offsets in its topics. Returns doubts.
 [[nodiscard]] runtime::Task<Result<std::vector<std::string>>> read_groups(BackupRun& run);
 

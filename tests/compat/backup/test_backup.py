@@ -232,6 +232,15 @@ def test_a_restored_topic_brings_its_schemas(source, target, backup):
     assert 'has backups of the cluster' in backup.take(target, code=1)
 
 
+def test_a_backup_reports_the_topics_that_it_leaves_out(source, backup):
+    for topic in ('orders', 'payments', '_schemas'):
+        source.create(topic)
+    assert 'It lacks 1 topics that were not selected: payments' in backup.take(source, '--topics', 'orders,paymnts')
+    points = backup.points()
+    assert 'select none of the topics' in backup.take(source, '--topics', 'ordrs', '--keep', '1ms', code=1)
+    assert backup.points() == points
+
+
 def test_runs_copy_what_is_new_and_a_prune_frees_what_has_expired(source, target, backup):
     source.create('t')
     for _ in range(2):
