@@ -1,15 +1,21 @@
 // `dohle restore`.
 #include <backup/restore.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <map>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "dohle/backup_commands.h"
+#include "tools/cli/name_matcher.h"
 
 namespace dohle::app {
 namespace {
+
+using TopicPatterns = std::map<std::string, NameMatcher>;  // the items of --topics
 
 Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options) {
   backup::RestoreOptions out;
@@ -28,11 +34,16 @@ Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options)
 }
 
 runtime::Task<Result<int>> restore_from(ArchiveSession session, std::int64_t at_ms, bool accepts_doubts,
-                                        backup::RestoreOptions options) {
+                                        TopicPatterns patterns, backup::RestoreOptions options) {
   DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(session.archive, at_ms));
   const backup::Summary& summary = point.manifest.summary;
   fmt::print("Restore point {}{}", summary_text(summary), lacks_text(summary));
   std::fflush(stdout);
+  for (const auto& [pattern, matches] : patterns) {
+    if (std::ranges::any_of(point.manifest.topics, [&](const auto& topic) { return matches(topic.first); })) continue;
+    co_return exit_with(
+        fmt::format("The restore point has no topic that matches '{}'; choose an earlier one with --at", pattern));
+  }
   if (!summary.is_consistent() && !accepts_doubts) {
     DOHLE_CO_ASSIGN(const auto consistent_ms, co_await backup::newest_consistent_ms(session.archive));
     // A later point may have the damage that --at is meant to avoid.
@@ -53,8 +64,12 @@ runtime::Task<Result<int>> restore_from(ArchiveSession session, std::int64_t at_
 Checked<int> restore_with(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto wanted, restore_options_of(options));
   DOHLE_ASSIGN(const std::int64_t at_ms, at_option(options));
+  TopicPatterns patterns;
+  for (const std::string& pattern : list_items(options.text("topics", ""))) {
+    DOHLE_ASSIGN(patterns[pattern], name_matcher(pattern));
+  }
   return with_archive(options, {"from", "to"}, [&](ArchiveSession session) {
-    return restore_from(session, at_ms, options.has("accept-doubts"), wanted);
+    return restore_from(session, at_ms, options.has("accept-doubts"), patterns, wanted);
   });
 }
 

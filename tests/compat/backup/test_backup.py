@@ -241,6 +241,18 @@ def test_a_backup_reports_the_topics_that_it_leaves_out(source, backup):
     assert backup.points() == points
 
 
+def test_a_restore_fails_if_the_point_lacks_one_of_the_named_topics(source, target, backup):
+    for topic in ('orders', 'payments'):
+        source.create(topic)
+    backup.take(source)
+    source.delete('payments')
+    backup.take(source)
+    assert "no topic that matches 'payments'" in backup.restore(target, '--topics', 'orders,payments', code=1)
+    assert not target.topics()
+    backup.restore(target, '--topics', 'orders,pay.*', '--at', backup.points()[0])
+    assert sorted(target.topics()) == ['orders', 'payments']
+
+
 def test_runs_copy_what_is_new_and_a_prune_frees_what_has_expired(source, target, backup):
     source.create('t')
     for _ in range(2):
