@@ -137,7 +137,8 @@ Task<Result<>> read_access(BackupRun& run) {
     add_sentence(summary.lacks,
                  fmt::format("the passwords of {} SCRAM users: {}", names.size(), fmt::join(names, ", ")));
   add_sentence(summary.lacks,
-               "the brokers' settings, delegation tokens, and the secrets that Connect reads from files");
+               "the settings of brokers and of groups without offsets, delegation tokens, and the secrets that Connect "
+               "reads from files");
   DOHLE_CO_TRY(co_await read_group_settings(run));
   co_return co_await find_blind_spots(run);
 }

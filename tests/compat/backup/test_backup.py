@@ -41,7 +41,8 @@ def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, t
     source.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', '배송', '--add-config', 'consumer.session.timeout.ms=50000')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'ann', '--add-config', 'producer_byte_rate=12345')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'bob', '--add-config', 'SCRAM-SHA-256=[password=secret]')
-    assert 'It lacks the passwords of 1 SCRAM users: bob' in backup.take(source)
+    printed = backup.take(source)
+    assert 'It lacks the passwords of 1 SCRAM users: bob' in printed and 'groups without offsets' in printed
     assert 'Restored and verified 3 topics and 1 groups' in backup.restore(target)
 
     for topic in ('orders', 'emptied', '_schemas'):
