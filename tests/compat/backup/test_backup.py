@@ -41,7 +41,8 @@ def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, t
     source.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', '배송', '--add-config', 'consumer.session.timeout.ms=50000')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'ann', '--add-config', 'producer_byte_rate=12345')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'bob', '--add-config', 'SCRAM-SHA-256=[password=secret]')
-    assert 'It lacks the passwords of 1 SCRAM users: bob' in backup.take(source)
+    printed = backup.take(source)
+    assert 'It lacks the passwords of 1 SCRAM users: bob' in printed and 'groups without offsets' in printed
     assert 'Restored and verified 3 topics and 1 groups' in backup.restore(target)
 
     for topic in ('orders', 'emptied', '_schemas'):
@@ -230,6 +231,27 @@ def test_a_restored_topic_brings_its_schemas(source, target, backup):
     target.create('_schemas')
     assert 'schema ids in the records may not resolve' in backup.restore(target, '--topics', 'b')
     assert 'has backups of the cluster' in backup.take(target, code=1)
+
+
+def test_a_backup_reports_the_topics_that_it_leaves_out(source, backup):
+    for topic in ('orders', 'payments', '_schemas'):
+        source.create(topic)
+    assert 'It lacks 1 topics that were not selected: payments' in backup.take(source, '--topics', 'orders,paymnts')
+    points = backup.points()
+    assert 'select none of the topics' in backup.take(source, '--topics', 'ordrs', '--keep', '1ms', code=1)
+    assert backup.points() == points
+
+
+def test_a_restore_fails_if_the_point_lacks_one_of_the_named_topics(source, target, backup):
+    for topic in ('orders', 'payments'):
+        source.create(topic)
+    backup.take(source)
+    source.delete('payments')
+    backup.take(source)
+    assert "no topic that matches 'payments'" in backup.restore(target, '--topics', 'orders,payments', code=1)
+    assert not target.topics()
+    backup.restore(target, '--topics', 'orders,pay.*', '--at', backup.points()[0])
+    assert sorted(target.topics()) == ['orders', 'payments']
 
 
 def test_runs_copy_what_is_new_and_a_prune_frees_what_has_expired(source, target, backup):
