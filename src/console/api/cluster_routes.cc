@@ -109,13 +109,15 @@ Json cluster_tiering_json(const Snapshot& snapshot) {
   return object({{"remoteBytes", known(total.remote_bytes)}, {"uploadLagBytes", known(total.upload_lag_bytes)}});
 }
 
-// One row for each field of each mask. Only topics that the snapshot has are named.
-Json masks_json(const Snapshot& snapshot, Monitor& monitor) {
+// One row for each field of each mask. Only topics that the snapshot has are named, and a limited user sees only the
+// masks that apply to one of them.
+Json masks_json(const Snapshot& snapshot, Monitor& monitor, const security::Rights& rights) {
   Json rows = Json::array();
   for (const MaskConfig& mask : monitor.config().masks) {
     const re2::RE2 pattern(mask.topics);
     const std::int64_t topics = std::ranges::count_if(
         snapshot.topics, [&pattern](const auto& entry) { return re2::RE2::FullMatch(entry.first, pattern); });
+    if (topics == 0 && rights.is_limited()) continue;
     for (const std::string& field : mask.fields) {
       Json found_in = Json::array();
       Json not_found_in = Json::array();
@@ -159,7 +161,7 @@ Reply get_overview(Call& call) {
                     {"tiering", cluster_tiering_json(*snapshot)},
                     {"rates", rates_json(history.cluster())},
                     {"graphs", std::move(graphs)},
-                    {"masks", masks_json(*snapshot, call.monitor)},
+                    {"masks", masks_json(*snapshot, call.monitor, call.rights)},
                     {"gaps", gaps_json(*snapshot, {"topics", "offsets", "log_dirs", "groups", "quorum", "health",
                                                    "metrics", "transactions", "connect", "connector_progress",
                                                    "group_progress", "upload_progress"})}});

@@ -61,6 +61,18 @@ def test_no_reading_route_shows_another_team(servers, names, name):
             assert (limited.status_code, OWN in limited.text) == (whole.status_code, OWN in whole.text), path
 
 
+def test_the_overview_shows_only_the_masks_of_visible_topics(cluster, servers, names):
+    masks = {'mask.own.topics': OWN, 'mask.own.fields': 'value.iban', 'mask.other.topics': HIDDEN, 'mask.other.fields': 'value.salary'}
+    console = Server(cluster.start_console({**GRANT_SETTINGS, **masks, 'password.file': servers['console'].process.settings['password.file']}), servers['console'].prefix)
+
+    def fields(user):
+        return [row['field'] for row in console.call(user, 'GET', '/overview')['masks'] if user != 'root' or row['topics']]
+
+    eventually(lambda: fields('root') == ['value.salary', 'value.iban'])
+    assert fields('viewer') == ['value.iban']
+    console.process.kill()
+
+
 def test_a_schema_is_read_by_its_id_through_any_subject_that_has_it(servers, names):
     registry = servers['registry']
     assert registry.call('viewer', 'GET', f'/schemas/ids/{names[OWN]["id"]}')['schema']
