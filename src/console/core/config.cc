@@ -191,6 +191,21 @@ PropertyMap settings_of(const PropertyMap& all, const std::string& name) {
   return settings;
 }
 
+// The password file is shared, so a team's login for one cluster also opens the others.
+Result<> check_grants_cover_clusters(const std::vector<ClusterConfig>& clusters) {
+  const auto has_grants = [](const ClusterConfig& cluster) { return !cluster.grants.empty(); };
+  if (std::ranges::none_of(clusters, has_grants)) return {};
+  for (const ClusterConfig& cluster : clusters) {
+    if (cluster.login != LoginKind::kPasswordFile || has_grants(cluster)) continue;
+    return invalid(
+        fmt::format("cluster {0} has no grants, although another cluster has, so every user of password.file would be "
+                    "its administrator. Add {0}.authorization.NAME.members, .role and .resources; with *, "
+                    "administrator and * every user may do everything.",
+                    cluster.name));
+  }
+  return {};
+}
+
 Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings, LoginKind console_login) {
   std::vector<ClusterConfig> clusters;
   for (const std::string& name : list_items(setting_text(settings, "clusters", "local"))) {
@@ -206,6 +221,7 @@ Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings, Lo
   }
   if (clusters.empty()) return invalid("clusters is empty");
   DOHLE_TRY(check_protective_settings(settings, clusters));
+  DOHLE_TRY(check_grants_cover_clusters(clusters));
   return clusters;
 }
 

@@ -51,6 +51,24 @@ TEST(ConsoleConfigTest, RejectsARestrictionThatWouldHaveNoEffect) {
   for (const char* key : {"mask.a.fields", "prod-eu.mask.a.mask.b.fields"}) EXPECT_EQ(with(key, "value"), "");
 }
 
+TEST(ConsoleConfigTest, GrantsInOneClusterRequireGrantsInTheOthersOfThePasswordFile) {
+  PropertyMap settings{{"clusters", "prod,test"}, {"bootstrap.servers", "a:1"}, {"password.file", "users"}};
+  const auto add_grant = [&settings](const std::string& cluster) {
+    settings[cluster + ".authorization.all.members"] = "*";
+    settings[cluster + ".authorization.all.role"] = "administrator";
+    settings[cluster + ".authorization.all.resources"] = "*";
+  };
+  EXPECT_EQ(error_of(settings), "");
+  add_grant("test");
+  EXPECT_THAT(error_of(settings), testing::HasSubstr("prod.authorization.NAME.members"));
+  PropertyMap with_kafka_login = settings;
+  with_kafka_login["prod.security.protocol"] = "SASL_PLAINTEXT";
+  with_kafka_login["prod.sasl.mechanism"] = "PLAIN";
+  EXPECT_EQ(error_of(with_kafka_login), "");
+  add_grant("prod");
+  EXPECT_EQ(error_of(settings), "");
+}
+
 TEST(ConsoleConfigTest, RejectsGarbledNamesButNotPasswords) {
   const auto with = [](const char* key, const char* value) {
     return error_of({{"bootstrap.servers", "a:1"}, {key, value}});
