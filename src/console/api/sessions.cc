@@ -11,6 +11,7 @@
 #include <client/security_config.h>
 #include <fmt/format.h>
 #include <http/password_file.h>
+#include <runtime/file_system.h>
 #include <security/openid.h>
 
 #include "core/cluster_grants.h"
@@ -206,11 +207,12 @@ Task<void> Sessions::verify(LoginRef login, runtime::MonotonicTime not_before, r
 }
 
 Task<Answer<>> Sessions::check_password_file(const Login& login) {
-  const auto users =
-      http::load_password_file(config_->password_file, http::PasswordFile::Format::kPlain, shard_->files());
+  // load_password_file() would repeat its warnings for each request.
+  const auto text = runtime::read_file(shard_->files(), config_->password_file);
+  const auto users = text ? http::PasswordFile::parse(*text) : fail(text.error());
   if (users)
     co_return co_await verifier_.matches(*users, login.user, login.password) ? Answer<>() : wrong_credentials();
-  log::warn("console", "{}", users.error().message);
+  log::warn("console", "cannot load the password file {}: {}", config_->password_file, users.error().message);
   co_return client::failure(ErrorCode::kNetworkException, "The console cannot read its password file.");
 }
 
