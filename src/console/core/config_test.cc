@@ -44,11 +44,13 @@ TEST(ConsoleConfigTest, RejectsARestrictionThatWouldHaveNoEffect) {
   };
   for (const char* key :
        {"prod.read.only", "prod.eu.read.only", "prod-eu.readonly", "read-only", "prod.mask.a.fields", "masks.a.fields",
-        "prod.oidc.role.administrator", "prod-eu.oidc.roles.viewer", "prod.kafka.login"}) {
+        "prod.oidc.role.administrator", "prod-eu.oidc.roles.viewer", "prod.kafka.login",
+        "prod.mask.authorization.fields", "masks.authorization.fields", "prod.authorization.team.role"}) {
     EXPECT_THAT(with(key, "true"), testing::HasSubstr(key));
   }
   for (const char* key : {"read.only", "prod-eu.read.only", "old.read.only"}) EXPECT_EQ(with(key, "true"), "");
-  for (const char* key : {"mask.a.fields", "prod-eu.mask.a.mask.b.fields"}) EXPECT_EQ(with(key, "value"), "");
+  for (const char* key : {"mask.a.fields", "prod-eu.mask.a.mask.b.fields", "prod-eu.mask.authorization.fields"})
+    EXPECT_EQ(with(key, "value"), "");
 }
 
 TEST(ConsoleConfigTest, GrantsInOneClusterRequireGrantsInTheOthersOfThePasswordFile) {

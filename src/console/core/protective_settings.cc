@@ -73,19 +73,19 @@ Result<> check_protective_settings(const PropertyMap& settings, std::span<const 
     const std::string prefix = key.substr(0, key.find('.'));
     const bool is_listed = std::ranges::count(clusters, prefix, &ClusterConfig::name) > 0;
     if (key.starts_with("config.providers")) continue;
-    if (key.starts_with("authorization.") || key.contains(".authorization.")) continue;  // checked by read_grants()
+    if (key.starts_with("authorization.")) continue;  // checked by read_grants()
     if (!is_listed && settings.contains(prefix + ".bootstrap.servers")) continue;
     const bool has_prefix = find_protective_setting(key) == nullptr;
     const std::string name = has_prefix ? key.substr(std::min(prefix.size() + 1, key.size())) : key;
     const ProtectiveSetting* row = find_protective_setting(name);
     std::string why;
-    if (row == nullptr) {
+    if (row == nullptr && !name.starts_with("authorization.")) {
       why = why_protective(is_listed ? name : key);
-    } else if (has_prefix && row->scope == SettingScope::kConsole) {
+    } else if (has_prefix && row != nullptr && row->scope == SettingScope::kConsole) {
       why = fmt::format("{} applies to the whole console, and takes no prefix", name);
     } else if (has_prefix && !is_listed) {
       why = fmt::format("the setting clusters does not list '{}'", prefix);
-    } else if (row->scope == SettingScope::kCluster && is_garbled(value)) {
+    } else if (row != nullptr && row->scope == SettingScope::kCluster && is_garbled(value)) {
       why = "its encoding is neither UTF-8 nor Latin-1; save the file as UTF-8";
     }
     if (!why.empty()) return fail(Errc::kInvalidConfig, fmt::format("{} would have no effect: {}", key, why));
