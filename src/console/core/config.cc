@@ -70,7 +70,7 @@ Result<MaskConfig> read_mask(const PropertyMap& settings, const std::string& pre
   MaskConfig mask{prefix.substr(0, prefix.size() - 1), with_wildcards(pattern),
                   list_items(setting_text(settings, prefix + "fields"))};
   static const re2::RE2 kRepetition(R"(\{\d*,\d*\})");
-  static const re2::RE2 kNotInTopicNames(R"([ ,;#"'/[:^ascii:]])");
+  static const re2::RE2 kNotInTopicNames(R"([ ,;#"'/[:^ascii:]]|(?:^|\|)(?:\w+|\*):)");  // or a grant's TYPE:
   std::string outside_braces = pattern;
   re2::RE2::GlobalReplace(&outside_braces, kRepetition, "");
   if (pattern.empty() || re2::RE2::PartialMatch(outside_braces, kNotInTopicNames) ||

@@ -24,7 +24,7 @@ def start(broker, tmp_path_factory):
 
 
 @pytest.mark.parametrize('encoding', ['utf-8', 'latin-1'])
-@pytest.mark.parametrize('topics', ['payments-*', 'payments-.*', '*-eu|*-cdc'])
+@pytest.mark.parametrize('topics', ['payments-*', 'payments-.*', '*-eu|*-cdc', 'payments-(?:eu|cdc)'])
 def test_ordinary_masks_hide_their_fields(start, topics, encoding):
     with start(f'mask.a.topics={topics}\nmask.a.fields=value.straße, value.card.number, value.**.iban, headers.user.phone\n', encoding) as console:
         for topic in 'payments-eu', 'payments-cdc':
@@ -35,7 +35,8 @@ def test_ordinary_masks_hide_their_fields(start, topics, encoding):
 
 
 @pytest.mark.parametrize('text', ['mask.a.fields=', 'mask.a.fields=,', 'mask.a.fields=value.a\nmask.a.fields=value.b', 'mask.a.fields=value.a\uff0cvalue.b',
-                                  'mask.a.fields=value\nmask.a.topics="other"', 'mask.a.fields=value\nmask.a.topics=a;b', 'mask.a.topics=other'])
+                                  'mask.a.fields=value\nmask.a.topics="other"', 'mask.a.fields=value\nmask.a.topics=a;b', 'mask.a.topics=other',
+                                  'mask.a.fields=value\nmask.a.topics=topic:payments-*', 'mask.a.fields=value\nmask.a.topics=*:payments-*'])
 def test_mask_that_would_hide_less_than_it_says_stops_the_start(start, text):
     with start(text) as console:
         assert 'mask.a.' in console.error
