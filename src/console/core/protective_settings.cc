@@ -35,6 +35,7 @@ constexpr auto kProtectiveSettings = std::to_array<ProtectiveSetting>({
     {"listeners.https.ssl.client.auth", SettingScope::kConsole, {"https.ssl.client.auth", "https.client.auth"}},
     {"audit.log.file", SettingScope::kConsole, {"audit.log.file", "audit.log.path", "audit.file", "audit.log"}},
     {"audit.log.topic", SettingScope::kConsole, {"audit.log.topic", "audit.topic"}},
+    {"audit.log.categories", SettingScope::kConsole, {"audit.log.categories", "audit.categories"}},
 });
 
 const ProtectiveSetting* find_protective_setting(std::string_view key) {

@@ -42,6 +42,7 @@ class Site:
         https = {'listeners': f'https://localhost:{self.port}', **prefixed('listeners.https.', {
             **keystore(self.pki / 'node.p12'), 'ssl.truststore.location': self.pki / 'ca.crt', 'ssl.truststore.type': 'PEM'})}
         audit_file = self.directory / f'감사-{uuid.uuid4()}'
+        reads_file = self.directory / f'reads-{uuid.uuid4()}'
         without_issuer = {name: value for name, value in self.oidc.items() if name != 'oidc.issuer.url'}
         return {
             'read.only': Trial('read.only', 'true', {}, lambda console: console.request('DELETE', '/topics/absent').status_code == 403),
@@ -55,6 +56,8 @@ class Site:
             'audit.log.file': Trial('audit.log.file', audit_file.name, {}, lambda console: records_change(console, audit_file.read_text)),
             'audit.log.topic': Trial('audit.log.topic', 'audit', {'audit.log.producer.bootstrap.servers': self.broker.bootstrap_servers},
                                      lambda console: records_change(console, lambda: self.last_audit_events(console))),
+            'audit.log.categories': Trial('audit.log.categories', 'read', {'audit.log.file': reads_file.name},
+                                          lambda console: console.records('customers') and eventually(lambda: 'customers' in reads_file.read_text())),
         }
 
     def has_role(self, console):
