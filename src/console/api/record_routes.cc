@@ -442,6 +442,11 @@ Reply send_record(Call& call, std::string topic, const client::ConsumerRecord* s
   client::Producer producer(call.monitor.cluster(), std::move(config));
   const auto sent = co_await producer.send_and_wait(record);
   co_await producer.close(0);
+  if (!sent && sent.error().code == protocol::ErrorCode::kInvalidRecord && source != nullptr && view.has_masks(parts)) {
+    co_return client::failure(
+        protocol::ErrorCode::kInvalidRecord,
+        "The broker rejected the record as invalid. The reason is hidden, because it may quote a masked field.");
+  }
   if (!sent) co_return std::unexpected(sent.error());
   const Json position =
       object({{"topic", record.topic}, {"partition", sent->partition.partition}, {"offset", exact(sent->offset)}});
