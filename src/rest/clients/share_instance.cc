@@ -13,19 +13,19 @@ ShareInstance::ShareInstance(runtime::Shard& shard, client::ClientConfig connect
   consumer_.subscribe(std::move(topics));
 }
 
-void ShareInstance::release_unacknowledged() {
+void ShareInstance::acknowledge_remaining(client::AcknowledgeType type) {
   if (received_ == nullptr) return;
   for (const client::ConsumerRecord& record : *received_) {
     // Fails, without an effect, for a record whose acknowledgement has been sent.
-    static_cast<void>(
-        consumer_.acknowledge(record.topic, record.partition, record.offset, client::AcknowledgeType::kRelease));
+    static_cast<void>(consumer_.acknowledge(record.topic, record.partition, record.offset, type));
   }
   received_.reset();
   consumer_.commit_async();
 }
 
 Task<Outcome<std::vector<std::string>>> ShareInstance::receive(Schemas& schemas, const PollOptions& options) {
-  release_unacknowledged();
+  using enum client::AcknowledgeType;
+  acknowledge_remaining(kRelease);
   const std::int64_t deadline_ms = now_ms() + options.timeout_ms;
   const auto is_wanted = [&] { return !is_closing() && !options.is_abandoned(); };
   do {
@@ -39,7 +39,8 @@ Task<Outcome<std::vector<std::string>>> ShareInstance::receive(Schemas& schemas,
     if (!appended) break;
   }
   if (appended && is_wanted()) co_return records;
-  release_unacknowledged();
+  // A release counts as a delivery attempt, so retries during an outage of the registry would discard the records.
+  acknowledge_remaining(appended ? kRelease : kRenew);
   DOHLE_CO_TRY(appended);
   co_return std::vector<std::string>();
 }

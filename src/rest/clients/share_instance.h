@@ -26,6 +26,7 @@ class ShareInstance final : public Instance {
                 std::vector<std::string> topics);
 
   // Releases the records of the previous call that were not acknowledged, and returns the next ones as JSON objects.
+  // If they cannot be converted now, it fails and renews their locks, and the next call gets them again.
   [[nodiscard]] runtime::Task<Outcome<std::vector<std::string>>> receive(Schemas& schemas, const PollOptions& options);
   // Waits for the brokers. Returns the outcome of each acknowledgement.
   [[nodiscard]] runtime::Task<std::vector<Outcome<>>> acknowledge(const std::vector<Acknowledgement>& acknowledgements);
@@ -33,7 +34,7 @@ class ShareInstance final : public Instance {
  private:
   runtime::Task<void> maintain(bool is_cold) override;
   runtime::Task<void> leave(bool is_requested) override;
-  void release_unacknowledged();
+  void acknowledge_remaining(client::AcknowledgeType type);
 
   client::ShareConsumer consumer_;
   std::shared_ptr<const client::ConsumerRecords> received_;  // may be null

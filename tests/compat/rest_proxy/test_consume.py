@@ -184,11 +184,17 @@ def test_events_follow_a_partition_and_resume(api):
         assert list(itertools.islice(events(response), 2)) == [(2, {'c': 1}), (3, 'missed')]
 
 
-def check_queue(api, node):
-    topic, group = api.topic(), unique('queue')
+def share_consumer(api, node, topic, format='json'):
+    """The path of a member of a new group, which starts at the beginning of the topic."""
+    group = unique('queue')
     node.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', group, '--add-config', 'share.auto.offset.reset=earliest')
+    return api.path_of(api.call('POST', f'/share-consumers/{group}', {'topics': [topic], 'format': format}))
+
+
+def check_queue(api, node):
+    topic = api.topic()
     api.produce(topic, ['accept', 'release', 'reject', 'forgotten'])
-    worker = api.path_of(api.call('POST', f'/share-consumers/{group}', {'topics': [topic], 'format': 'json'}))
+    worker = share_consumer(api, node, topic)
 
     def acknowledge(*pairs):
         return api.request('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset, type=type) for offset, type in pairs]})
@@ -210,3 +216,19 @@ def check_queue(api, node):
 
 def test_share_group_is_a_queue(api, broker):
     check_queue(api, broker)
+
+
+def test_queue_keeps_its_records_while_the_registry_is_down(api, broker, start_proxy):
+    topic = api.topic()
+    assert api.send(topic, [{'value': number} for number in range(3)], 'avro', value_schema='"int"').ok
+    uncached = start_proxy({})
+    worker = share_consumer(uncached, broker, topic, 'avro')
+    broker.registries[0].stop()
+    try:
+        for _ in range(7):  # the delivery limit is 5
+            assert error_of(uncached.request('GET', f'{worker}/records?timeout=60000')) == 50003
+    finally:
+        broker.registries[0].start()
+    records = uncached.poll(worker)
+    assert [(record['value'], record['delivery_count']) for record in records] == [(0, 1), (1, 1), (2, 1)]
+    uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset) for offset in range(3)]})
