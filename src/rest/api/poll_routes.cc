@@ -18,6 +18,9 @@ namespace {
 
 using runtime::Task;
 
+// A poll must outlast the fetch that it starts. Records that arrive after it may be dropped before the next one, which
+// in a share group counts as a delivery attempt.
+constexpr std::int64_t kMinPollTimeoutMs = 250;
 constexpr std::int64_t kMaxPollTimeoutMs = 60'000;
 constexpr std::int64_t kReaderLifeMs = 10'000;  // an unused reader keeps its connections for the next request
 constexpr std::int64_t kEventKeepAliveMs = 15'000;
@@ -33,7 +36,8 @@ Outcome<PollOptions> poll_options(const Call& call, PollOptions options) {
   DOHLE_TRY(call.check_format(format));
   DOHLE_TRY(call.check_format(options.formats.key));
   const std::int64_t timeout_ms = call.query.integer_of("timeout", -1);
-  options.timeout_ms = std::min(timeout_ms < 0 ? options.timeout_ms : timeout_ms, kMaxPollTimeoutMs);
+  options.timeout_ms =
+      std::clamp(timeout_ms < 0 ? options.timeout_ms : timeout_ms, kMinPollTimeoutMs, kMaxPollTimeoutMs);
   const std::int64_t max_bytes = call.query.integer_of("max_bytes", 0);
   options.max_bytes = std::min(max_bytes <= 0 ? INT64_MAX : max_bytes, call.proxy.config.poll_max_bytes);
   options.is_abandoned = [&call] { return call.is_abandoned(); };

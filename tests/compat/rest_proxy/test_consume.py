@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import json
+import time
 
 import pytest
 import requests
@@ -163,6 +164,13 @@ def test_read_by_offset(api):
     assert error_of(api.request('GET', f'{path}?offset=11&timeout=60000')) == 40002
     assert error_of(api.request('GET', '/topics/absent/partitions/0/records')) == 40401
     assert values(api.get(path, offset=9, format='string', timeout=60_000)) == ['9']
+
+
+def test_poll_without_a_timeout_waits_for_its_fetch(api):
+    path = f'/topics/{api.topic()}/partitions/0/records'
+    start = time.monotonic()
+    assert api.get(path, offset=0, timeout=0) == []
+    assert time.monotonic() - start > 0.2
 
 
 def test_events_follow_a_partition_and_resume(api):
