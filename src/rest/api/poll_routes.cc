@@ -66,10 +66,11 @@ Task<Outcome<std::int64_t>> start_offset(const Call& call, const TopicPartition&
     DOHLE_CO_ASSIGN(const client::ListedOffset found, listed[partition]);
     co_return found.offset;
   }
-  const std::int64_t offset = parse_number<std::int64_t>(text).value_or(-1);
-  if (offset < 0 || offset == INT64_MAX)
+  const std::int64_t offset = parse_number<std::int64_t>(text).value_or(INT64_MAX);
+  const std::int64_t skipped = last_event != nullptr ? 1 : 0;
+  if (offset < -skipped || offset == INT64_MAX)
     co_return reject(kBadRequest, "The offset must be a number, earliest or latest");
-  co_return last_event != nullptr ? offset + 1 : offset;
+  co_return offset + skipped;
 }
 
 // A reader is an instance without a group or a URL.
@@ -98,7 +99,7 @@ Handled stream_events(const Call& call, ConsumerInstance& reader, PollOptions op
   const std::int64_t end_ms = call.proxy.now_ms() + call.proxy.config.max_stream_duration_ms;
   options.max_bytes = std::min(options.max_bytes, kMaxEventsBytes);
   // The first id lets a client that began at `latest` resume without a gap.
-  std::string events = offset > 0 ? fmt::format("id: {}\n\n", offset - 1) : ":\n\n";
+  std::string events = fmt::format("id: {}\n\n", offset - 1);
   while (co_await call.stream.write(kEventsMediaType, std::move(events)) && !call.is_abandoned()) {
     options.timeout_ms = std::min(kEventKeepAliveMs, end_ms - call.proxy.now_ms());
     if (options.timeout_ms <= 0) break;

@@ -192,6 +192,17 @@ def test_events_follow_a_partition_and_resume(api):
         assert list(itertools.islice(events(response), 2)) == [(2, {'c': 1}), (3, 'missed')]
 
 
+def test_events_resume_on_a_partition_that_was_empty(api):
+    topic = api.topic()
+    path, headers = f'/topics/{topic}/partitions/0/records?offset=latest&format=json', {'Accept': 'text/event-stream'}
+    with Api(api.url).request('GET', path, headers=headers, stream=True) as response:
+        assert next(response.iter_lines(chunk_size=1)) == b'id: -1'
+    api.produce(topic, ['missed'])
+    with Api(api.url).request('GET', path, headers=headers | {'Last-Event-ID': '-1'}, stream=True) as response:
+        assert next(events(response)) == (0, 'missed')
+    assert error_of(api.request('GET', f'/topics/{topic}/partitions/0/records?offset=-1')) == 400
+
+
 def share_consumer(api, node, topic, format='json'):
     """The path of a member of a new group, which starts at the beginning of the topic."""
     group = unique('queue')

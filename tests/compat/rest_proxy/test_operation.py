@@ -27,7 +27,7 @@ def test_instance_limit_and_stream_duration(start_proxy):
     first, _ = api.consumer(), api.consumer()
     assert error_of(api.request('POST', '/consumers/g')) == error_of(api.request('GET', records)) == 503
     api.call('DELETE', first)
-    assert api.request('GET', records, headers={'Accept': 'text/event-stream'}).text.startswith(':\n\n')
+    assert api.request('GET', records, headers={'Accept': 'text/event-stream'}).text.startswith('id: -1\n\n')
 
 
 def test_disabled_routes(start_proxy):
