@@ -73,6 +73,19 @@ runtime::Task<Outcome<client::Reply<typename Request::Response>>> change_topic(
   co_return reply;
 }
 
+// Confluent's proxy takes an object with a member for each partition, and its Go client sends a list. Returns the list.
+Outcome<Json> replica_assignments(const Json& body) {
+  const Json& given = member_of(body, "replicas_assignments");
+  Json list = given.is_null() || given.is_object() ? Json::array() : given;
+  for (const auto& [partition, brokers] : given.members()) {
+    list.add(
+        Json::object({{"partition_id", parse_number<std::int32_t>(partition).value_or(-1)}, {"broker_ids", brokers}}));
+  }
+  const Json shape = parse_shape(R"([{"partition_id": "int32", "broker_ids": ["int32"]}])");
+  DOHLE_TRY(check_shape(list, shape, "body.replicas_assignments"));
+  return list;
+}
+
 Handled create_topic(Call& call) {
   protocol::CreateTopicsRequest request;
   request.validate_only = member_of(call.body, "validate_only").as_bool();
@@ -80,11 +93,11 @@ Handled create_topic(Call& call) {
   topic.name = call.body.text_of("topic_name");
   topic.num_partitions = static_cast<std::int32_t>(call.body.integer_of("partitions_count", -1));
   topic.replication_factor = static_cast<std::int16_t>(call.body.integer_of("replication_factor", -1));
-  for (const auto& [partition, brokers] : member_of(call.body, "replicas_assignments").members()) {
-    DOHLE_CO_TRY(check_shape(brokers, Json::array({"int32"}), "body.replicas_assignments." + partition));
+  DOHLE_CO_ASSIGN(const Json assignments, replica_assignments(call.body));
+  for (const Json& given : assignments.items()) {
     auto& assignment = topic.assignments.emplace_back();
-    assignment.partition_index = parse_number<std::int32_t>(partition).value_or(-1);
-    for (const Json& broker : brokers.items())
+    assignment.partition_index = static_cast<std::int32_t>(given.integer_of("partition_id", -1));
+    for (const Json& broker : member_of(given, "broker_ids").items())
       assignment.broker_ids.push_back(static_cast<std::int32_t>(broker.as_integer()));
   }
   for (ConfigChange& change : config_changes(call)) {
@@ -135,7 +148,7 @@ RouteTable v3_topic_routes() {
           change_route("POST", "/topics", "api.v3.topics.create", "Create a topic; 200 with validate_only",
                        create_topic, 201,
                        R"({"topic_name": "string", "partitions_count?": "int32", "replication_factor?": "int16",
-                       "replicas_assignments?": "object", "configs?": [{"name": "string", "value?": "scalar"}],
+                       "replicas_assignments?": "any", "configs?": [{"name": "string", "value?": "scalar"}],
                        "validate_only?": "boolean"})",
                        resource_shape(topic)),
           change_route("PATCH", "/topics/{topic}", "api.v3.topics.partitions", "Increase the number of partitions",

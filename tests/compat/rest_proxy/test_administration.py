@@ -65,8 +65,11 @@ def check_groups(api):
 
 def test_topics(api):
     check_topics(api)
-    assigned = api.topic(None, replicas_assignments={'0': [0], '1': [0]})
-    assert len(api.get(f'/topics/{assigned}/partitions')) == 2
+    for assignments in ({'0': [0], '1': [0]}, [{'partition_id': partition, 'broker_ids': [0]} for partition in (0, 1)]):
+        assigned = api.topic(None, replicas_assignments=assignments)
+        assert len(api.get(f'/topics/{assigned}/partitions')) == 2
+    for assignments in ('0', [0], {'0': 0}):
+        assert error_of(api.request('POST', f'{api.v3}/topics', {'topic_name': 'a', 'replicas_assignments': assignments})) == 422
     assert error_of(api.request('GET', '/v3/clusters/another/topics')) == 404
     assert 'body.configs[0].name' in api.request('POST', f'{api.v3}/topics', {'topic_name': 'a', 'configs': [{}]}).json()['message']
 
