@@ -18,6 +18,9 @@ namespace {
 
 using runtime::Task;
 
+// A poll must outlast the fetch that it starts. Records that arrive after it may be dropped before the next one, which
+// in a share group counts as a delivery attempt.
+constexpr std::int64_t kMinPollTimeoutMs = 250;
 constexpr std::int64_t kMaxPollTimeoutMs = 60'000;
 constexpr std::int64_t kReaderLifeMs = 10'000;  // an unused reader keeps its connections for the next request
 constexpr std::int64_t kEventKeepAliveMs = 15'000;
@@ -33,7 +36,8 @@ Outcome<PollOptions> poll_options(const Call& call, PollOptions options) {
   DOHLE_TRY(call.check_format(format));
   DOHLE_TRY(call.check_format(options.formats.key));
   const std::int64_t timeout_ms = call.query.integer_of("timeout", -1);
-  options.timeout_ms = std::min(timeout_ms < 0 ? options.timeout_ms : timeout_ms, kMaxPollTimeoutMs);
+  options.timeout_ms =
+      std::clamp(timeout_ms < 0 ? options.timeout_ms : timeout_ms, kMinPollTimeoutMs, kMaxPollTimeoutMs);
   const std::int64_t max_bytes = call.query.integer_of("max_bytes", 0);
   options.max_bytes = std::min(max_bytes <= 0 ? INT64_MAX : max_bytes, call.proxy.config.poll_max_bytes);
   options.is_abandoned = [&call] { return call.is_abandoned(); };
@@ -62,10 +66,11 @@ Task<Outcome<std::int64_t>> start_offset(const Call& call, const TopicPartition&
     DOHLE_CO_ASSIGN(const client::ListedOffset found, listed[partition]);
     co_return found.offset;
   }
-  const std::int64_t offset = parse_number<std::int64_t>(text).value_or(-1);
-  if (offset < 0 || offset == INT64_MAX)
+  const std::int64_t offset = parse_number<std::int64_t>(text).value_or(INT64_MAX);
+  const std::int64_t skipped = last_event != nullptr ? 1 : 0;
+  if (offset < -skipped || offset == INT64_MAX)
     co_return reject(kBadRequest, "The offset must be a number, earliest or latest");
-  co_return last_event != nullptr ? offset + 1 : offset;
+  co_return offset + skipped;
 }
 
 // A reader is an instance without a group or a URL.
@@ -94,7 +99,7 @@ Handled stream_events(const Call& call, ConsumerInstance& reader, PollOptions op
   const std::int64_t end_ms = call.proxy.now_ms() + call.proxy.config.max_stream_duration_ms;
   options.max_bytes = std::min(options.max_bytes, kMaxEventsBytes);
   // The first id lets a client that began at `latest` resume without a gap.
-  std::string events = offset > 0 ? fmt::format("id: {}\n\n", offset - 1) : ":\n\n";
+  std::string events = fmt::format("id: {}\n\n", offset - 1);
   while (co_await call.stream.write(kEventsMediaType, std::move(events)) && !call.is_abandoned()) {
     options.timeout_ms = std::min(kEventKeepAliveMs, end_ms - call.proxy.now_ms());
     if (options.timeout_ms <= 0) break;
