@@ -166,8 +166,8 @@ def test_reassignment_is_shown_while_it_is_throttled():
 
 def test_every_link_leads_to_its_resource(start_proxy):
     api = start_proxy({})
-    check_groups(api)
-    seen, kinds, pending = set(), set(), [f'{api.url}/v3/clusters']
+    group = check_groups(api)  # the groups of other tests have no members
+    seen, kinds, pending = set(), set(), [f'{api.url}/v3/clusters', group['metadata']['self']]
     while pending:
         if (url := pending.pop()) in seen or url.endswith('/reassignment') and '/-/' not in url:
             continue
