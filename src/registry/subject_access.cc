@@ -40,7 +40,7 @@ Checked<> SubjectAccess::require_any_role() {
 Checked<> SubjectAccess::require_references(const Catalog& catalog, const std::vector<SchemaReference>& references,
                                             std::string_view context) {
   if (!rights.is_limited()) return {};
-  std::set<const SchemaVersion*> seen;
+  std::set<std::pair<std::string, std::int32_t>> seen;  // subjects and versions
   std::vector<std::pair<const std::vector<SchemaReference>*, std::string>> pending{{&references, std::string(context)}};
   for (std::size_t at = 0; at < pending.size(); ++at) {
     for (const SchemaReference& reference : *pending[at].first) {
@@ -48,7 +48,7 @@ Checked<> SubjectAccess::require_references(const Catalog& catalog, const std::v
       const std::string name = subject.qualified();
       if (!may_see(name)) return require(Role::kViewer, subject);
       const auto* found = reference.version > 0 ? catalog.find(name, reference.version) : catalog.latest(name);
-      if (found != nullptr && seen.insert(found).second)
+      if (found != nullptr && seen.emplace(found->subject, found->version).second)
         pending.emplace_back(&found->content.references, Subject::parse(name).context);
     }
   }
