@@ -273,8 +273,7 @@ runtime::Task<int> promote_selected(client::Admin& admin, connect::MirrorTopicSe
     fmt::print("Promoted the topic {}{}.\n", topic,
                gap > 0 ? fmt::format(", without verification and after a gap of {} offsets", gap) : "");
   }
-  if (const auto seen = co_await connect::await_promotion(admin, std::move(promoted)); !seen)
-    report(seen.error().message);
+  if (const auto seen = co_await connect::await_promotion(admin, promoted); !seen) report(seen.error().message);
   if (status == 0) fmt::print("Producers can write to these topics now.\n");
   co_return status;
 }

@@ -339,8 +339,8 @@ void check_orders(std::size_t nodes, std::size_t starts, bool with_step) {
   do orders.push_back(order);
   while (std::ranges::next_permutation(order).found);
   for (std::size_t i = 0; i < orders.size() && !::testing::Test::HasFailure(); ++i) {
-    std::vector<NodeOrder> start_orders;
-    for (std::size_t k = 0; k < starts; ++k) start_orders.push_back(orders[(5 * i + k) % orders.size()]);
+    std::vector<NodeOrder> start_orders(starts);
+    for (std::size_t k = 0; k < starts; ++k) start_orders[k] = orders[(5 * i + k) % orders.size()];
     check_restore(orders[i], start_orders, with_step);
   }
 }

@@ -142,6 +142,7 @@ Items list_groups(const Call& call) {
 Items list_consumers(const Call& call) {
   DOHLE_CO_ASSIGN(const DescribedGroup group, co_await describe_group(call, call.parameter("group")));
   std::vector<Json> items;
+  items.reserve(group.members.size());
   for (const GroupMember& member : group.members) items.push_back(member.item);
   co_return items;
 }
@@ -152,6 +153,7 @@ Items list_assignments(const Call& call) {
   for (const GroupMember& member : group.members) {
     if (member.item.text_of("consumer_id") != call.parameter("consumer")) continue;
     std::vector<Json> items;
+    items.reserve(member.partitions.size());
     for (const auto& [topic, partition] : member.partitions) {
       items.push_back(Json::object({{"consumer_group_id", id},
                                     {"consumer_id", call.parameter("consumer")},
