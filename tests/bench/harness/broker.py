@@ -1,5 +1,6 @@
 """The brokers a load is run on: Dohle, Apache Kafka from its jars, and the floor program. Each a process in a directory of its own."""
 import contextlib
+import glob
 import json
 import math
 import os
@@ -166,7 +167,8 @@ class Process(Loaded):
 
     def forget_written(self):
         """What its logs hold and is on the disk leaves memory, but for their ends, to which it goes on writing."""
-        for path in [*self.directory.glob('data/*/*.log'), *self.directory.glob('log-file')]:
+        # Unlike Path.glob(), this skips a directory that is removed meanwhile.
+        for path in [*glob.glob(f'{self.directory}/data/*/*.log'), *glob.glob(f'{self.directory}/log-file')]:
             with contextlib.suppress(FileNotFoundError), open(path, 'rb') as file:  # of a topic that is being deleted
                 os.posix_fadvise(file.fileno(), 0, max(os.fstat(file.fileno()).st_size - 2**20, 1), os.POSIX_FADV_DONTNEED)
 
