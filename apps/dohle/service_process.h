@@ -1,4 +1,4 @@
-// What the processes of the Schema Registry and the REST proxy share.
+// Settings and signal handling for the processes of the Schema Registry and the REST proxy.
 #pragma once
 
 #include <functional>

@@ -43,7 +43,7 @@ using LogRanges = std::vector<LogRange>;
 [[nodiscard]] runtime::Task<void> span_logs(client::Cluster& cluster, LogRanges& ranges,
                                             client::IsolationLevel isolation);
 
-// What one response has of a range. The batches have the right checksums, and live until the visit ends.
+// The part of a range in one response. The batches have valid checksums, and live until the visit ends.
 struct FetchedPiece {
   std::size_t range = 0;
   std::int64_t from = 0;

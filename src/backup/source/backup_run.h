@@ -1,4 +1,4 @@
-// What the steps of one run share.
+// The state that the steps of one run share.
 #pragma once
 
 #include <string_view>

@@ -30,7 +30,7 @@ Task<Result<>> read_group(BackupRun& run, std::string name, bool is_share_group,
   co_return Result<>{};
 }
 
-// What the source does not allow to be read is left out, and named.
+// A part that the source denies access to is left out, and named in the summary.
 template <typename T>
 Result<T> optional_part(client::Answer<T> answer, std::string_view what, Summary& summary) {
   if (answer || is_temporary(answer.error())) return result_of(std::move(answer), fmt::format("read {}", what));

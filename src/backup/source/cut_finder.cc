@@ -81,7 +81,7 @@ bool CutFinder::is_covered(const Part& part) const {
 }
 
 bool CutFinder::is_required(const Part& part) const {
-  // What the parts of the first round depend on had its markers before the second.
+  // The dependencies of the first round's parts had their markers before the second.
   if (part.round <= 1 || part.first < value_or_zero(consumed_, part.partition)) return true;
   // Only where it costs no boundary: producers that share a partition would push theirs beyond the last round.
   if (part.has_own_epoch && part.marker < value_or_zero(written_, part.partition)) return true;

@@ -20,7 +20,7 @@ namespace dohle::backup {
 inline constexpr std::string_view kManifestFolder = "manifests/";
 inline constexpr std::string_view kDataFolder = "data/";
 
-// What the key of a manifest says.
+// The fields of a manifest's key.
 struct ManifestName {
   std::string key;
   std::int64_t time_ms = 0;

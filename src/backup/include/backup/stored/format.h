@@ -1,4 +1,4 @@
-// What a backup stores, and its encoding: format 1 of docs/BACKUP.md. No I/O.
+// The stored objects of a backup, and their encoding: format 1 of docs/BACKUP.md. No I/O.
 #pragma once
 
 #include <cstddef>
@@ -89,7 +89,7 @@ struct Summary {
 // A restore point, or the progress of a run.
 struct Manifest {
   Summary summary = {};
-  // What applies to a topic without a setting of its own.
+  // The defaults for a topic without a setting of its own.
   PropertyMap builtin_defaults = {};
   PropertyMap broker_defaults = {};
   std::map<std::string, Topic> topics = {};
