@@ -203,6 +203,27 @@ TEST_P(ControllerWorld, TheControllerMakesItselfKnown) {
   world.shards.run(0, [&]() -> runtime::Task<void> { co_await registrar.stop(); });
 }
 
+TEST_P(ControllerWorld, AControllerRegistersPromptlyAfterALongFirstElection) {
+  struct LateMetadata : MetadataListener {
+    void on_metadata_update(const MetadataUpdate& update) override { view.accept(update); }
+    ShardMetadata view;
+  } late;
+  world.start();
+  ControllerRegistrar registrar(
+      {.controller_id = 1, .incarnation_id = {3, 4}, .endpoints = {{"CONTROLLER", "localhost", 9093, 0}}},
+      world.shards.at(0), *world.channel, late.view);
+  {
+    const auto scope = world.shards.enter(0);
+    registrar.start();
+  }
+  world.shards.advance(std::chrono::milliseconds(5500));
+  world.metadata[0]->add_listener(&late);
+  world.shards.advance(std::chrono::milliseconds(100));
+  EXPECT_TRUE(world.image().cluster().controllers.contains(1));
+  world.shards.run(0, [&]() -> runtime::Task<void> { co_await registrar.stop(); });
+  world.metadata[0]->remove_listener(&late);
+}
+
 TEST_P(ControllerWorld, TheControllerListenersAnswersAreFramed) {
   world.start();
   world.start_broker();

@@ -16,6 +16,7 @@ namespace dohle::metadata {
 namespace {
 
 using std::chrono::milliseconds;
+constexpr milliseconds kMetadataPoll{20};
 constexpr milliseconds kFirstRetry{5};
 constexpr milliseconds kLongestRetry{1000};
 
@@ -41,6 +42,11 @@ void ControllerRegistrar::start() { runtime::spawn(run(gate_.enter())); }
 runtime::Task<void> ControllerRegistrar::run([[maybe_unused]] runtime::Gate::Pass pass) {
   DOHLE_CHECK(shard_.executor().is_current());
   const auto request = registration_of(config_);
+  // The first election must not lengthen the backoff: Java's admin client hangs if it finds other controllers
+  // registered before the active one.
+  while (!stop_.stopped() && metadata_.image()->features().metadata_version() == 0) {
+    co_await runtime::sleep_for(kMetadataPoll, &stop_);
+  }
   for (std::int64_t retries = 0; !stop_.stopped() && !is_registered(); ++retries) {
     if (MetadataVersion(metadata_.image()->features().metadata_version()).has_controller_registration()) {
       ControllerRequestContext context;
