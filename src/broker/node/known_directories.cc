@@ -70,7 +70,10 @@ Result<std::string> compare_directories(const metadata::MetadataImage& image, st
       found.all, [&missing](const FoundDirectory& each) { return !missing.known.contains(*each.id); }));
   // Partitions stay assigned to a replaced directory until their new logs are reported. So one new directory can stand
   // for several missing ones, and an earlier replacement no longer looks new.
-  if (replacements + found.failed >= (replacements > 0 ? missing.registered : missing.needed.size())) {
+  const std::size_t required = replacements > 0 ? missing.registered : missing.needed.size();
+  // A broker whose directories are all new has been rebuilt, possibly with fewer disks.
+  const bool is_rebuilt = replacements > 0 && replacements == found.all.size();
+  if (is_rebuilt || replacements + found.failed >= required) {
     return fmt::format(
         "The log directory with directory.id={} was replaced by an empty one: its local data ({}) is lost.", id,
         partitions_text(missing));

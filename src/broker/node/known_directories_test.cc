@@ -113,5 +113,16 @@ TEST_P(KnownDirectories, InAnotherOrderTheMetadataIsFound) {
   expect_records();
 }
 
+TEST(RebuiltBroker, MayHaveFewerDirectories) {
+  NodeWorld world(1, {{"log.dirs", "/a,/b"}, {"metadata.log.dir", "/metadata"}});
+  world.start();
+  ASSERT_EQ(world.create_topic("t", 4), ErrorCode::kNone);
+  world.stop();
+  world.set("log.dirs", "/large");
+  world.format_new_directories();
+  world.start();
+  EXPECT_EQ(world.produce("t", 0).error, ErrorCode::kNone);
+}
+
 }  // namespace
 }  // namespace dohle::broker
