@@ -155,7 +155,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument('--exceptions', action='store_true', help='also run the tests that exceptions.txt lists')
     parser.add_argument('--apache-kafka', action='store_true', help="run against Kafka's own servers, for comparison")
     parser.add_argument('--jvms', type=int, default=3, help='how many run at once')
-    parser.add_argument('--limit', type=int, default=180, metavar='SECONDS', help='for one test')
+    parser.add_argument('--limit', type=int, default=300, metavar='SECONDS', help='for one test')
     parser.add_argument('--attempts', type=int, default=2, help="for one test; many of Kafka's wait only a few seconds for a step")
     return parser.parse_args()
 

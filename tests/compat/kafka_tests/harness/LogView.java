@@ -15,6 +15,14 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 public record LogView(Node node, TopicPartition partition, File dir) {
   /** Null if the node has no such log. */
   public static LogView find(Node node, TopicPartition partition, boolean isFuture) {
+    // A move ends with two renames, and between them only the future log has a directory.
+    LogView future = list(node, partition, true);
+    if (isFuture) return future;
+    LogView current = list(node, partition, false);
+    return current != null ? current : future;
+  }
+
+  private static LogView list(Node node, TopicPartition partition, boolean isFuture) {
     return node.config.logDirs().stream().map(path -> new File(path).getAbsoluteFile().listFiles()).filter(Objects::nonNull).flatMap(Arrays::stream)
         .filter(dir -> isFuture ? dir.getName().startsWith(partition + ".") && dir.getName().endsWith("-future") : dir.getName().equals(partition.toString()))
         .findFirst().map(dir -> new LogView(node, partition, dir)).orElse(null);

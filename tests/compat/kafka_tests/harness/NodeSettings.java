@@ -122,7 +122,9 @@ final class NodeSettings {
 
   /** Tests with SASL count logins. Others get no metrics, which would add the telemetry APIs to ApiVersions. */
   private void addMetricsListener() throws IOException {
-    if (!isBroker || !values.containsKey("connections.max.reauth.ms") && !values.getOrDefault("sasl.enabled.mechanisms", "").contains("GSSAPI")) return;
+    boolean hasSasl = relays.isEmpty() && bound.keySet().stream().anyMatch(name -> protocols.get(name).name.startsWith("SASL"));
+    boolean hasKerberos = hasSasl && values.getOrDefault("sasl.enabled.mechanisms", "GSSAPI").contains("GSSAPI");
+    if (!isBroker || !values.containsKey("connections.max.reauth.ms") && !hasKerberos) return;
     metricsPort = freePort();
     values.put("metrics.listener", "localhost:" + metricsPort);
     values.put("metrics.naming", "strimzi");
