@@ -79,6 +79,11 @@ def streams(application_id, source, sink):
     return [*consumer(source, application_id), *producer(sink, f'{application_id}-*'), ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS')]
 
 
+def framework(name, source, sink):
+    """FRAMEWORKS.md"""
+    return [*consumer(source, name), *producer(sink, f'{name}-*')]
+
+
 def console_viewer(readable_topic):
     """CONSOLE.md"""
     return [*on_cluster('DESCRIBE DESCRIBE_CONFIGS'), ('topic', '*', 'DESCRIBE DESCRIBE_CONFIGS'), ('group', '*', 'DESCRIBE'),

@@ -36,7 +36,7 @@ REST_LOGIN = ('서비스', 'rest-secret')
 
 
 @contextlib.contextmanager
-def production_deployment(**options):
+def production_deployment(brokers_use_proxy=True, **options):
     """Runs a deployment, and finally verifies its traffic. `options` replace those of its dohle.Cluster."""
     require('nginx', 'tinyproxy', 'curl', 'openssl', 'keytool')
     with dohle.Sandbox(WAIT_S) as sandbox:
@@ -47,7 +47,7 @@ def production_deployment(**options):
             listeners=dict.fromkeys(['CLIENT-TLS', 'INTERNAL', 'CONTROLLER'], 'SASL_SSL'),
             settings={**AUTHORIZER, **TIMEOUTS, 'remote.log.storage.system.enable': True},
             broker_settings=BROKER_SETTINGS, controller_settings=CONTROLLER_SETTINGS,
-            env={'KAFKA_OPTS': network.jvm_options, **store.env}, timeout_s=WAIT_S)
+            env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env}, timeout_s=WAIT_S)
         with dohle.Cluster(**layout | options) as cluster:
             cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-default', '--add-config', DEFAULT_QUOTA)
             cluster.run('configs', '--alter', '--entity-type', 'brokers', '--entity-default', '--add-config', BALANCER_SETTINGS)

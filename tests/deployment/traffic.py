@@ -4,11 +4,12 @@ import itertools
 import json
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import NamedTuple
 
 from confluent_kafka import KafkaException, Producer
-from fixtures import WAIT_S, eventually
+from fixtures import WAIT_S, eventually, eventually_equal
 
 from . import acls
 
@@ -31,6 +32,19 @@ class Record(NamedTuple):
         return cls(message.partition(), message.offset(), message.key(), message.value())
 
 
+def order(number):
+    return json.dumps({'번호': number, '시각': time.time(), '고객': '김민준', '상품': ['녹차'] * 10}, ensure_ascii=False)
+
+
+class Feed(NamedTuple):
+    """What an idempotent producer writes: `count` records in each interval. `value_of` receives a unique number."""
+    topic: str
+    count: int
+    interval_s: float
+    compression: str = 'none'
+    value_of: Callable[[int], str] = order
+
+
 class Traffic:
     def __init__(self, clients):
         # By topic; of ORDERS, only the records of committed transactions.
@@ -40,6 +54,7 @@ class Traffic:
         self._numbers = itertools.count()
         self._stopping = threading.Event()
         self._applications = []
+        self._feeds = [Feed(CLICKS, 20, 0.25, 'lz4'), Feed(STOCK, 3, 1, 'gzip'), Feed(NOTICES, 1, 60)]
         clients.create_topic(ORDERS, 3)
         clients.create_topic(CLICKS, 3, config={'retention.ms': RETENTION_MS, 'segment.ms': 5000})
         clients.create_topic(STOCK, config={'cleanup.policy': 'compact', 'segment.ms': 5000, 'min.cleanable.dirty.ratio': 0.1})
@@ -49,15 +64,24 @@ class Traffic:
 
     def start(self):
         self._stopping.clear()
-        threads = ThreadPoolExecutor(5)
-        self._applications = [
-            threads.submit(self._produce_orders),
-            threads.submit(self._produce, CLICKS, 'lz4', count=20, interval_s=0.25),
-            threads.submit(self._produce, STOCK, 'gzip', count=3, interval_s=1),
-            threads.submit(self._produce, NOTICES, 'none', count=1, interval_s=60),
-            threads.submit(self._consume_orders),
-        ]
-        threads.shutdown(wait=False)
+        self._applications = []
+        self._run(self._produce_orders)
+        self._run(self._consume_orders)
+        for feed in self._feeds:
+            self._run(self._produce, feed)
+
+    def add(self, feed):
+        """Adds a producer to the running traffic. Its topic must exist, and must keep all records."""
+        self._clients.grant(PRODUCER, acls.producer(feed.topic))
+        self.acknowledged[feed.topic] = []
+        self._feeds.append(feed)
+        self._run(self._produce, feed)
+
+    def wait_for_progress(self):
+        """Waits until each partition of the busy topic has acknowledged another record, and the group has read another order."""
+        clicks, orders = len(self.acknowledged[CLICKS]), len(self.consumed)
+        eventually_equal(lambda: {record.partition for record in self.acknowledged[CLICKS][clicks:]}, {0, 1, 2})
+        eventually(lambda: len(self.consumed) > orders)
 
     def stop(self):
         """Stops the applications cleanly, and raises the error of one that has failed."""
@@ -103,15 +127,19 @@ class Traffic:
             return {record for record in records if json.loads(record.value)['시각'] > expired}
         return set(records)
 
+    def _run(self, application, *arguments):
+        thread = ThreadPoolExecutor(1)
+        self._applications.append(thread.submit(application, *arguments))
+        thread.shutdown(wait=False)
+
     def _producer(self, settings):
         return Producer({**self._clients.cluster.client_config(PRODUCER), 'enable.idempotence': True, **settings})
 
-    def _send(self, producer, topic, count):
+    def _send(self, producer, topic, count, value_of=order):
         """Returns the records once all are acknowledged."""
         reports = []
         for number in itertools.islice(self._numbers, count):
-            value = json.dumps({'번호': number, '시각': time.time(), '고객': '김민준', '상품': ['녹차'] * 10}, ensure_ascii=False)
-            producer.produce(topic, value, f'고객-{number % 11}', on_delivery=lambda _, message: reports.append(message))
+            producer.produce(topic, value_of(number), f'고객-{number % 11}', on_delivery=lambda _, message: reports.append(message))
         assert producer.flush(WAIT_S) == 0, f'{topic} accepts no writes'
         errors = {message.error().name() for message in reports if message.error()}
         assert not errors, f'{topic} has rejected records: {errors}'
@@ -123,10 +151,10 @@ class Traffic:
             if self._stopping.wait(interval_s):
                 return
 
-    def _produce(self, topic, compression, count, interval_s):
-        producer = self._producer({'compression.type': compression})
-        for _ in self._rounds(interval_s):
-            self.acknowledged[topic] += self._send(producer, topic, count)
+    def _produce(self, feed):
+        producer = self._producer({'compression.type': feed.compression})
+        for _ in self._rounds(feed.interval_s):
+            self.acknowledged[feed.topic] += self._send(producer, feed.topic, feed.count, feed.value_of)
 
     def _produce_orders(self):
         producer = self._producer({'compression.type': 'zstd', 'transactional.id': 'shop-orders', 'transaction.timeout.ms': WAIT_S * 1000})

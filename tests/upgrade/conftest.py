@@ -1,4 +1,4 @@
-"""DOHLE_FROM names the commits to upgrade from. Each is built in build/upgrade/COMMIT, unless DOHLE_OLD names its binary."""
+"""DOHLE_FROM names the commits to upgrade from. Each is built in build/upgrade/COMMIT, unless DOHLE_OLD names its binary, beside its libraries."""
 import os
 import subprocess
 
@@ -34,5 +34,6 @@ def old_binary(commit):
     if not binary.exists():
         source.mkdir(parents=True, exist_ok=True)
         subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True)
-        subprocess.run('cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target dohle', shell=True, cwd=source, check=True)
+        targets = 'dohle_library dohle_streams_library dohle' if includes(commit, RELEASE_1_0) else 'dohle'
+        subprocess.run('cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target ' + targets, shell=True, cwd=source, check=True)
     return str(binary)

@@ -5,10 +5,10 @@ import dohle
 import pytest
 from deployment.clients import Clients
 from deployment.production import AUTHORIZER
-from deployment.traffic import CLICKS, ORDERS, Traffic
+from deployment.traffic import ORDERS, Traffic
 from fixtures import eventually, eventually_equal
 from fixtures.manual_nodes import FormattedCluster, start_nodes, stop_nodes
-from fixtures.probes import metric, outcome_of, retried
+from fixtures.probes import active_controller, metric, outcome_of
 
 from .conftest import RELEASE_1_0, includes
 
@@ -22,33 +22,23 @@ class Upgrade:
         self.upgraded = []
         self.traffic = Traffic(Clients(cluster))
 
-    def active_controller(self):
-        status = retried(self.cluster.run, 'metadata-quorum', 'describe', '--status')
-        return self.cluster.nodes[int(re.search(r'LeaderId:\s*(\d+)', status)[1])]
-
-    def wait_for_traffic(self):
-        """Waits until each partition of the busy topic has acknowledged another record, and the group has read another order."""
-        clicks, orders = len(self.traffic.acknowledged[CLICKS]), len(self.traffic.consumed)
-        eventually_equal(lambda: {record.partition for record in self.traffic.acknowledged[CLICKS][clicks:]}, {0, 1, 2})
-        eventually(lambda: len(self.traffic.consumed) > orders)
-
     def upgrade(self, nodes):
         """Follows docs/OPERATIONS.md."""
-        active = self.active_controller()
+        active = active_controller(self.cluster)
         for node in sorted(nodes, key=lambda node: node is active):
             self.cluster.run('safe-to-stop', '--node-id', node.id, '--wait', 100)
             stop_nodes(node)
             node.command[0] = dohle.binary()
             node.start()
             self.upgraded.append(node)
-        self.wait_for_traffic()
+        self.traffic.wait_for_progress()
 
     def assert_older_peer_is_reported_by(self, nodes):
         eventually_equal(lambda: [node for node in self.upgraded if metric(node, 'dohle_node_problem{condition="older_peer"}')], list(nodes))
 
     def kill_and_restart(self, broker):
         broker.kill()
-        self.wait_for_traffic()
+        self.traffic.wait_for_progress()
         broker.start()
 
     def cut_power(self, returning, remedy=lambda: None):
@@ -61,7 +51,7 @@ class Upgrade:
             start_nodes(*self.controllers, *returning)
             remedy()
             eventually(lambda: self.has_leaders_among(returning))
-        self.wait_for_traffic()
+        self.traffic.wait_for_progress()
         start_nodes(*(broker for broker in self.brokers if broker not in returning))
         self.cluster.wait_until_ready()
 
@@ -71,7 +61,7 @@ class Upgrade:
 
     def elect_by_hand(self):
         """The remedy that the controller logs, and docs/UPGRADING.md gives."""
-        active = self.active_controller()
+        active = active_controller(self.cluster)
         active.wait_until(lambda: re.search(rf'{ORDERS}-0 still has no leader.*has not responded.*--election-type unclean', active.log))
         self.cluster.run('leader-election', '--election-type', 'unclean', '--all-topic-partitions')
 
@@ -121,11 +111,11 @@ def test_brokers_first(upgrade, has_login):
 def test_controllers_first(upgrade, has_login):
     brokers = upgrade.brokers
     upgrade.upgrade(upgrade.controllers)
-    upgrade.assert_older_peer_is_reported_by([upgrade.active_controller()])
+    upgrade.assert_older_peer_is_reported_by([active_controller(upgrade.cluster)])
     upgrade.kill_and_restart(brokers[0])
 
     upgrade.upgrade(brokers[:1])
-    upgrade.assert_older_peer_is_reported_by([upgrade.active_controller()])
+    upgrade.assert_older_peer_is_reported_by([active_controller(upgrade.cluster)])
     upgrade.kill_and_restart(brokers[1])
     if has_login:
         upgrade.cut_power(brokers[:2])
@@ -142,7 +132,7 @@ def test_controllers_first(upgrade, has_login):
 @pytest.mark.parametrize('has_login', [False], ids=['no_login'])
 def test_power_cut_needs_no_operator_when_only_one_broker_reports_its_logs(upgrade):
     def wait_five_minutes():
-        active = upgrade.active_controller()
+        active = active_controller(upgrade.cluster)
         active.wait_until(lambda: 'Comparing the logs of' in active.log)
 
     upgrade.upgrade(upgrade.controllers)

@@ -1,27 +1,17 @@
 """The word count example, linked with the Streams library next to the binary."""
 import collections
 import random
-import subprocess
-from pathlib import Path
 
 import dohle
-import pytest
 from deployment import acls
-from fixtures import eventually
+from deployment.applications import WordCount, compile_word_count
+from fixtures import ROOT, eventually
 
-ROOT = Path(__file__).parents[3]
-INPUT, OUTPUT = 'streams-plaintext-input', 'streams-wordcount-output'
-
-
-@pytest.fixture
-def word_count(tmp_path):
-    program, build = tmp_path / 'word_count', dohle.binary().parent
-    subprocess.run(['g++', '-std=c++20', '-I', ROOT / 'include', ROOT / 'examples/streams/word_count.cc', '-o', program,
-                    '-L', build, '-ldohle_streams', '-ldohle', '-lrocksdb', '-lssl', '-lcrypto', '-lisal', '-pthread'], check=True)
-    return program
+INPUT, OUTPUT = WordCount.INPUT, WordCount.OUTPUT
 
 
-def test_counts_stay_exact_when_an_instance_is_replaced(production, word_count, tmp_path):
+def test_counts_stay_exact_when_an_instance_is_replaced(production, tmp_path):
+    word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     cluster = production.cluster
     production.create_topic(INPUT, 2)
     production.create_topic(OUTPUT)

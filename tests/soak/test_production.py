@@ -1,0 +1,134 @@
+"""Mixed load with seeded faults on the production deployment, for DOHLE_SOAK_SECONDS. Nothing may be lost, and resource usage must stay level.
+
+A restart would hide a leak, so one broker, one controller and most services are never restarted, and those are measured.
+"""
+import os
+import random
+import re
+import statistics
+import time
+from pathlib import Path
+
+import dohle
+import pytest
+from deployment import AUTHORIZER, production_deployment
+from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
+from deployment.production import BROKER_SETTINGS
+from deployment.traffic import Feed
+from fixtures import ROOT, eventually_equal
+from fixtures.manual_nodes import restart
+
+DURATION_S = int(os.environ.get('DOHLE_SOAK_SECONDS', '3600'))
+SEED = int(os.environ.get('DOHLE_SEED', '1'))
+MOVING = 'shop.moving'
+# From the second quarter of the run to the last, a resource may grow by a quarter and by this much. The disks keep the orders and the internal topics.
+ALLOWANCE = {'resident KiB': 16 << 10, 'descriptors': 10, 'threads': 2, 'disk KiB': 64 << 10}
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
+
+class Faults:
+    """Each fault is over when its method returns."""
+
+    def __init__(self, production, nodes, programs):
+        self._production, self._cluster = production, production.cluster
+        self._nodes, self._programs = nodes, programs
+        self._random = random.Random(SEED)
+        production.traffic.add(Feed(production.create_topic(MOVING, replica_assignment=[[0, 1]]), 2, 1))
+
+    def __iter__(self):
+        faults = [self.kill_node, self.restart_node, self.freeze_node, self.kill_program, self.disconnect_store, self.move_partition, self.replace_topic]
+        while True:
+            yield from self._random.sample(faults, len(faults))
+
+    def kill_node(self):
+        node = self._random.choice(self._nodes)
+        node.kill()
+        self._production.traffic.wait_for_progress()
+        node.start()
+
+    def restart_node(self):
+        restart(self._random.choice(self._nodes))
+
+    def freeze_node(self):
+        node = self._random.choice(self._cluster.nodes)
+        node.pause()
+        time.sleep(self._random.choice([5, 40]))  # shorter and longer than a session
+        node.resume()
+
+    def kill_program(self):
+        process = self._random.choice(self._programs).process
+        assert process.is_running
+        process.kill()
+        process.start()
+
+    def disconnect_store(self):
+        proxy = self._production.network.proxy
+        proxy.kill()
+        time.sleep(20)  # two segments
+        proxy.start()
+
+    def move_partition(self):
+        replicas = self._random.sample(range(3), 2)
+        reassign(self._production, MOVING, replicas)
+        eventually_equal(lambda: self._production.partitions(MOVING)[0].replicas, replicas)
+
+    def replace_topic(self):
+        topic = self._production.create_topic('temporary', 10)
+        self._production.produce(topic, ['only'])
+        assert self._production.values(topic) == ['only']
+        self._production.delete_topic(topic)
+
+
+def usage_of(processes, cluster):
+    """By process name and resource."""
+    usage = {}
+    for process in processes:
+        proc = Path(f'/proc/{process.pid}')
+        usage[process.name, 'resident KiB'] = int(re.search(r'RssAnon:\s*(\d+)', (proc / 'status').read_text())[1])
+        usage[process.name, 'descriptors'] = len(os.listdir(proc / 'fd'))
+        usage[process.name, 'threads'] = len(os.listdir(proc / 'task'))
+    for node in cluster.nodes:
+        # du fails if a segment is deleted while it runs, but still prints the sum.
+        usage[node.name, 'disk KiB'] = int(cluster.sandbox.run(['sh', '-c', 'du -sk "$0" || true', node.directory]).split()[0])
+    return usage
+
+
+def growing_resources(samples):
+    quarter = len(samples) // 4
+    assert quarter, 'the run is too short'
+    for name, resource in samples[0]:
+        early, late = (statistics.median(sample[name, resource] for sample in part) for part in (samples[quarter:2 * quarter], samples[-quarter:]))
+        print(f'{name}: from {early:.0f} to {late:.0f} {resource}')
+        if late > early * 1.25 + ALLOWANCE[resource]:
+            yield name, resource
+
+
+def test_nothing_is_lost_and_usage_stays_level(tmp_path):
+    word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
+    # With little memory the caches are full early, so later growth is a leak.
+    with (production_deployment(broker_settings=BROKER_SETTINGS | {'memory.limit': 256 << 20}) as production,
+          dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target):
+        cluster = production.cluster
+        killed, lasting = [WordCount(production, word_count), Mirror(production, target)], [FileSink(production), JobQueue(production)]
+        applications = [*killed, *lasting, Archive(production, [0, 1, 2])]
+        measured = [cluster.nodes[0], cluster.nodes[3], production.console, *cluster.registries, *(program.process for program in lasting)]
+        console = production.log_in('admin')
+
+        samples, started = [], time.monotonic()
+        for fault in Faults(production, [node for node in cluster.nodes if node not in measured], killed):
+            cluster.wait_until_ready()
+            production.traffic.wait_for_progress()
+            wait_for_progress(applications)
+            console.get('/topics')
+            samples.append(usage_of(measured, cluster))
+            if (elapsed_s := time.monotonic() - started) > DURATION_S:
+                break
+            print(f'{elapsed_s:.0f} s: {fault.__name__}')
+            fault()
+
+        with production.traffic.stopped():
+            for application in applications:
+                application.verify()
+        print(f'{len(samples) - 1} faults, {sum(map(len, production.traffic.acknowledged.values()))} acknowledged records')
+    assert list(growing_resources(samples)) == []

@@ -1,0 +1,78 @@
+"""The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md, while a partition moves."""
+import subprocess
+from pathlib import Path
+
+import dohle
+import pytest
+from deployment import AUTHORIZER, production_deployment
+from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
+from deployment.traffic import Feed
+from fixtures import ROOT, eventually, eventually_equal
+from fixtures.manual_nodes import start_nodes, stop_nodes
+from fixtures.probes import active_controller
+
+from .conftest import RELEASE_1_0, includes
+
+MOVING = 'shop.moving'
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
+
+@pytest.fixture
+def old_word_count(commit, old_binary, tmp_path):
+    if not includes(commit, RELEASE_1_0):
+        pytest.skip(f'{commit} is older than release 1.0')
+    subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit, 'include', 'examples'], cwd=ROOT), cwd=tmp_path, check=True)
+    return compile_word_count(tmp_path, Path(old_binary).parent, tmp_path / 'old_word_count')
+
+
+def start_slow_move(production):
+    """The move replaces no replica, so that each broker can stop. Its throttle is below the partition's traffic."""
+    production.create_topic(MOVING, replica_assignment=[[0, 1]], config={'min.insync.replicas': 1})
+    production.traffic.add(Feed(MOVING, 10, 0.5, value_of=lambda number: f'{number:020000}'))
+    eventually(lambda: len(production.traffic.acknowledged[MOVING]) > 500)
+    reassign(production, MOVING, [2, 0, 1], '--throttle', 10_000)
+
+
+def finish_move(production):
+    assert MOVING in production.cluster.run('reassign-partitions', '--list')
+    plan = reassign(production, MOVING, [2, 0, 1], '--throttle', 100_000_000)
+    eventually(lambda: production.cluster.run('reassign-partitions', *plan, '--verify'), lambda output: 'is completed' in output)
+    eventually_equal(lambda: sorted(production.partitions(MOVING)[0].isrs), [0, 1, 2])
+    # The traffic is then verified on the new replica.
+    production.cluster.run('leader-election', '--election-type', 'preferred', '--topic', MOVING, '--partition', 0)
+    eventually_equal(lambda: production.partitions(MOVING)[0].leader, 2)
+
+
+def test_nothing_is_lost_in_a_rolling_upgrade(old_binary, old_word_count, monkeypatch, tmp_path):
+    word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
+    monkeypatch.setenv('DOHLE_BINARY', old_binary)
+    # The tiered storage of release 1.0 ignores the JVM's proxy options.
+    with production_deployment(brokers_use_proxy=False) as production, dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target:
+        cluster = production.cluster
+        streams = WordCount(production, old_word_count)
+        programs = [streams, Mirror(production, target), FileSink(production), JobQueue(production)]
+        applications = [*programs, Archive(production, [0, 1, 2])]
+        start_slow_move(production)
+        wait_for_progress(applications)
+        monkeypatch.undo()
+
+        active = active_controller(cluster)
+        for node in sorted(cluster.nodes, key=lambda node: node is active):
+            cluster.run('safe-to-stop', '--node-id', node.id, '--wait', 100)
+            stop_nodes(node)
+            node.command[0] = dohle.binary()
+            start_nodes(node)
+            production.traffic.wait_for_progress()
+            wait_for_progress(applications)
+        finish_move(production)
+
+        for program in programs:
+            assert program.process.is_running
+            program.process.stop()
+            program.process.command[0] = word_count if program is streams else dohle.binary()
+            program.process.start()
+        wait_for_progress(applications)
+        with production.traffic.stopped():
+            for application in applications:
+                application.verify()
