@@ -15,6 +15,7 @@
 #   libs.sh keycloak  the archive of Keycloak 26.4: DOHLE_KEYCLOAK, or build/java/keycloak
 #   libs.sh server-tests  Kafka 4.4.0's tests of its server and tools: in a folder of that name below DOHLE_KAFKA_TESTS, or build/java/server-tests
 #   libs.sh client-tests  Kafka 4.3.1's tests of its clients and Streams, likewise
+#   libs.sh flink, spark or spring  that framework with its Kafka connector: in a folder of that name below DOHLE_FRAMEWORKS, or in build/java
 #   libs.sh 3.9.1    the broker of that release: in a folder of that name below DOHLE_KAFKA_RELEASES, or build/java/3.9.1
 # Exit status 77 and a line SKIPPED: why when this machine has no Java, no Maven, or no way to the jars.
 set -eu
@@ -34,6 +35,7 @@ case ${1:-libs} in
   elasticsearch) variable=DOHLE_ELASTICSEARCH given=${DOHLE_ELASTICSEARCH:-} pom=$here/elasticsearch.pom.xml ;;
   keycloak) variable=DOHLE_KEYCLOAK given=${DOHLE_KEYCLOAK:-} pom=$here/keycloak.pom.xml ;;
   server-tests | client-tests) variable=DOHLE_KAFKA_TESTS given=${DOHLE_KAFKA_TESTS:+$DOHLE_KAFKA_TESTS/$1} pom=$here/kafka_tests.pom.xml ;;
+  flink | spark | spring) variable=DOHLE_FRAMEWORKS given=${DOHLE_FRAMEWORKS:+$DOHLE_FRAMEWORKS/$1} pom=$here/frameworks.pom.xml ;;
   *) variable=DOHLE_KAFKA_RELEASES given=${DOHLE_KAFKA_RELEASES:+$DOHLE_KAFKA_RELEASES/$1} pom=$here/release.pom.xml ;;
 esac
 libs=$here/../../build/java/${1:-libs}

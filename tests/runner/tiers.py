@@ -22,6 +22,7 @@ LONG = {
     'compat/connect': 'compat/connect_takeover',
     'compat/connect_elasticsearch': 'compat/connect_search',
     'compat/console_kafka': 'console/browser',
+    'compat/frameworks': 'compat/transactions',
     'compat/kafka_python': 'compat/python',
     'compat/keycloak': 'compat/fail_closed',
     'compat/librdkafka': 'compat/librdkafka-c',
