@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Puts the results of `make bench` into docs/PERFORMANCE.md and README.md. A table whose suites have not all run keeps its content."""
+"""Puts the results of `make bench` into docs/PERFORMANCE.md and docs/speed.svg. A table whose suites have not all run keeps its content."""
 import argparse
 import pathlib
 import shutil
 import sys
 
-from harness import layout, page, results
+from harness import chart, layout, page, results
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -19,6 +19,7 @@ def publishable(measured: dict[str, results.Results]) -> dict[str, results.Resul
 def write_pages(measured: dict[str, results.Results], source: pathlib.Path, target: pathlib.Path) -> None:
     """Everything that can fail for lack of a row or an image comes before the first page is written."""
     texts = {path: page.update((ROOT / path).read_text(), blocks, measured) for path, blocks in layout.PAGES.items()}
+    texts['docs/speed.svg'] = chart.draw(texts['docs/PERFORMANCE.md'], layout.CHART)
     for path, blocks in layout.PAGES.items():
         (target / path).parent.mkdir(parents=True, exist_ok=True)
         for block in blocks:
@@ -34,13 +35,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--results', type=pathlib.Path, default=results.DIRECTORY, help='the directory of the results (default: build/bench)')
     parser.add_argument('--preview', type=pathlib.Path, metavar='DIRECTORY', help='write the pages there, also from small forms and a loaded machine')
+    parser.add_argument('--chart', action='store_true', help='only draw the chart again, from the published figures')
     options = parser.parse_args()
     if options.preview and options.preview.resolve() == ROOT:
         parser.error('a preview must not replace the pages')
-    measured = results.load(options.results)
+    measured = {} if options.chart else results.load(options.results)
     if not options.preview:
         measured = publishable(measured)
-    if not measured:
+    if not measured and not options.chart:
         sys.exit(f'{options.results} has no usable results: run `make bench` on an idle machine.')
     try:
         write_pages(measured, options.results, options.preview or ROOT)

@@ -1,4 +1,5 @@
 """Which rows of which suites the manual shows."""
+from .chart import Load
 from .page import Block, Row
 
 CPU_REQUEST = 'us CPU a request'
@@ -73,42 +74,36 @@ def controller(label: str, title: str, unit: str) -> Row:
     return Row(label, 'controller_scale', title, unit)
 
 
-BULK_THROUGHPUT = production('Large batches: throughput', 'large batches: MiB/s', 'MiB/s')
-BULK_CPU = production('Large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's')
-SMALL_THROUGHPUT = production('Single records: requests per second', 'single records: requests/s', '')
-SMALL_CPU = production('Single records: CPU per request', 'single records: broker CPU, µs/request', 'µs')
-SMALL_P99 = production('Single records: p99 latency', 'single records: p99, µs', 'µs')
-MEMORY = production('Resident memory of the three nodes', 'large batches: resident memory, MiB', 'MiB')
-
-AT_THE_LIMIT = [*sustained('128 KiB batches', 'at the limit, 128 KiB batches'), *sustained('16 KiB batches', 'at the limit, 16 KiB batches')]
-
-README = [
-    Block('headline-sustained', AT_THE_LIMIT, caption='A sustained load with 60 requests in flight, while retention deletes old segments:'),
-    Block('headline', [BULK_THROUGHPUT, BULK_CPU, SMALL_THROUGHPUT, SMALL_CPU, SMALL_P99, MEMORY],
-          caption='Short bursts that fit into the page cache, with one request in flight on each connection:'),
+CHART = [
+    Load('Sustained load', '128 KiB batches', 'sustained', '128 KiB batches'),
+    Load('Sustained load', '16 KiB batches', 'sustained', '16 KiB batches'),
+    Load('Short bursts', 'large batches', 'production', 'Large batches'),
+    Load('Short bursts', 'one record per request', 'production', 'Single records',
+         [('requests per second', '/s'), ('CPU per request', ' each'), ('p99 latency', '')]),
 ]
 
 PERFORMANCE = [
     Block('sustained', [
-        *AT_THE_LIMIT,
+        *sustained('128 KiB batches', 'at the limit, 128 KiB batches'),
+        *sustained('16 KiB batches', 'at the limit, 16 KiB batches'),
         *sustained('128 KiB batches with consumers', 'at the limit, 128 KiB batches with consumers'),
         *sustained('New topics, 128 KiB batches', 'new topics, 128 KiB batches'),
         *sustained('New topics, 16 KiB batches', 'new topics, 16 KiB batches'),
     ]),
     Block('production', [
-        BULK_THROUGHPUT,
+        production('Large batches: throughput', 'large batches: MiB/s', 'MiB/s'),
         production('Large batches: throughput until all is on disk', 'large batches: MiB/s until all is on disk', 'MiB/s'),
-        BULK_CPU,
+        production('Large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's'),
         production('Large batches: CPU of the whole machine per GiB', 'large batches: machine CPU, s/GiB', 's'),
         production('Large batches: p99 latency', 'large batches: p99, µs', 'µs'),
         production('Large batches with consumers: throughput', 'large batches with consumers: MiB/s', 'MiB/s'),
         production('Large batches with consumers: CPU per GiB', 'large batches with consumers: broker CPU, s/GiB', 's'),
-        SMALL_THROUGHPUT,
-        SMALL_CPU,
+        production('Single records: requests per second', 'single records: requests/s', ''),
+        production('Single records: CPU per request', 'single records: broker CPU, µs/request', 'µs'),
         production('Single records: CPU of the whole machine per request', 'single records: machine CPU, µs/request', 'µs'),
-        SMALL_P99,
+        production('Single records: p99 latency', 'single records: p99, µs', 'µs'),
         production('Single records: CPU with `shards=4` over `shards=1`', 'single records: broker CPU with four shards*', ''),
-        MEMORY,
+        production('Resident memory of the three nodes', 'large batches: resident memory, MiB', 'MiB'),
     ], notes=[
         production('Without a broker, the disk writes and flushes three copies at {} each.', 'MiB/s for each*: the faster', 'MiB/s', 'The disk*'),
         Row("Kafka's warm-up took {}.", 'production', "Kafka's warm-up, s", 's', is_optional=True),
@@ -264,4 +259,4 @@ PERFORMANCE = [
 ]
 
 # By path from the repository's root.
-PAGES = {'README.md': README, 'docs/PERFORMANCE.md': PERFORMANCE}
+PAGES = {'docs/PERFORMANCE.md': PERFORMANCE}

@@ -47,7 +47,6 @@ class Block:
     rows: Sequence[Row]
     # The suites' column that Dohle is compared with, if any.
     against: str | None = 'Kafka'
-    caption: str = ''
     # Sentences below the table. The `{}` in a label becomes the median of the row's only column.
     notes: Sequence[Row] = ()
     # Alternative text by file name.
@@ -136,7 +135,7 @@ def render(block: Block, results: Mapping[str, Results]) -> str:
         for figures in ((row.find(results[row.suite]) or {}).get('figures') or {}).values():
             notes.append(row.label.format(quantity(statistics.median(figures), row.unit)))
     images = [f'![{text}]({file})' for file, text in block.images.items()]
-    return '\n\n'.join(filter(None, [block.caption, *images, table, '\n'.join(notes)]))
+    return '\n\n'.join(filter(None, [*images, table, '\n'.join(notes)]))
 
 
 def describe_machine(results: Iterable[Results], is_complete: bool) -> str:

@@ -2,12 +2,13 @@
 import dataclasses
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
 import unittest
 
-from . import disk, layout, open_loop, page, results, warm_up
+from . import chart, disk, layout, open_loop, page, results, warm_up
 from .page import Block, LayoutError, Row
 from .table import Mark, Table
 from .warm_up import Round
@@ -233,6 +234,26 @@ class Pages(unittest.TestCase):
         self.assertIn('no usable results', ran.stderr)
         self.assertIn('it is a small form', ran.stdout)
         self.assertIn('other programs used 50%', ran.stdout)
+
+
+class Chart(unittest.TestCase):
+    PAGE = ('<!-- bench one -->\n'
+            '| Load: throughput | 200 MiB/s | 1,000 MiB/s | **0.20** (0.10 to 0.30) |\n'
+            '| Load: CPU per GiB | 800 ms | 2.0 s | 0.40 |\n'
+            '| Load: p99 latency | 20 ms | 25 ms | **1.2** (0.62 to 2.0) |\n'
+            '<!-- end -->\n')
+
+    def test_scales_bars_across_units_and_marks_where_kafka_is_better(self):
+        image = chart.draw(self.PAGE, [chart.Load('', '', 'one', 'Load')])
+        self.assertEqual(re.findall(r'width="(\d+)" height="15"', image)[2:], ['25', '125', '50', '125', '100', '125'])
+        self.assertEqual(re.findall(r'Kafka is[^<]*', image), ['Kafka is better', 'Kafka is better in most runs'])
+
+    def test_rejects_a_missing_row(self):
+        with self.assertRaisesRegex(LayoutError, 'no comparison'):
+            chart.draw(self.PAGE, [chart.Load('', '', 'two', 'Load')])
+
+    def test_published_chart_has_the_published_figures(self):
+        self.assertEqual((ROOT / 'docs/speed.svg').read_text(), chart.draw((ROOT / 'docs/PERFORMANCE.md').read_text(), layout.CHART))
 
 
 if __name__ == '__main__':
