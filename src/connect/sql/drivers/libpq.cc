@@ -4,8 +4,6 @@
 #include <array>
 #include <memory>
 
-#include <base/shared_library.h>
-
 namespace dohle::connect {
 namespace {
 
@@ -23,46 +21,8 @@ bool is_refusal(std::string_view why) {
 }  // namespace
 
 const Libpq* libpq() {
-  static const std::unique_ptr<const Libpq> kLibrary = []() -> std::unique_ptr<const Libpq> {
-    SharedLibrary library("libpq.so.5");
-    auto out = std::make_unique<Libpq>();
-    library.find("PQconnectdbParams", out->connect);
-    library.find("PQstatus", out->status);
-    library.find("PQerrorMessage", out->error);
-    library.find("PQfinish", out->finish);
-    library.find("PQexecParams", out->run);
-    library.find("PQexec", out->run_plain);
-    library.find("PQgetResult", out->result);
-    library.find("PQresultStatus", out->result_status);
-    library.find("PQresultErrorField", out->error_field);
-    library.find("PQclear", out->clear);
-    library.find("PQntuples", out->rows);
-    library.find("PQnfields", out->columns);
-    library.find("PQfname", out->name);
-    library.find("PQftype", out->type);
-    library.find("PQfmod", out->modifier);
-    library.find("PQgetvalue", out->value);
-    library.find("PQgetlength", out->length);
-    library.find("PQgetisnull", out->is_null);
-    library.find("PQgetCopyData", out->get_copy);
-    library.find("PQputCopyData", out->put_copy);
-    library.find("PQflush", out->flush);
-    library.find("PQfreemem", out->free);
-    library.find("PQsocket", out->socket);
-    library.find("PQconsumeInput", out->consume);
-    library.find("PQsendQueryParams", out->send);
-    library.find("PQsendPrepare", out->send_prepare);
-    library.find("PQsendQueryPrepared", out->send_prepared);
-    library.find("PQsetSingleRowMode", out->single_row_mode);
-    library.find("PQisBusy", out->is_busy);
-    library.find("PQserverVersion", out->server_version);
-    if (!library.is_complete()) return nullptr;
-    library.find("PQenterPipelineMode", out->enter_pipeline);
-    library.find("PQpipelineSync", out->sync_pipeline);
-    library.find("PQexitPipelineMode", out->exit_pipeline);
-    return out;
-  }();
-  return kLibrary.get();
+  static const Libpq kLibrary;
+  return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
 Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/library_functions.h>
 #include <base/result.h>
 
 #include "sql/url/jdbc_url.h"
@@ -15,41 +16,47 @@
 namespace dohle::connect {
 
 // The functions that are used here.
-struct Libpq {
-  decltype(&PQconnectdbParams) connect = nullptr;
-  decltype(&PQstatus) status = nullptr;
-  decltype(&PQerrorMessage) error = nullptr;
-  decltype(&PQfinish) finish = nullptr;
-  decltype(&PQexecParams) run = nullptr;
-  decltype(&PQexec) run_plain = nullptr;  // the only one that a connection for replication takes
-  decltype(&PQgetResult) result = nullptr;
-  decltype(&PQresultStatus) result_status = nullptr;
-  decltype(&PQresultErrorField) error_field = nullptr;
-  decltype(&PQclear) clear = nullptr;
-  decltype(&PQntuples) rows = nullptr;
-  decltype(&PQnfields) columns = nullptr;
-  decltype(&PQfname) name = nullptr;
-  decltype(&PQftype) type = nullptr;
-  decltype(&PQfmod) modifier = nullptr;
-  decltype(&PQgetvalue) value = nullptr;
-  decltype(&PQgetlength) length = nullptr;
-  decltype(&PQgetisnull) is_null = nullptr;
-  decltype(&PQgetCopyData) get_copy = nullptr;
-  decltype(&PQputCopyData) put_copy = nullptr;
-  decltype(&PQflush) flush = nullptr;
-  decltype(&PQfreemem) free = nullptr;
-  decltype(&PQsocket) socket = nullptr;
-  decltype(&PQconsumeInput) consume = nullptr;
-  decltype(&PQsendQueryParams) send = nullptr;
-  decltype(&PQsendPrepare) send_prepare = nullptr;
-  decltype(&PQsendQueryPrepared) send_prepared = nullptr;
-  decltype(&PQsetSingleRowMode) single_row_mode = nullptr;
-  decltype(&PQisBusy) is_busy = nullptr;
-  decltype(&PQserverVersion) server_version = nullptr;
-  // Null before libpq 14.
-  decltype(&PQenterPipelineMode) enter_pipeline = nullptr;
-  decltype(&PQpipelineSync) sync_pipeline = nullptr;
-  decltype(&PQexitPipelineMode) exit_pipeline = nullptr;
+struct Libpq : LibraryFunctions {
+  Libpq() : LibraryFunctions("libpq.so.5") {}
+
+  decltype(&PQconnectdbParams) connect = symbol("PQconnectdbParams");
+  decltype(&PQstatus) status = symbol("PQstatus");
+  decltype(&PQerrorMessage) error = symbol("PQerrorMessage");
+  decltype(&PQfinish) finish = symbol("PQfinish");
+  decltype(&PQexec) run_plain = symbol("PQexec");  // the only one that a connection for replication takes
+  decltype(&PQgetResult) result = symbol("PQgetResult");
+  decltype(&PQresultStatus) result_status = symbol("PQresultStatus");
+  decltype(&PQresultErrorField) error_field = symbol("PQresultErrorField");
+  decltype(&PQclear) clear = symbol("PQclear");
+  decltype(&PQntuples) rows = symbol("PQntuples");
+  decltype(&PQnfields) columns = symbol("PQnfields");
+  decltype(&PQfname) name = symbol("PQfname");
+  decltype(&PQftype) type = symbol("PQftype");
+  decltype(&PQfmod) modifier = symbol("PQfmod");
+  decltype(&PQgetvalue) value = symbol("PQgetvalue");
+  decltype(&PQgetlength) length = symbol("PQgetlength");
+  decltype(&PQgetisnull) is_null = symbol("PQgetisnull");
+  decltype(&PQgetCopyData) get_copy = symbol("PQgetCopyData");
+  decltype(&PQputCopyData) put_copy = symbol("PQputCopyData");
+  decltype(&PQflush) flush = symbol("PQflush");
+  decltype(&PQfreemem) free = symbol("PQfreemem");
+  decltype(&PQsocket) socket = symbol("PQsocket");
+  decltype(&PQconsumeInput) consume = symbol("PQconsumeInput");
+  decltype(&PQsendQueryParams) send = symbol("PQsendQueryParams");
+  decltype(&PQsendPrepare) send_prepare = symbol("PQsendPrepare");
+  decltype(&PQsendQueryPrepared) send_prepared = symbol("PQsendQueryPrepared");
+  decltype(&PQsetSingleRowMode) single_row_mode = symbol("PQsetSingleRowMode");
+  decltype(&PQisBusy) is_busy = symbol("PQisBusy");
+  decltype(&PQserverVersion) server_version = symbol("PQserverVersion");
+};
+
+// Incomplete before libpq 14.
+struct LibpqPipeline : LibraryFunctions {
+  LibpqPipeline() : LibraryFunctions("libpq.so.5") {}
+
+  decltype(&PQenterPipelineMode) enter = symbol("PQenterPipelineMode");
+  decltype(&PQpipelineSync) sync = symbol("PQpipelineSync");
+  decltype(&PQexitPipelineMode) exit = symbol("PQexitPipelineMode");
 };
 
 // It stays open as long as the process lives. Null when there is none.

@@ -9,8 +9,6 @@
 
 #include <fmt/format.h>
 
-#include <base/shared_library.h>
-
 namespace dohle::connect {
 namespace {
 
@@ -105,52 +103,13 @@ Result<std::shared_ptr<MYSQL>> log_in(const MariaDbOptions& options, const JdbcU
 }  // namespace
 
 const MariaDbLibrary* mariadb_library() {
-  static const std::unique_ptr<const MariaDbLibrary> kLibrary = []() -> std::unique_ptr<const MariaDbLibrary> {
-    SharedLibrary library("libmariadb.so.3");
-    auto out = std::make_unique<MariaDbLibrary>();
-    library.find("mysql_init", out->init);
-    library.find("mysql_optionsv", out->option);
-    library.find("mysql_real_connect", out->connect);
-    library.find("mysql_close", out->close);
-    library.find("mysql_errno", out->number);
-    library.find("mysql_error", out->error);
-    library.find("mysql_sqlstate", out->state);
-    library.find("mysql_real_query", out->query);
-    library.find("mysql_get_ssl_cipher", out->cipher);
-    library.find("mysql_get_socket", out->socket);
-    library.find("mysql_get_client_version", out->version);
-    library.find("mariadb_cancel", out->cancel);
-    library.find("mysql_store_result", out->store_result);
-    library.find("mysql_fetch_fields", out->fields);
-    library.find("mysql_free_result", out->free_result);
-    library.find("mysql_set_server_option", out->server_option);
-    library.find("mysql_use_result", out->use_result);
-    library.find("mysql_next_result", out->next_result);
-    library.find("mysql_num_fields", out->columns);
-    library.find("mysql_fetch_row", out->row);
-    library.find("mysql_fetch_lengths", out->lengths);
-    library.find("mysql_net_read_packet", out->read_packet);
-    library.find("mysql_stmt_init", out->stmt_init);
-    library.find("mysql_stmt_prepare", out->stmt_prepare);
-    library.find("mysql_stmt_param_count", out->stmt_parameters);
-    library.find("mysql_stmt_attr_set", out->stmt_option);
-    library.find("mysql_stmt_bind_param", out->stmt_bind);
-    library.find("mysql_stmt_execute", out->stmt_execute);
-    library.find("mysql_stmt_field_count", out->stmt_columns);
-    library.find("mysql_stmt_result_metadata", out->stmt_metadata);
-    library.find("mysql_stmt_bind_result", out->stmt_bind_result);
-    library.find("mysql_stmt_fetch", out->stmt_fetch);
-    library.find("mysql_stmt_fetch_column", out->stmt_fetch_column);
-    library.find("mysql_stmt_free_result", out->stmt_free_result);
-    library.find("mysql_stmt_close", out->stmt_close);
-    library.find("mysql_stmt_errno", out->stmt_number);
-    library.find("mysql_stmt_error", out->stmt_error);
-    library.find("mysql_stmt_sqlstate", out->stmt_state);
-    if (!library.is_complete()) return nullptr;
-    out->close(out->init(nullptr));  // the first call initializes the library, which is not thread-safe
+  static const MariaDbLibrary kLibrary = [] {
+    MariaDbLibrary out;
+    // The first call initializes the library, which is not thread-safe.
+    if (out.is_complete()) out.close(out.init(nullptr));
     return out;
   }();
-  return kLibrary.get();
+  return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
 Result<std::shared_ptr<MYSQL>> connect_mariadb(const MariaDbOptions& options, std::int64_t timeout_ms) {

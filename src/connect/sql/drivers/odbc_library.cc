@@ -2,39 +2,13 @@
 
 #include <utility>
 
-#include <base/shared_library.h>
 #include <base/text_encoding.h>
 
 namespace dohle::connect {
 
 const OdbcLibrary* odbc_library() {
-  static const std::unique_ptr<const OdbcLibrary> kLibrary = []() -> std::unique_ptr<const OdbcLibrary> {
-    SharedLibrary library("libodbc.so.2");
-    auto out = std::make_unique<OdbcLibrary>();
-    library.find("SQLAllocHandle", out->allocate);
-    library.find("SQLFreeHandle", out->free);
-    library.find("SQLSetEnvAttr", out->set_environment);
-    library.find("SQLDriversW", out->drivers);
-    library.find("SQLSetConnectAttrW", out->set_connection);
-    library.find("SQLDriverConnectW", out->connect);
-    library.find("SQLDisconnect", out->disconnect);
-    library.find("SQLEndTran", out->end_transaction);
-    library.find("SQLSetStmtAttrW", out->set_statement);
-    library.find("SQLBindParameter", out->bind);
-    library.find("SQLExecDirectW", out->execute);
-    library.find("SQLRowCount", out->row_count);
-    library.find("SQLMoreResults", out->more_results);
-    library.find("SQLNumResultCols", out->column_count);
-    library.find("SQLDescribeColW", out->describe);
-    library.find("SQLColAttributeW", out->column_attribute);
-    library.find("SQLFetch", out->fetch);
-    library.find("SQLGetData", out->get_data);
-    library.find("SQLCancel", out->cancel);
-    library.find("SQLGetDiagRecW", out->diagnostic);
-    if (!library.is_complete()) return nullptr;
-    return out;
-  }();
-  return kLibrary.get();
+  static const OdbcLibrary kLibrary;
+  return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
 std::shared_ptr<void> odbc_handle(SQLSMALLINT type, std::shared_ptr<void> parent) {

@@ -10,31 +10,35 @@
 #include <string>
 #include <vector>
 
+#include <base/library_functions.h>
+
 #include "sql/drivers/odbc_types.h"
 
 namespace dohle::connect {
 
-struct OdbcLibrary {
-  decltype(&SQLAllocHandle) allocate = nullptr;
-  decltype(&SQLFreeHandle) free = nullptr;
-  decltype(&SQLSetEnvAttr) set_environment = nullptr;
-  decltype(&SQLDriversW) drivers = nullptr;
-  decltype(&SQLSetConnectAttrW) set_connection = nullptr;
-  decltype(&SQLDriverConnectW) connect = nullptr;
-  decltype(&SQLDisconnect) disconnect = nullptr;
-  decltype(&SQLEndTran) end_transaction = nullptr;
-  decltype(&SQLSetStmtAttrW) set_statement = nullptr;
-  decltype(&SQLBindParameter) bind = nullptr;
-  decltype(&SQLExecDirectW) execute = nullptr;
-  decltype(&SQLRowCount) row_count = nullptr;
-  decltype(&SQLMoreResults) more_results = nullptr;
-  decltype(&SQLNumResultCols) column_count = nullptr;
-  decltype(&SQLDescribeColW) describe = nullptr;
-  decltype(&SQLColAttributeW) column_attribute = nullptr;
-  decltype(&SQLFetch) fetch = nullptr;
-  decltype(&SQLGetData) get_data = nullptr;
-  decltype(&SQLCancel) cancel = nullptr;
-  decltype(&SQLGetDiagRecW) diagnostic = nullptr;
+struct OdbcLibrary : LibraryFunctions {
+  OdbcLibrary() : LibraryFunctions("libodbc.so.2") {}
+
+  decltype(&SQLAllocHandle) allocate = symbol("SQLAllocHandle");
+  decltype(&SQLFreeHandle) free = symbol("SQLFreeHandle");
+  decltype(&SQLSetEnvAttr) set_environment = symbol("SQLSetEnvAttr");
+  decltype(&SQLDriversW) drivers = symbol("SQLDriversW");
+  decltype(&SQLSetConnectAttrW) set_connection = symbol("SQLSetConnectAttrW");
+  decltype(&SQLDriverConnectW) connect = symbol("SQLDriverConnectW");
+  decltype(&SQLDisconnect) disconnect = symbol("SQLDisconnect");
+  decltype(&SQLEndTran) end_transaction = symbol("SQLEndTran");
+  decltype(&SQLSetStmtAttrW) set_statement = symbol("SQLSetStmtAttrW");
+  decltype(&SQLBindParameter) bind = symbol("SQLBindParameter");
+  decltype(&SQLExecDirectW) execute = symbol("SQLExecDirectW");
+  decltype(&SQLRowCount) row_count = symbol("SQLRowCount");
+  decltype(&SQLMoreResults) more_results = symbol("SQLMoreResults");
+  decltype(&SQLNumResultCols) column_count = symbol("SQLNumResultCols");
+  decltype(&SQLDescribeColW) describe = symbol("SQLDescribeColW");
+  decltype(&SQLColAttributeW) column_attribute = symbol("SQLColAttributeW");
+  decltype(&SQLFetch) fetch = symbol("SQLFetch");
+  decltype(&SQLGetData) get_data = symbol("SQLGetData");
+  decltype(&SQLCancel) cancel = symbol("SQLCancel");
+  decltype(&SQLGetDiagRecW) diagnostic = symbol("SQLGetDiagRecW");
 };
 
 // It stays open as long as the process lives. Null if it is not installed.

@@ -203,15 +203,16 @@ Result<SqlRows> Postgres::run(const std::string& sql, const SqlParameters& param
 // A pipeline: one parse and one round trip for all runs.
 Result<> Postgres::run_batch(const SqlBatch& batch) {
   const Libpq& pq = *libpq();
-  if (batch.runs.size() < 2 || pq.enter_pipeline == nullptr) return Database::run_batch(batch);
+  static const LibpqPipeline kPipeline;
+  if (batch.runs.size() < 2 || !kPipeline.is_complete()) return Database::run_batch(batch);
   PGconn* connection = as_connection(connection_);
   bool is_sent =
-      pq.enter_pipeline(connection) != 0 && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
+      kPipeline.enter(connection) != 0 && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
   for (const SqlParameters& parameters : batch.runs) {
     const PostgresParameters bound(parameters);
     is_sent = is_sent && pq.send_prepared(connection, "", bound.count(), bound.values(), nullptr, nullptr, 0) != 0;
   }
-  if (!is_sent || pq.sync_pipeline(connection) == 0) return fail(error_of(nullptr));
+  if (!is_sent || kPipeline.sync(connection) == 0) return fail(error_of(nullptr));
   Result<> out;
   for (;;) {
     DOHLE_ASSIGN(const std::shared_ptr<void> result, next_result());
@@ -220,7 +221,7 @@ Result<> Postgres::run_batch(const SqlBatch& batch) {
     if (status == PGRES_FATAL_ERROR && out) out = fail(error_of(result.get()));
     if (pq.status(connection) != CONNECTION_OK) return fail(error_of(result.get()));
   }
-  if (pq.exit_pipeline(connection) == 0) return fail(error_of(nullptr));
+  if (kPipeline.exit(connection) == 0) return fail(error_of(nullptr));
   return out;
 }
 

@@ -7,9 +7,8 @@
 #include <charconv>
 #include <limits>
 
+#include <base/library_functions.h>
 #include <fmt/format.h>
-
-#include <base/shared_library.h>
 
 #include "sql/url/url_parameters.h"
 
@@ -17,79 +16,46 @@ namespace dohle::connect {
 namespace {
 
 // The functions of the library that are used here.
-struct Library {
-  decltype(&sqlite3_open_v2) open = nullptr;
-  decltype(&sqlite3_close_v2) close = nullptr;
-  decltype(&sqlite3_db_config) config = nullptr;
-  decltype(&sqlite3_busy_timeout) busy_timeout = nullptr;
-  decltype(&sqlite3_progress_handler) progress_handler = nullptr;
-  decltype(&sqlite3_create_function_v2) create_function = nullptr;
-  decltype(&sqlite3_errcode) code = nullptr;
-  decltype(&sqlite3_errmsg) error = nullptr;
-  decltype(&sqlite3_prepare_v2) prepare = nullptr;
-  decltype(&sqlite3_finalize) finalize = nullptr;
-  decltype(&sqlite3_reset) reset = nullptr;
-  decltype(&sqlite3_bind_parameter_count) parameters = nullptr;
-  decltype(&sqlite3_bind_null) bind_null = nullptr;
-  decltype(&sqlite3_bind_int64) bind_integer = nullptr;
-  decltype(&sqlite3_bind_double) bind_number = nullptr;
-  decltype(&sqlite3_bind_text64) bind_text = nullptr;
-  decltype(&sqlite3_bind_blob64) bind_bytes = nullptr;
-  decltype(&sqlite3_step) step = nullptr;
-  decltype(&sqlite3_column_count) columns = nullptr;
-  decltype(&sqlite3_column_name) name = nullptr;
-  decltype(&sqlite3_column_decltype) declared_type = nullptr;
-  decltype(&sqlite3_column_type) type = nullptr;
-  decltype(&sqlite3_column_double) number = nullptr;
-  decltype(&sqlite3_column_blob) bytes = nullptr;
-  decltype(&sqlite3_column_bytes) size = nullptr;
-  decltype(&sqlite3_column_text) text = nullptr;
-  decltype(&sqlite3_value_type) value_type = nullptr;
-  decltype(&sqlite3_value_text) value_text = nullptr;
-  decltype(&sqlite3_value_bytes) value_size = nullptr;
-  decltype(&sqlite3_result_int64) result_integer = nullptr;
-  decltype(&sqlite3_result_null) result_null = nullptr;
+struct Library : LibraryFunctions {
+  Library() : LibraryFunctions("libsqlite3.so.0") {}
+
+  decltype(&sqlite3_open_v2) open = symbol("sqlite3_open_v2");
+  decltype(&sqlite3_close_v2) close = symbol("sqlite3_close_v2");
+  decltype(&sqlite3_db_config) config = symbol("sqlite3_db_config");
+  decltype(&sqlite3_busy_timeout) busy_timeout = symbol("sqlite3_busy_timeout");
+  decltype(&sqlite3_progress_handler) progress_handler = symbol("sqlite3_progress_handler");
+  decltype(&sqlite3_create_function_v2) create_function = symbol("sqlite3_create_function_v2");
+  decltype(&sqlite3_errcode) code = symbol("sqlite3_errcode");
+  decltype(&sqlite3_errmsg) error = symbol("sqlite3_errmsg");
+  decltype(&sqlite3_prepare_v2) prepare = symbol("sqlite3_prepare_v2");
+  decltype(&sqlite3_finalize) finalize = symbol("sqlite3_finalize");
+  decltype(&sqlite3_reset) reset = symbol("sqlite3_reset");
+  decltype(&sqlite3_bind_parameter_count) parameters = symbol("sqlite3_bind_parameter_count");
+  decltype(&sqlite3_bind_null) bind_null = symbol("sqlite3_bind_null");
+  decltype(&sqlite3_bind_int64) bind_integer = symbol("sqlite3_bind_int64");
+  decltype(&sqlite3_bind_double) bind_number = symbol("sqlite3_bind_double");
+  decltype(&sqlite3_bind_text64) bind_text = symbol("sqlite3_bind_text64");
+  decltype(&sqlite3_bind_blob64) bind_bytes = symbol("sqlite3_bind_blob64");
+  decltype(&sqlite3_step) step = symbol("sqlite3_step");
+  decltype(&sqlite3_column_count) columns = symbol("sqlite3_column_count");
+  decltype(&sqlite3_column_name) name = symbol("sqlite3_column_name");
+  decltype(&sqlite3_column_decltype) declared_type = symbol("sqlite3_column_decltype");
+  decltype(&sqlite3_column_type) type = symbol("sqlite3_column_type");
+  decltype(&sqlite3_column_double) number = symbol("sqlite3_column_double");
+  decltype(&sqlite3_column_blob) bytes = symbol("sqlite3_column_blob");
+  decltype(&sqlite3_column_bytes) size = symbol("sqlite3_column_bytes");
+  decltype(&sqlite3_column_text) text = symbol("sqlite3_column_text");
+  decltype(&sqlite3_value_type) value_type = symbol("sqlite3_value_type");
+  decltype(&sqlite3_value_text) value_text = symbol("sqlite3_value_text");
+  decltype(&sqlite3_value_bytes) value_size = symbol("sqlite3_value_bytes");
+  decltype(&sqlite3_result_int64) result_integer = symbol("sqlite3_result_int64");
+  decltype(&sqlite3_result_null) result_null = symbol("sqlite3_result_null");
 };
 
 // It stays open as long as the process lives. Null when there is none.
 const Library* library() {
-  static const std::unique_ptr<const Library> kLibrary = []() -> std::unique_ptr<const Library> {
-    SharedLibrary library("libsqlite3.so.0");
-    auto out = std::make_unique<Library>();
-    library.find("sqlite3_open_v2", out->open);
-    library.find("sqlite3_close_v2", out->close);
-    library.find("sqlite3_db_config", out->config);
-    library.find("sqlite3_busy_timeout", out->busy_timeout);
-    library.find("sqlite3_progress_handler", out->progress_handler);
-    library.find("sqlite3_create_function_v2", out->create_function);
-    library.find("sqlite3_errcode", out->code);
-    library.find("sqlite3_errmsg", out->error);
-    library.find("sqlite3_prepare_v2", out->prepare);
-    library.find("sqlite3_finalize", out->finalize);
-    library.find("sqlite3_reset", out->reset);
-    library.find("sqlite3_bind_parameter_count", out->parameters);
-    library.find("sqlite3_bind_null", out->bind_null);
-    library.find("sqlite3_bind_int64", out->bind_integer);
-    library.find("sqlite3_bind_double", out->bind_number);
-    library.find("sqlite3_bind_text64", out->bind_text);
-    library.find("sqlite3_bind_blob64", out->bind_bytes);
-    library.find("sqlite3_step", out->step);
-    library.find("sqlite3_column_count", out->columns);
-    library.find("sqlite3_column_name", out->name);
-    library.find("sqlite3_column_decltype", out->declared_type);
-    library.find("sqlite3_column_type", out->type);
-    library.find("sqlite3_column_double", out->number);
-    library.find("sqlite3_column_blob", out->bytes);
-    library.find("sqlite3_column_bytes", out->size);
-    library.find("sqlite3_column_text", out->text);
-    library.find("sqlite3_value_type", out->value_type);
-    library.find("sqlite3_value_text", out->value_text);
-    library.find("sqlite3_value_bytes", out->value_size);
-    library.find("sqlite3_result_int64", out->result_integer);
-    library.find("sqlite3_result_null", out->result_null);
-    return library.is_complete() ? std::move(out) : nullptr;
-  }();
-  return kLibrary.get();
+  static const Library kLibrary;
+  return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
 sqlite3* handle(const std::shared_ptr<void>& file) { return static_cast<sqlite3*>(file.get()); }
