@@ -21,7 +21,6 @@ class DatabaseSession {
   // Does nothing if connected. With connection.attempts set, the error after the last attempt is not retriable.
   [[nodiscard]] Result<> connect();
   void disconnect() { database_.reset(); }
-  [[nodiscard]] bool is_connected() const { return database_ != nullptr; }
   // Only while connected.
   [[nodiscard]] Database& database() const { return *database_; }
   [[nodiscard]] const Dialect& dialect() const { return database_->dialect(); }

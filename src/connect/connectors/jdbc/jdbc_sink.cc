@@ -114,16 +114,6 @@ const ConfigKeys& keys() {
   return kKeys;
 }
 
-std::size_t size_of_row(const SqlParameters& row) {
-  std::size_t out = 0;
-  for (const Value& value : row) {
-    const auto* text = value.as<std::string>();
-    const auto* octets = value.as<Value::Octets>();
-    out += 8 + (text != nullptr ? text->size() : 0) + (octets != nullptr ? octets->bytes.size() : 0);
-  }
-  return out;
-}
-
 class JdbcSinkTask final : public SinkTask {
  public:
   JdbcSinkTask(const TaskContext& context, SinkOptions options)
@@ -242,7 +232,7 @@ class JdbcSinkTask final : public SinkTask {
       if (!row)
         return fail(row.error().code,
                     fmt::format("table {}, {}", session_.dialect().quoted(table.name()), row.error().message));
-      bytes += size_of_row(rows.emplace_back(std::move(*row)));
+      for (const Value& value : rows.emplace_back(std::move(*row))) bytes += 8 + variable_size(value);
       if (rows.size() < max_rows && bytes < kMaxStatementBytes && &record != &records.back()) continue;
       bytes = 0;
       if (grouping == Grouping::kMultiRow) {

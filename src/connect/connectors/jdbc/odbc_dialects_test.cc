@@ -150,7 +150,7 @@ class ZoneHidingOracle final : public Database {
       if (has_row) cells.emplace_back("2");
       return SqlRows({{.name = "HOUR"}}, std::move(cells));
     }
-    constexpr auto kType = static_cast<std::uint32_t>(SqlType::kTimestamp);
+    constexpr auto kType = SqlType::kTimestamp;
     return SqlRows({{.name = "PLAIN", .type = kType}, {.name = "ZONED", .type = kType}}, SqlRows::Cells());
   }
   Result<> open(const std::string& /*query*/, const SqlParameters& /*parameters*/) override { return {}; }
@@ -195,7 +195,7 @@ TEST(SqlServerDialect, InsertsIdentitiesAndComparesInTheColumnsCollation) {
 TEST(SqlServerDialect, ACursorKeepsAllItsDigits) {
   SourceRows reader({.form = TimestampForm::kNanosLong}, {.table = "t", .topic = "t", .partition = {}},
                     {.from = "t", .mode = SourceMode::kTimestamp, .timestamps = {"at"}}, {}, sql_server_dialect());
-  SqlRows::Column column{.name = "at", .type = static_cast<std::uint32_t>(SqlType::kTimestamp)};
+  SqlRows::Column column{.name = "at", .type = SqlType::kTimestamp};
   const auto part = [&] { return SqlPart{SqlRows({column}, {"1970-01-01 00:00:01.123456700"}), true}; };
   const SourceRecord record = reader.convert(part()).value().front();
   EXPECT_EQ(record.value.value.as<Value::Struct>()->fields[0], Value(1'123'456'700));

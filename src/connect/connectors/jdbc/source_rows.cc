@@ -155,7 +155,7 @@ void SourceRows::update_schema(const SqlRows& rows) {
       scales_[index] = std::max(scales_[index], number->scale());
       integer_digits = std::max(integer_digits, static_cast<std::int64_t>(number->precision()) - number->scale());
     }
-    SchemaRef type = dialect_->schema_of(column, optional, options_.mapping, scales_[index]);
+    SchemaRef type = schema_of_column(column, optional, options_.mapping, scales_[index]);
     if (type->is(kDecimal)) type = with_precision(std::move(type), column, integer_digits);
     if (type->is(kDate)) temporal_[index] = Temporal::kDay;
     if (type->is(kTime) && column.is_local) temporal_[index] = Temporal::kClock;

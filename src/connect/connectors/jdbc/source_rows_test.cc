@@ -11,7 +11,7 @@ namespace {
 using ::testing::HasSubstr;
 
 SqlRows::Column typed_column(std::string name, SqlType type, bool is_local = false) {
-  return {.name = std::move(name), .type = static_cast<std::uint32_t>(type), .is_local = is_local};
+  return {.name = std::move(name), .type = type, .is_local = is_local};
 }
 
 SourceRows reader_in(SourceMode mode, const SourceRows::Options& options = {}) {

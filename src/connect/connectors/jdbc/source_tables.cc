@@ -38,7 +38,7 @@ Result<> check_query_zones(Database& database, const std::string& query) {
   const std::string from = subquery(query, dialect.traits());
   DOHLE_ASSIGN(const SqlRows none, database.run("SELECT * FROM " + from + " WHERE 1 = 0"));
   for (const SqlRows::Column& column : none.columns()) {
-    if (column.type != static_cast<std::uint32_t>(SqlType::kTimestamp)) continue;
+    if (column.type != SqlType::kTimestamp) continue;
     DOHLE_ASSIGN(const bool has_zone, has_oracle_zone(database, dialect.quoted(column.name), from));
     if (!has_zone) continue;
     return fail(Errc::kInvalidConfig,

@@ -6,6 +6,7 @@
 #include "connectors/jdbc/source_query.h"
 #include "sql/types/column_types.h"
 #include "sql/url/jdbc_url.h"
+#include "sql/url/postgres_options.h"
 
 namespace dohle::connect {
 namespace {
@@ -216,20 +217,22 @@ TEST(ColumnTypes, GoThereAndBack) {
   EXPECT_FALSE(value_of_column(*logical_schema(kTime), "25:00:00"));
   EXPECT_FALSE(value_of_column(*schema_of(Type::kInt64), "18446744073709551615"));
   EXPECT_FALSE(column_text(*schema_of(Type::kString), std::string("a\0b", 3)));
-  EXPECT_EQ(decimal_schema(2)->scale(), schema_of_column({.name = "x", .type = 1700, .modifier = (12 << 16 | 2) + 4},
-                                                         false, NumericMapping::kNone, 0)
-                                            ->scale());
+  EXPECT_EQ(decimal_schema(2)->scale(),
+            schema_of_column({.name = "x", .type = SqlType::kDecimal, .modifier = (12 << 16 | 2) + 4}, false,
+                             NumericMapping::kNone, 0)
+                ->scale());
 }
 
 TEST(JdbcUrl, BecomesTheSettingsOfTheLibrary) {
-  const auto settings = connection_settings(
+  const auto url = JdbcUrl::of(
       Config({}, {{"connection.url", "jdbc:postgresql://a,[::1]:77/my%20base?user=u&password=p%26&ssl=true"}}));
-  ASSERT_TRUE(settings);
-  EXPECT_THAT(*settings, Contains(Pair("host", "a,::1")));
-  EXPECT_THAT(*settings, Contains(Pair("port", "5432,77")));
-  EXPECT_THAT(*settings, Contains(Pair("dbname", "my base")));
-  EXPECT_THAT(*settings, Contains(Pair("password", "p&")));
-  EXPECT_THAT(*settings, Contains(Pair("sslmode", "verify-full")));
+  const auto options = PostgresOptions::of(url.value());
+  ASSERT_TRUE(options);
+  EXPECT_THAT(options->settings, Contains(Pair("host", "a,::1")));
+  EXPECT_THAT(options->settings, Contains(Pair("port", "5432,77")));
+  EXPECT_THAT(options->settings, Contains(Pair("dbname", "my base")));
+  EXPECT_THAT(options->settings, Contains(Pair("password", "p&")));
+  EXPECT_THAT(options->settings, Contains(Pair("sslmode", "verify-full")));
 }
 
 TEST(JdbcUrl, NamesADatabase) {

@@ -29,37 +29,9 @@ bool Dialect::same_name(std::string_view a, std::string_view b) const {
   return std::ranges::equal(a, b, {}, small, small);
 }
 
-SchemaRef Dialect::schema_of(const SqlRows::Column& column, bool optional, NumericMapping mapping,
-                             std::int32_t scale) const {
-  switch (static_cast<SqlType>(column.type)) {
-    case SqlType::kText:
-      return connect::schema_of(Type::kString, optional);
-    case SqlType::kBytes:
-      return connect::schema_of(Type::kBytes, optional);
-    case SqlType::kBoolean:
-      return connect::schema_of(Type::kBoolean, optional);
-    case SqlType::kInt8:
-      return connect::schema_of(Type::kInt8, optional);
-    case SqlType::kInt16:
-      return connect::schema_of(Type::kInt16, optional);
-    case SqlType::kInt32:
-      return connect::schema_of(Type::kInt32, optional);
-    case SqlType::kInt64:
-      return connect::schema_of(Type::kInt64, optional);
-    case SqlType::kFloat32:
-      return connect::schema_of(Type::kFloat32, optional);
-    case SqlType::kFloat64:
-      return connect::schema_of(Type::kFloat64, optional);
-    case SqlType::kDecimal:
-      return schema_of_numeric(column.modifier, optional, column.stays_decimal ? NumericMapping::kNone : mapping, scale);
-    case SqlType::kDate:
-      return logical_schema(kDate, optional);
-    case SqlType::kTime:
-      return logical_schema(kTime, optional);
-    case SqlType::kTimestamp:
-      return logical_schema(kTimestamp, optional);
-  }
-  return connect::schema_of(Type::kString, optional);
+Result<std::string> Dialect::scalar_type(const Schema& schema, const std::array<std::string_view, 9>& names) {
+  if (const auto index = static_cast<std::size_t>(schema.type); index < names.size()) return std::string(names[index]);
+  return no_column(schema);
 }
 
 bool Dialect::has_free_scale(const SqlRows::Column& /*column*/) const { return false; }

@@ -1,6 +1,7 @@
 // Dialect: what differs between databases in SQL, in their types and in how they write values. No I/O.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -39,24 +40,6 @@ struct DialectTraits {
   std::string_view default_schema = {};  // of a sink's table; empty: the session's
   bool has_nanoseconds = false;          // timestamps may have more than six fractional digits
   bool describes_new_types = false;      // describe() accepts what column_type() returns
-};
-
-// Numbers of types for databases whose own ones say less: those of MariaDB do not tell bytes from text, SQLite has
-// none.
-enum class SqlType : std::uint32_t {
-  kText,
-  kBytes,
-  kBoolean,
-  kInt8,
-  kInt16,
-  kInt32,
-  kInt64,
-  kFloat32,
-  kFloat64,
-  kDecimal,
-  kDate,
-  kTime,
-  kTimestamp,
 };
 
 // A column that SQLite stores as text, for decimals with more digits than a double has.
@@ -98,9 +81,8 @@ class Dialect {
 
   // For a column whose zone the driver would lose: an expression for its time in UTC. `type` is that of columns().
   [[nodiscard]] virtual std::string in_utc(std::string_view /*column*/, std::string_view /*type*/) const { return {}; }
-  [[nodiscard]] virtual SchemaRef schema_of(const SqlRows::Column& column, bool optional, NumericMapping mapping,
-                                            std::int32_t scale) const;
-  // Its values may have more digits after the point than it says: `scale` above is what was seen of them.
+  // Its values may have more digits after the point than it says: the `scale` of schema_of_column() is what was seen of
+  // them.
   [[nodiscard]] virtual bool has_free_scale(const SqlRows::Column& column) const;
   [[nodiscard]] virtual Result<Value> value_of(const Schema& schema, std::string_view text) const;
   // Of a date and time, in microseconds since 1970.
@@ -145,6 +127,10 @@ class Dialect {
   }
 
  protected:
+  // The name of a scalar type in `names`, which are in the order of Type: INT8 to INT64, the floats, BOOLEAN, STRING
+  // and BYTES. kMalformed for any other type.
+  [[nodiscard]] static Result<std::string> scalar_type(const Schema& schema,
+                                                       const std::array<std::string_view, 9>& names);
   // Like place(), for a value of a column of that type.
   [[nodiscard]] virtual std::string typed_place(std::size_t number, std::string_view /*type*/) const {
     return place(number);

@@ -120,28 +120,9 @@ class MariaDbDialect final : public Dialect {
     if (schema.is(kDate)) return "DATE";
     if (schema.is(kTime)) return "TIME(3)";
     if (schema.is(kTimestamp)) return "DATETIME(3)";
-    switch (schema.type) {
-      case Type::kInt8:
-        return "TINYINT";
-      case Type::kInt16:
-        return "SMALLINT";
-      case Type::kInt32:
-        return "INT";
-      case Type::kInt64:
-        return "BIGINT";
-      case Type::kFloat32:
-        return "FLOAT";
-      case Type::kFloat64:
-        return "DOUBLE";
-      case Type::kBoolean:
-        return "TINYINT(1)";
-      case Type::kString:  // a key has to have a length
-        return is_key ? "VARCHAR(256)" : "LONGTEXT";
-      case Type::kBytes:
-        return is_key ? "VARBINARY(256)" : "LONGBLOB";
-      default:
-        return no_column(schema);
-    }
+    // A key has to have a length.
+    return scalar_type(schema, {"TINYINT", "SMALLINT", "INT", "BIGINT", "FLOAT", "DOUBLE", "TINYINT(1)",
+                                is_key ? "VARCHAR(256)" : "LONGTEXT", is_key ? "VARBINARY(256)" : "LONGBLOB"});
   }
   // Any text can be kept, and keys differ when their bytes do, trailing spaces included. MariaDB skips the comments for
   // MySQL, where the last collation counts; 5.7 has none without padding.

@@ -70,9 +70,7 @@ class OdbcPostgresDialect final : public OdbcDialect {
 
 }  // namespace
 
-bool OdbcDialect::has_free_scale(const SqlRows::Column& column) const {
-  return static_cast<SqlType>(column.type) == SqlType::kDecimal;
-}
+bool OdbcDialect::has_free_scale(const SqlRows::Column& column) const { return column.type == SqlType::kDecimal; }
 
 Result<Value> OdbcDialect::value_of(const Schema& schema, std::string_view text) const {
   if (schema.type == Type::kString && !looks_like_utf8(text))

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <numeric>
 #include <utility>
@@ -148,12 +147,8 @@ class OracleDialect final : public OdbcDialect {
     if (schema.is(kDecimal)) return fmt::format("NUMBER(38,{})", schema.scale());
     if (schema.is(kDate)) return "DATE";
     if (schema.is(kTime) || schema.is(kTimestamp)) return "TIMESTAMP";
-    if (schema.type == Type::kBytes) return is_key ? "RAW(2000)" : "BLOB";
-    constexpr std::array<std::string_view, 8> kTypes{"NUMBER(3,0)",  "NUMBER(5,0)",   "NUMBER(10,0)", "NUMBER(19,0)",
-                                                     "BINARY_FLOAT", "BINARY_DOUBLE", "NUMBER(1,0)",  "VARCHAR2(4000)"};
-    if (const auto index = static_cast<std::size_t>(schema.type); index < kTypes.size())
-      return std::string(kTypes[index]);
-    return no_column(schema);
+    return scalar_type(schema, {"NUMBER(3,0)", "NUMBER(5,0)", "NUMBER(10,0)", "NUMBER(19,0)", "BINARY_FLOAT",
+                                "BINARY_DOUBLE", "NUMBER(1,0)", "VARCHAR2(4000)", is_key ? "RAW(2000)" : "BLOB"});
   }
   Result<Value> for_column(Value value, const ColumnType& column) const override {
     DOHLE_ASSIGN(Value out, strict_value(std::move(value), column));

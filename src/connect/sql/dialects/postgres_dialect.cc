@@ -118,11 +118,9 @@ class PostgresDialect final : public Dialect {
         {quoted(table)}};
   }
 
-  SchemaRef schema_of(const SqlRows::Column& column, bool optional, NumericMapping mapping,
-                      std::int32_t scale) const override {
-    return schema_of_column(column, optional, mapping, scale);
+  bool has_free_scale(const SqlRows::Column& column) const override {
+    return column.type == SqlType::kDecimal && column.modifier < numeric_modifier(0, 0);
   }
-  bool has_free_scale(const SqlRows::Column& column) const override { return connect::has_free_scale(column); }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
     return value_of_column(schema, text);
   }
@@ -134,8 +132,17 @@ class PostgresDialect final : public Dialect {
     return fmt::format("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL {}", level);
   }
 
-  Result<std::string> column_type(const Schema& schema, bool /*is_key*/) const override {
-    return connect::column_type(schema);
+  Result<std::string> column_type(const Schema& schema, bool is_key) const override {
+    if (schema.is(kDecimal)) return "DECIMAL";
+    if (schema.is(kDate)) return "DATE";
+    if (schema.is(kTime)) return "TIME";
+    if (schema.is(kTimestamp)) return "TIMESTAMP";
+    if (schema.type == Type::kArray && schema.values) {
+      DOHLE_ASSIGN(const std::string element, column_type(*schema.values, is_key));
+      return element + "[]";
+    }
+    return scalar_type(
+        schema, {"SMALLINT", "SMALLINT", "INT", "BIGINT", "REAL", "DOUBLE PRECISION", "BOOLEAN", "TEXT", "BYTEA"});
   }
   Result<Value> bound(const Schema& schema, const Value& value) const override {
     DOHLE_ASSIGN(std::optional<std::string> text, column_text(schema, value));

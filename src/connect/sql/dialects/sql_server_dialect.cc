@@ -164,12 +164,9 @@ class SqlServerDialect final : public OdbcDialect {
     if (schema.is(kDate)) return "date";
     if (schema.is(kTime)) return "time(7)";
     if (schema.is(kTimestamp)) return "datetime2";
-    if (schema.type == Type::kString) return is_key ? "nvarchar(450) COLLATE Latin1_General_100_BIN2" : "nvarchar(max)";
-    if (schema.type == Type::kBytes) return is_key ? "varbinary(900)" : "varbinary(max)";
-    constexpr std::array<std::string_view, 7> kTypes{"smallint", "smallint", "int", "bigint", "real", "float", "bit"};
-    if (const auto index = static_cast<std::size_t>(schema.type); index < kTypes.size())
-      return std::string(kTypes[index]);
-    return no_column(schema);
+    return scalar_type(schema, {"smallint", "smallint", "int", "bigint", "real", "float", "bit",
+                                is_key ? "nvarchar(450) COLLATE Latin1_General_100_BIN2" : "nvarchar(max)",
+                                is_key ? "varbinary(900)" : "varbinary(max)"});
   }
   std::string microsecond_timestamp_type() const override { return "datetime2"; }
   Result<Value> for_column(Value value, const ColumnType& column) const override {

@@ -57,9 +57,7 @@ class SqliteDialect final : public Dialect {
         {table.back()}};
   }
 
-  bool has_free_scale(const SqlRows::Column& column) const override {
-    return column.type == static_cast<std::uint32_t>(SqlType::kDecimal);
-  }
+  bool has_free_scale(const SqlRows::Column& column) const override { return column.type == SqlType::kDecimal; }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
     if (!schema.is(kTime)) return Dialect::value_of(schema, text);
     const auto ms = parse_number<std::int64_t>(text);
@@ -99,24 +97,7 @@ class SqliteDialect final : public Dialect {
     if (schema.is(kDate)) return "DATE";
     if (schema.is(kTime)) return "TIME";
     if (schema.is(kTimestamp)) return "TIMESTAMP";
-    switch (schema.type) {
-      case Type::kInt8:
-      case Type::kInt16:
-      case Type::kInt32:
-      case Type::kInt64:
-        return "INTEGER";
-      case Type::kFloat32:
-      case Type::kFloat64:
-        return "REAL";
-      case Type::kBoolean:
-        return "BOOLEAN";
-      case Type::kString:
-        return "TEXT";
-      case Type::kBytes:
-        return "BLOB";
-      default:
-        return no_column(schema);
-    }
+    return scalar_type(schema, {"INTEGER", "INTEGER", "INTEGER", "INTEGER", "REAL", "REAL", "BOOLEAN", "TEXT", "BLOB"});
   }
   Result<Value> bound(const Schema& schema, const Value& value) const override {
     const auto* number = value.as<std::int64_t>();

@@ -39,10 +39,10 @@ Result<SqlRows> Database::fetch(std::size_t most) {
 
 Result<std::unique_ptr<Database>> connect_database(const Config& config, CallLimits limits) {
   DOHLE_ASSIGN(const JdbcUrl url, JdbcUrl::of(config));
-  if (url.kind == "sqlite") return Sqlite::open(url, config.flag("auto.create"), limits);
+  if (url.kind == "sqlite") return open_sqlite(url, config.flag("auto.create"), limits);
   if (url.kind == "mariadb") {
     DOHLE_ASSIGN(const MariaDbOptions options, MariaDbOptions::of(url));
-    return MariaDb::connect(options, limits);
+    return connect_mariadb_database(options, limits);
   }
   if (url.uses_odbc()) {
     DOHLE_ASSIGN(const OdbcOptions options, OdbcOptions::of(url, config.text("dialect.name")));

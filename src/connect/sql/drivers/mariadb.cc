@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <limits>
+#include <optional>
 #include <span>
 
 #include <fmt/format.h>
@@ -45,70 +46,55 @@ Error error_of(unsigned number, std::string_view state, std::string_view why) {
                             number == kConnectionLost ? " (or no response came within socketTimeout)" : "")};
 }
 
-SqlRows::Column column_of(const MYSQL_FIELD& field, const MariaDbTypeOptions& options) {
+SqlType mariadb_sql_type(const MYSQL_FIELD& field, const MariaDbTypeOptions& options) {
   const bool is_unsigned = (field.flags & UNSIGNED_FLAG) != 0;
   constexpr unsigned kBinary = 63;
-  SqlType type = field.charsetnr == kBinary ? SqlType::kBytes : SqlType::kText;
-  std::int32_t modifier = -1;
   switch (field.type) {
     case MYSQL_TYPE_TINY:
-      type = is_unsigned ? SqlType::kInt16 : SqlType::kInt8;
-      if (options.tiny_is_boolean && field.length == 1) type = SqlType::kBoolean;
-      break;
+      if (options.tiny_is_boolean && field.length == 1) return SqlType::kBoolean;
+      return is_unsigned ? SqlType::kInt16 : SqlType::kInt8;
     case MYSQL_TYPE_SHORT:
-      type = is_unsigned ? SqlType::kInt32 : SqlType::kInt16;
-      break;
+      return is_unsigned ? SqlType::kInt32 : SqlType::kInt16;
     case MYSQL_TYPE_INT24:
-      type = SqlType::kInt32;
-      break;
+      return SqlType::kInt32;
     case MYSQL_TYPE_LONG:
-      type = is_unsigned ? SqlType::kInt64 : SqlType::kInt32;
-      break;
+      return is_unsigned ? SqlType::kInt64 : SqlType::kInt32;
     case MYSQL_TYPE_LONGLONG:
-      type = SqlType::kInt64;
-      break;
+      return SqlType::kInt64;
     case MYSQL_TYPE_FLOAT:
-      type = SqlType::kFloat32;
-      break;
+      return SqlType::kFloat32;
     case MYSQL_TYPE_DOUBLE:
-      type = SqlType::kFloat64;
-      break;
+      return SqlType::kFloat64;
     case MYSQL_TYPE_DECIMAL:
-    case MYSQL_TYPE_NEWDECIMAL: {
-      type = SqlType::kDecimal;
-      const auto signs = (is_unsigned ? 0U : 1U) + (field.decimals > 0 ? 1U : 0U);
-      modifier =
-          numeric_modifier(static_cast<std::int32_t>(field.length - std::min<unsigned long>(signs, field.length)),
-                           static_cast<std::int32_t>(field.decimals));
-      break;
-    }
+    case MYSQL_TYPE_NEWDECIMAL:
+      return SqlType::kDecimal;
     case MYSQL_TYPE_DATE:
     case MYSQL_TYPE_NEWDATE:
+      return SqlType::kDate;
     case MYSQL_TYPE_YEAR:
-      type = field.type == MYSQL_TYPE_YEAR && !options.year_is_date ? SqlType::kInt16 : SqlType::kDate;
-      break;
+      return options.year_is_date ? SqlType::kDate : SqlType::kInt16;
     case MYSQL_TYPE_TIME:
-      type = SqlType::kTime;
-      break;
+      return SqlType::kTime;
     case MYSQL_TYPE_DATETIME:
     case MYSQL_TYPE_TIMESTAMP:
-      type = SqlType::kTimestamp;
-      break;
+      return SqlType::kTimestamp;
     case MYSQL_TYPE_BIT:
-      type = field.length == 1 ? SqlType::kInt8 : SqlType::kBytes;
-      break;
-    case MYSQL_TYPE_JSON:
-      type = SqlType::kText;
-      break;
+      return field.length == 1 ? SqlType::kInt8 : SqlType::kBytes;
     default:
-      break;
+      return field.charsetnr == kBinary && field.type != MYSQL_TYPE_JSON ? SqlType::kBytes : SqlType::kText;
   }
-  const bool is_local = field.type == MYSQL_TYPE_DATETIME || field.type == MYSQL_TYPE_TIME;
-  return {{field.name, field.name_length},
-          static_cast<std::uint32_t>(type),
-          modifier,
-          is_local,
-          field.type == MYSQL_TYPE_TIMESTAMP};
+}
+
+SqlRows::Column column_of(const MYSQL_FIELD& field, const MariaDbTypeOptions& options) {
+  SqlRows::Column out{.name = {field.name, field.name_length},
+                      .type = mariadb_sql_type(field, options),
+                      .is_local = field.type == MYSQL_TYPE_DATETIME || field.type == MYSQL_TYPE_TIME,
+                      .is_in_session_zone = field.type == MYSQL_TYPE_TIMESTAMP};
+  if (out.type != SqlType::kDecimal) return out;
+  const unsigned long signs = ((field.flags & UNSIGNED_FLAG) != 0 ? 0U : 1U) + (field.decimals > 0 ? 1U : 0U);
+  out.modifier = numeric_modifier(static_cast<std::int32_t>(field.length - std::min(signs, field.length)),
+                                  static_cast<std::int32_t>(field.decimals));
+  return out;
 }
 
 // Where the library puts a value of one column.
@@ -123,32 +109,15 @@ struct Slot {
   unsigned long length = 0;
   my_bool is_null = 0;
 
-  explicit Slot(const MYSQL_FIELD& field)
+  Slot(const MYSQL_FIELD& field, SqlType type)
       : is_unsigned((field.flags & UNSIGNED_FLAG) != 0), is_bit(field.type == MYSQL_TYPE_BIT && field.length == 1) {
-    switch (field.type) {
-      case MYSQL_TYPE_TINY:
-      case MYSQL_TYPE_SHORT:
-      case MYSQL_TYPE_INT24:
-      case MYSQL_TYPE_LONG:
-      case MYSQL_TYPE_LONGLONG:
-        kind = MYSQL_TYPE_LONGLONG;
-        break;
-      case MYSQL_TYPE_FLOAT:
-      case MYSQL_TYPE_DOUBLE:
-      case MYSQL_TYPE_YEAR:
-      case MYSQL_TYPE_TIME:
-        kind = field.type;
-        break;
-      case MYSQL_TYPE_DATE:
-      case MYSQL_TYPE_NEWDATE:
-        kind = MYSQL_TYPE_DATE;
-        break;
-      case MYSQL_TYPE_DATETIME:
-      case MYSQL_TYPE_TIMESTAMP:
-        kind = MYSQL_TYPE_DATETIME;
-        break;
-      default:
-        break;  // texts, and what is written as one
+    if (type == SqlType::kFloat32 || type == SqlType::kFloat64 || type == SqlType::kTime ||
+        field.type == MYSQL_TYPE_YEAR) {
+      kind = field.type;
+    } else if (type == SqlType::kDate || type == SqlType::kTimestamp) {
+      kind = type == SqlType::kDate ? MYSQL_TYPE_DATE : MYSQL_TYPE_DATETIME;
+    } else if (type != SqlType::kText && type != SqlType::kBytes && type != SqlType::kDecimal && !is_bit) {
+      kind = MYSQL_TYPE_LONGLONG;
     }
   }
 
@@ -215,15 +184,13 @@ MYSQL_BIND bound(const Value& value) {
   return out;
 }
 
-}  // namespace
-
-class MariaDb::Statement {
+class MariaDbStatement {
  public:
-  Statement(MYSQL* connection, std::string sql, MariaDbTypeOptions types)
+  MariaDbStatement(MYSQL* connection, std::string sql, MariaDbTypeOptions types)
       : sql_(std::move(sql)), types_(types), statement_(mariadb_library()->stmt_init(connection)) {}
-  ~Statement() { mariadb_library()->stmt_close(statement_); }
-  Statement(const Statement&) = delete;
-  Statement& operator=(const Statement&) = delete;
+  ~MariaDbStatement() { mariadb_library()->stmt_close(statement_); }
+  MariaDbStatement(const MariaDbStatement&) = delete;
+  MariaDbStatement& operator=(const MariaDbStatement&) = delete;
 
   [[nodiscard]] const std::string& sql() const { return sql_; }
   [[nodiscard]] unsigned error_number() const { return mariadb_library()->stmt_number(statement_); }
@@ -283,7 +250,7 @@ class MariaDb::Statement {
     const std::span<const MYSQL_FIELD> fields(lib.fields(metadata.get()), count);
     for (const MYSQL_FIELD& field : fields) {
       columns_.push_back(column_of(field, types_));
-      slots_.emplace_back(field);
+      slots_.emplace_back(field, columns_.back().type);
     }
     std::vector<MYSQL_BIND> binds;
     for (Slot& slot : slots_) binds.push_back(slot.bind());
@@ -318,98 +285,110 @@ class MariaDb::Statement {
   std::vector<Slot> slots_;
 };
 
-MariaDb::MariaDb(std::shared_ptr<void> connection) : connection_(std::move(connection)) {}
-
-MariaDb::~MariaDb() {
-  // Closing the statement would read the rest of its result first.
-  if (is_streaming_) mariadb_library()->cancel(static_cast<MYSQL*>(connection_.get()));
-}
-
-Result<std::unique_ptr<Database>> MariaDb::connect(const MariaDbOptions& options, CallLimits limits) {
-  DOHLE_ASSIGN(const std::shared_ptr<MYSQL> connection,
-               connect_mariadb(options, limits.with_timeout(options.socket_timeout_ms).timeout_ms));
-  std::unique_ptr<MariaDb> out(new MariaDb(connection));
-  out->types_ = options.types;
-  if (limits.cancellation != nullptr)
-    out->watch_.emplace(*limits.cancellation, mariadb_library()->socket(connection.get()));
-  if (options.creates_database && !options.database.empty()) {
-    const std::string name = mariadb_dialect().quoted(options.database);
-    DOHLE_TRY(out->run_unprepared("CREATE DATABASE IF NOT EXISTS " + name));
-    DOHLE_TRY(out->run_unprepared("USE " + name));
+class MariaDb final : public Database {
+ public:
+  MariaDb(std::shared_ptr<MYSQL> connection, MariaDbTypeOptions types, runtime::Cancellation* cancellation)
+      : connection_(std::move(connection)), types_(types) {
+    if (cancellation != nullptr) watch_.emplace(*cancellation, mariadb_library()->socket(connection_.get()));
   }
-  // A streamed result stalls while the caller waits for brokers.
-  DOHLE_TRY(out->run_unprepared("SET net_write_timeout = CAST(GREATEST(@@net_write_timeout, 600) AS UNSIGNED)"));
-  for (const std::string& sql : options.session_statements) DOHLE_TRY(out->run_unprepared(sql));
-  // Last, so that nothing overrides it: a value that does not fit is an error, and a query sees all the latest rows.
-  DOHLE_TRY(out->run_unprepared("SET autocommit = 1, sql_select_limit = 18446744073709551615, " "sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')"));
-  auto limit = out->run("SELECT @@max_allowed_packet");
-  if (!limit) return fail(limit.error());
-  const std::string_view text = limit->size() == 0 ? "" : limit->at(0, 0).value_or("");
-  std::from_chars(text.data(), text.data() + text.size(), out->largest_packet_);
+  ~MariaDb() override {
+    // Closing the statement would read the rest of its result first.
+    if (is_streaming_) mariadb_library()->cancel(connection_.get());
+  }
+  MariaDb(const MariaDb&) = delete;
+  MariaDb& operator=(const MariaDb&) = delete;
+
+  Result<> set_up_session(const MariaDbOptions& options) {
+    if (options.creates_database && !options.database.empty()) {
+      const std::string name = mariadb_dialect().quoted(options.database);
+      DOHLE_TRY(run_unprepared("CREATE DATABASE IF NOT EXISTS " + name));
+      DOHLE_TRY(run_unprepared("USE " + name));
+    }
+    // A streamed result stalls while the caller waits for brokers.
+    DOHLE_TRY(run_unprepared("SET net_write_timeout = CAST(GREATEST(@@net_write_timeout, 600) AS UNSIGNED)"));
+    for (const std::string& sql : options.session_statements) DOHLE_TRY(run_unprepared(sql));
+    // Last, so that nothing overrides it: a value that does not fit is an error, and a query sees all the latest rows.
+    DOHLE_TRY(
+        run_unprepared("SET autocommit = 1, sql_select_limit = 18446744073709551615, "
+                       "sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')"));
+    auto limit = run("SELECT @@max_allowed_packet", {});
+    if (!limit) return fail(limit.error());
+    const std::string_view text = limit->size() == 0 ? "" : limit->at(0, 0).value_or("");
+    std::from_chars(text.data(), text.data() + text.size(), largest_packet_);
+    return {};
+  }
+
+  Result<SqlRows> run(const std::string& sql, const SqlParameters& parameters) override {
+    std::size_t size = sql.size();
+    for (const Value& parameter : parameters) size += 16 + variable_size(parameter);
+    // The server would end the connection, and nobody would know why.
+    if (size > largest_packet_) {
+      return fail(
+          Errc::kMalformed,
+          fmt::format("{} bytes in one statement are more than the server accepts: its max_allowed_packet is {}", size,
+                      largest_packet_));
+    }
+    if (!statement_ || statement_->sql() != sql) {
+      statement_ = std::make_unique<MariaDbStatement>(connection_.get(), sql, types_);
+      if (const Result<> prepared = statement_->prepare(); !prepared) {
+        if (std::exchange(statement_, nullptr)->error_number() != kNotPreparable) return fail(prepared.error());
+        DOHLE_TRY(run_unprepared(sql));  // BEGIN, in MySQL; it has no rows
+        return SqlRows();
+      }
+    }
+    DOHLE_TRY(statement_->execute(parameters));
+    constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+    DOHLE_ASSIGN(SqlPart all, statement_->fetch(kUnlimited, kUnlimited));
+    return std::move(all.rows);
+  }
+
+  // The result is streamed. With a cursor, the library would buffer a fixed number of rows, however wide they are.
+  Result<> open(const std::string& query, const SqlParameters& parameters) override {
+    statement_ = std::make_unique<MariaDbStatement>(connection_.get(), query, types_);
+    DOHLE_TRY(statement_->prepare());
+    DOHLE_TRY(statement_->execute(parameters));
+    is_streaming_ = true;
+    return {};
+  }
+
+  Result<SqlPart> fetch_part(std::size_t max_rows, std::size_t max_bytes) override {
+    auto part = statement_->fetch(max_rows, max_bytes);
+    if (part && !part->is_last) return part;
+    statement_.reset();
+    is_streaming_ = false;
+    return part;
+  }
+
+  [[nodiscard]] const Dialect& dialect() const override { return mariadb_dialect(); }
+
+ private:
+  // Discards any rows.
+  Result<> run_unprepared(const std::string& sql) {
+    const MariaDbLibrary& lib = *mariadb_library();
+    MYSQL* const connection = connection_.get();
+    if (lib.query(connection, sql.data(), sql.size()) != 0) {
+      return fail(error_of(lib.number(connection), lib.state(connection), lib.error(connection)));
+    }
+    lib.free_result(lib.store_result(connection));
+    return {};
+  }
+
+  std::shared_ptr<MYSQL> connection_;
+  std::optional<runtime::Cancellation::Watch> watch_;
+  MariaDbTypeOptions types_;
+  bool is_streaming_ = false;
+  std::size_t largest_packet_ = std::size_t{1} << 20U;  // until the server has said it
+  // The last one stays prepared: rows are mostly written by the same.
+  std::unique_ptr<MariaDbStatement> statement_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Database>> connect_mariadb_database(const MariaDbOptions& options, CallLimits limits) {
+  DOHLE_ASSIGN(auto connection, connect_mariadb(options, limits.with_timeout(options.socket_timeout_ms).timeout_ms));
+  auto out = std::make_unique<MariaDb>(std::move(connection), options.types, limits.cancellation);
+  DOHLE_TRY(out->set_up_session(options));
   return out;
-}
-
-Result<> MariaDb::run_unprepared(const std::string& sql) {
-  auto* connection = static_cast<MYSQL*>(connection_.get());
-  if (mariadb_library()->query(connection, sql.data(), sql.size()) != 0) return fail(last_error());
-  mariadb_library()->free_result(mariadb_library()->store_result(connection));
-  return {};
-}
-
-Error MariaDb::last_error() const {
-  const MariaDbLibrary& lib = *mariadb_library();
-  auto* connection = static_cast<MYSQL*>(connection_.get());
-  return error_of(lib.number(connection), lib.state(connection), lib.error(connection));
-}
-
-Result<SqlRows> MariaDb::run(const std::string& sql, const SqlParameters& parameters) {
-  std::size_t size = sql.size();
-  for (const Value& parameter : parameters) {
-    const auto* text = parameter.as<std::string>();
-    const auto* octets = parameter.as<Value::Octets>();
-    size += 16 + (text != nullptr ? text->size() : 0) + (octets != nullptr ? octets->bytes.size() : 0);
-  }
-  // The server would end the connection, and nobody would know why.
-  if (size > largest_packet_) {
-    return fail(Errc::kMalformed,
-                fmt::format("{} bytes in one statement are more than the server accepts: its max_allowed_packet is {}",
-                            size, largest_packet_));
-  }
-  if (!statement_ || statement_->sql() != sql) {
-    auto* connection = static_cast<MYSQL*>(connection_.get());
-    statement_ = std::make_shared<Statement>(connection, sql, types_);
-    const Result<> prepared = statement_->prepare();
-    if (!prepared && statement_->error_number() != kNotPreparable) {
-      statement_.reset();
-      return fail(prepared.error());
-    }
-    if (!prepared) {  // BEGIN, in MySQL; it has no rows
-      statement_.reset();
-      DOHLE_TRY(run_unprepared(sql));
-      return SqlRows();
-    }
-  }
-  DOHLE_TRY(statement_->execute(parameters));
-  constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
-  DOHLE_ASSIGN(SqlPart all, statement_->fetch(kUnlimited, kUnlimited));
-  return std::move(all.rows);
-}
-
-// The result is streamed. With a cursor, the library would buffer a fixed number of rows, however wide they are.
-Result<> MariaDb::open(const std::string& query, const SqlParameters& parameters) {
-  statement_ = std::make_shared<Statement>(static_cast<MYSQL*>(connection_.get()), query, types_);
-  DOHLE_TRY(statement_->prepare());
-  DOHLE_TRY(statement_->execute(parameters));
-  is_streaming_ = true;
-  return {};
-}
-
-Result<SqlPart> MariaDb::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
-  auto part = statement_->fetch(max_rows, max_bytes);
-  if (part && !part->is_last) return part;
-  statement_.reset();
-  is_streaming_ = false;
-  return part;
 }
 
 }  // namespace dohle::connect

@@ -203,7 +203,7 @@ Result<OdbcStatement::Cell> OdbcStatement::read_text(std::size_t column) {
 }
 
 Result<OdbcStatement::Cell> OdbcStatement::read_cell(std::size_t column) {
-  const auto type = static_cast<SqlType>(columns_[column].type);
+  const auto type = columns_[column].type;
   const auto shortest = [](auto number) { return fmt::format("{}", number); };
   if (type == SqlType::kBytes) return read_whole(column, SQL_C_BINARY);
   if (type == SqlType::kFloat32) return read_fixed<float>(column, SQL_C_FLOAT, shortest);

@@ -137,7 +137,7 @@ Result<SqlRows::Column> result_column(OdbcVendor vendor, const OdbcColumn& colum
                 "column " + column.name + ": sql_variant cannot be read; cast it in a query or a view");
   }
   const SqlType type = odbc_sql_type(vendor, column.sql_type, name);
-  SqlRows::Column out{.name = column.name, .type = static_cast<std::uint32_t>(type)};
+  SqlRows::Column out{.name = column.name, .type = type};
   out.is_local =
       (type == SqlType::kTime || type == SqlType::kTimestamp) && name != "datetimeoffset" && name != "timestamptz";
   out.stays_decimal = vendor == OdbcVendor::kSqlServer && column.sql_type == SQL_DECIMAL;

@@ -21,52 +21,44 @@ bool is_about_statement(std::string_view state) {
   return std::ranges::find(kClasses, state.substr(0, 2)) != kClasses.end();
 }
 
-const PGresult* as_result(const std::shared_ptr<void>& held) { return static_cast<const PGresult*>(held.get()); }
-PGconn* as_connection(const std::shared_ptr<void>& held) { return static_cast<PGconn*>(held.get()); }
+// By the OIDs of pg_type. UUIDs, JSON, enumerations, arrays and the rest are the text that the server writes.
+SqlRows::Column postgres_column(std::uint32_t oid) {
+  if (oid == 16) return {.type = SqlType::kBoolean};
+  if (oid == 17) return {.type = SqlType::kBytes};
+  if (oid == 20 || oid == 26) return {.type = SqlType::kInt64};  // bigint and oid
+  if (oid == 21) return {.type = SqlType::kInt16};
+  if (oid == 23) return {.type = SqlType::kInt32};
+  if (oid == 700) return {.type = SqlType::kFloat32};
+  if (oid == 701) return {.type = SqlType::kFloat64};
+  if (oid == 1082) return {.type = SqlType::kDate};
+  if (oid == 1083) return {.type = SqlType::kTime, .is_local = true};
+  if (oid == 1114) return {.type = SqlType::kTimestamp, .is_local = true};
+  if (oid == 1184) return {.type = SqlType::kTimestamp};
+  if (oid == 1700) return {.type = SqlType::kDecimal};
+  return {.type = SqlType::kText};
+}
 
 std::vector<SqlRows::Column> columns_of_result(const PGresult* result) {
   const Libpq& pq = *libpq();
-  constexpr std::uint32_t kTimeWithoutZone = 1083;
-  constexpr std::uint32_t kTimestampWithoutZone = 1114;
   std::vector<SqlRows::Column> columns;
   for (int i = 0; i < pq.columns(result); ++i) {
-    const std::uint32_t type = pq.type(result, i);
-    columns.push_back(
-        {pq.name(result, i), type, pq.modifier(result, i), type == kTimestampWithoutZone || type == kTimeWithoutZone});
+    SqlRows::Column& column = columns.emplace_back(postgres_column(pq.type(result, i)));
+    column.name = pq.name(result, i);
+    column.modifier = pq.modifier(result, i);
   }
   return columns;
 }
 
-SqlRows rows_of(std::shared_ptr<void> response) {
-  const Libpq& pq = *libpq();
-  const PGresult* result = as_result(response);
-  const int width = pq.columns(result);
-  const int rows = pq.rows(result);
-  std::vector<std::optional<std::string_view>> cells;
-  cells.reserve(static_cast<std::size_t>(rows) * static_cast<std::size_t>(width));
-  for (int row = 0; row < rows; ++row) {
-    for (int i = 0; i < width; ++i) {
-      if (pq.is_null(result, row, i) != 0) {
-        cells.emplace_back();
-      } else {
-        cells.emplace_back(
-            std::string_view(pq.value(result, row, i), static_cast<std::size_t>(pq.length(result, row, i))));
-      }
-    }
-  }
-  return {columns_of_result(result), std::move(cells), std::move(response)};
-}
-
-// Collects single-row results, each of which occupies several kilobytes, in one buffer.
+// Collects the rows of results in one buffer. Even a result with a single row occupies several kilobytes.
 class PostgresRowBuffer {
  public:
-  void add(const PGresult* row) {
+  void add(const PGresult* result, int row) {
     const Libpq& pq = *libpq();
-    const int width = pq.columns(row);
+    const int width = pq.columns(result);
     for (int i = 0; i < width; ++i) {
-      const int length = pq.length(row, 0, i);
-      lengths_.push_back(length == 0 && pq.is_null(row, 0, i) != 0 ? -1 : length);
-      data_.append(pq.value(row, 0, i), static_cast<std::size_t>(length));
+      const int length = pq.length(result, row, i);
+      lengths_.push_back(length == 0 && pq.is_null(result, row, i) != 0 ? -1 : length);
+      data_.append(pq.value(result, row, i), static_cast<std::size_t>(length));
     }
   }
   [[nodiscard]] bool empty() const { return lengths_.empty(); }
@@ -113,8 +105,7 @@ class PostgresParameters {
 
 Result<std::unique_ptr<Postgres>> Postgres::connect(const ConnectionSettings& settings, CallLimits limits) {
   DOHLE_ASSIGN(PGconn* const open, connect_libpq(settings));
-  std::shared_ptr<void> connection(open, [](void* held) { libpq()->finish(static_cast<PGconn*>(held)); });
-  std::unique_ptr<Postgres> out(new Postgres(std::move(connection)));
+  std::unique_ptr<Postgres> out(new Postgres({open, libpq()->finish}));
   out->timeout_ms_ = limits.timeout_ms;
   if (limits.cancellation != nullptr) out->watch_.emplace(*limits.cancellation, libpq()->socket(open));
   // Times are read and written in these forms.
@@ -131,18 +122,18 @@ Result<std::unique_ptr<Postgres>> Postgres::connect(const ConnectionSettings& se
   return out;
 }
 
-Error Postgres::error_of(const void* failed) const {
+Error Postgres::error_of(const PGresult* failed) const {
   const Libpq& pq = *libpq();
   const auto field = [&](int code) {
-    const char* text = failed == nullptr ? nullptr : pq.error_field(static_cast<const PGresult*>(failed), code);
+    const char* text = failed == nullptr ? nullptr : pq.error_field(failed, code);
     return std::string_view(text == nullptr ? "" : text);
   };
   const std::string_view state = field(PG_DIAG_SQLSTATE);
   const std::string_view message = field(PG_DIAG_MESSAGE_PRIMARY);
-  std::string why = "PostgreSQL says: " + one_line(message.empty() ? pq.error(as_connection(connection_)) : message);
+  std::string why = "PostgreSQL says: " + one_line(message.empty() ? pq.error(connection_.get()) : message);
   // A primary that has become a standby is left for the URL's other hosts; 55P03 is lock_timeout.
   const bool is_retriable = passes(state) || (state == "25006" && !is_reading_) || state == "55P03";
-  if (is_retriable || pq.status(as_connection(connection_)) != CONNECTION_OK) return {Errc::kClosed, std::move(why)};
+  if (is_retriable || pq.status(connection_.get()) != CONNECTION_OK) return {Errc::kClosed, std::move(why)};
   // A trigger may raise any state, and row-level security uses that of missing privileges.
   const std::string_view origin = field(PG_DIAG_SOURCE_FUNCTION);
   const bool is_about_row =
@@ -150,9 +141,9 @@ Error Postgres::error_of(const void* failed) const {
   return {is_about_row ? Errc::kMalformed : Errc::kInvalidRequest, std::move(why)};
 }
 
-Result<std::shared_ptr<void>> Postgres::next_result() {
+Result<std::shared_ptr<PGresult>> Postgres::next_result() {
   const Libpq& pq = *libpq();
-  PGconn* connection = as_connection(connection_);
+  PGconn* connection = connection_.get();
   // Short waits, because the TLS library may hold input that the socket no longer shows.
   constexpr std::int64_t kSliceMs = 100;
   std::int64_t silent_ms = 0;
@@ -168,13 +159,13 @@ Result<std::shared_ptr<void>> Postgres::next_result() {
   }
   PGresult* result = pq.result(connection);
   if (result == nullptr) return nullptr;
-  return std::shared_ptr<void>(result, [](void* held) { libpq()->clear(static_cast<PGresult*>(held)); });
+  return std::shared_ptr<PGresult>(result, pq.clear);
 }
 
-Result<std::shared_ptr<void>> Postgres::finish_command(std::shared_ptr<void> first) {
-  std::shared_ptr<void> last = std::move(first);
+Result<std::shared_ptr<PGresult>> Postgres::finish_command(std::shared_ptr<PGresult> first) {
+  std::shared_ptr<PGresult> last = std::move(first);
   for (;;) {
-    const ExecStatusType status = last ? libpq()->result_status(as_result(last)) : PGRES_COMMAND_OK;
+    const ExecStatusType status = last ? libpq()->result_status(last.get()) : PGRES_COMMAND_OK;
     if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) {
       return fail(Errc::kInvalidRequest, "COPY is not supported here");
     }
@@ -192,12 +183,13 @@ Result<std::shared_ptr<void>> Postgres::finish_command(std::shared_ptr<void> fir
 
 Result<SqlRows> Postgres::run(const std::string& sql, const SqlParameters& parameters) {
   const PostgresParameters bound(parameters);
-  if (libpq()->send(as_connection(connection_), sql.c_str(), bound.count(), nullptr, bound.values(), nullptr, nullptr,
-                    0) == 0) {
+  if (libpq()->send(connection_.get(), sql.c_str(), bound.count(), nullptr, bound.values(), nullptr, nullptr, 0) == 0) {
     return fail(error_of(nullptr));
   }
-  DOHLE_ASSIGN(std::shared_ptr<void> result, finish_command());
-  return rows_of(std::move(result));
+  DOHLE_ASSIGN(std::shared_ptr<PGresult> result, finish_command());
+  PostgresRowBuffer buffer;
+  for (int row = 0; row < libpq()->rows(result.get()); ++row) buffer.add(result.get(), row);
+  return std::move(buffer).finish(result.get());
 }
 
 // A pipeline: one parse and one round trip for all runs.
@@ -205,7 +197,7 @@ Result<> Postgres::run_batch(const SqlBatch& batch) {
   const Libpq& pq = *libpq();
   static const LibpqPipeline kPipeline;
   if (batch.runs.size() < 2 || !kPipeline.is_complete()) return Database::run_batch(batch);
-  PGconn* connection = as_connection(connection_);
+  PGconn* connection = connection_.get();
   bool is_sent =
       kPipeline.enter(connection) != 0 && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
   for (const SqlParameters& parameters : batch.runs) {
@@ -215,8 +207,8 @@ Result<> Postgres::run_batch(const SqlBatch& batch) {
   if (!is_sent || kPipeline.sync(connection) == 0) return fail(error_of(nullptr));
   Result<> out;
   for (;;) {
-    DOHLE_ASSIGN(const std::shared_ptr<void> result, next_result());
-    const ExecStatusType status = result ? pq.result_status(as_result(result)) : PGRES_COMMAND_OK;
+    DOHLE_ASSIGN(const std::shared_ptr<PGresult> result, next_result());
+    const ExecStatusType status = result ? pq.result_status(result.get()) : PGRES_COMMAND_OK;
     if (status == PGRES_PIPELINE_SYNC) break;
     if (status == PGRES_FATAL_ERROR && out) out = fail(error_of(result.get()));
     if (pq.status(connection) != CONNECTION_OK) return fail(error_of(result.get()));
@@ -237,8 +229,8 @@ Result<> Postgres::open(const std::string& query, const SqlParameters& parameter
 Result<> Postgres::start_fetch(std::size_t rows) {
   const Libpq& pq = *libpq();
   const std::string sql = fmt::format("FETCH FORWARD {} FROM rows", rows);
-  if (pq.send(as_connection(connection_), sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0 ||
-      pq.single_row_mode(as_connection(connection_)) == 0) {
+  if (pq.send(connection_.get(), sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0 ||
+      pq.single_row_mode(connection_.get()) == 0) {
     return fail(error_of(nullptr));
   }
   fetched_ = 0;
@@ -249,11 +241,11 @@ Result<SqlPart> Postgres::fetch_part(std::size_t max_rows, std::size_t max_bytes
   if (!fetched_) DOHLE_TRY(start_fetch(max_rows));
   PostgresRowBuffer buffer;
   for (;;) {
-    DOHLE_ASSIGN(std::shared_ptr<void> result, next_result());
-    if (libpq()->result_status(as_result(result)) == PGRES_SINGLE_TUPLE) {
-      buffer.add(as_result(result));
+    DOHLE_ASSIGN(std::shared_ptr<PGresult> result, next_result());
+    if (libpq()->result_status(result.get()) == PGRES_SINGLE_TUPLE) {
+      buffer.add(result.get(), 0);
       fetched_ = fetched_.value_or(0) + 1;
-      if (buffer.bytes() >= max_bytes) return SqlPart{std::move(buffer).finish(as_result(result))};
+      if (buffer.bytes() >= max_bytes) return SqlPart{std::move(buffer).finish(result.get())};
       continue;
     }
     const bool is_last = std::exchange(fetched_, std::nullopt) < max_rows;
@@ -264,7 +256,7 @@ Result<SqlPart> Postgres::fetch_part(std::size_t max_rows, std::size_t max_bytes
     } else {
       DOHLE_TRY(start_fetch(max_rows));  // the server works while the caller does
     }
-    if (is_last || !buffer.empty()) return SqlPart{std::move(buffer).finish(as_result(result)), is_last};
+    if (is_last || !buffer.empty()) return SqlPart{std::move(buffer).finish(result.get()), is_last};
   }
 }
 

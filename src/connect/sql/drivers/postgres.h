@@ -11,6 +11,10 @@
 #include "sql/drivers/database.h"
 #include "sql/url/jdbc_url.h"
 
+// The PGconn and PGresult of libpq.
+struct pg_conn;
+struct pg_result;
+
 namespace dohle::connect {
 
 class Postgres final : public Database {
@@ -27,15 +31,15 @@ class Postgres final : public Database {
   [[nodiscard]] const Dialect& dialect() const override { return postgres_dialect(); }
 
  private:
-  explicit Postgres(std::shared_ptr<void> connection) : connection_(std::move(connection)) {}
+  explicit Postgres(std::shared_ptr<pg_conn> connection) : connection_(std::move(connection)) {}
   // The next PGresult of the commands that were sent; null after the last one of a command.
-  [[nodiscard]] Result<std::shared_ptr<void>> next_result();
+  [[nodiscard]] Result<std::shared_ptr<pg_result>> next_result();
   // Reads the rest of a command. Returns its last result, or its first error.
-  [[nodiscard]] Result<std::shared_ptr<void>> finish_command(std::shared_ptr<void> first = nullptr);
+  [[nodiscard]] Result<std::shared_ptr<pg_result>> finish_command(std::shared_ptr<pg_result> first = nullptr);
   [[nodiscard]] Result<> start_fetch(std::size_t rows);
-  [[nodiscard]] Error error_of(const void* result) const;
+  [[nodiscard]] Error error_of(const pg_result* result) const;
 
-  std::shared_ptr<void> connection_;
+  std::shared_ptr<pg_conn> connection_;
   std::optional<runtime::Cancellation::Watch> watch_;
   std::int64_t timeout_ms_ = 0;
   bool is_reading_ = false;             // in the read-only transaction of open()

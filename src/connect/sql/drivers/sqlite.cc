@@ -7,6 +7,7 @@
 #include <charconv>
 #include <limits>
 
+#include <base/ascii.h>
 #include <base/library_functions.h>
 #include <fmt/format.h>
 
@@ -58,11 +59,6 @@ const Library* library() {
   return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
-sqlite3* handle(const std::shared_ptr<void>& file) { return static_cast<sqlite3*>(file.get()); }
-sqlite3_stmt* statement_of(const std::shared_ptr<void>& statement) {
-  return static_cast<sqlite3_stmt*>(statement.get());
-}
-
 Error error_of(int code, std::string_view why) {
   Errc kind = Errc::kInvalidRequest;
   switch (code) {
@@ -108,11 +104,10 @@ std::pair<std::int32_t, std::int32_t> digits_of(std::string_view declared) {
 }
 
 // What a column was declared as. SQLite takes any word there, and has rules for what it means; those for times and
-// decimals are JDBC's. Nothing: it says nothing.
-std::optional<SqlRows::Column> declared_column(std::string_view declared) {
-  std::string type(declared);
-  for (char& c : type) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  constexpr std::array<std::pair<std::string_view, SqlType>, 14> kWords{{{"INT", SqlType::kInt64},
+// decimals are JDBC's. kUndeclared if it has none of these words.
+SqlRows::Column declared_column(std::string_view declared) {
+  const std::string type = ascii_upper(declared);
+  constexpr std::array<std::pair<std::string_view, SqlType>, 15> kWords{{{"INT", SqlType::kInt64},
                                                                          {"CHAR", SqlType::kText},
                                                                          {"CLOB", SqlType::kText},
                                                                          {"TEXT", SqlType::kText},
@@ -125,18 +120,12 @@ std::optional<SqlRows::Column> declared_column(std::string_view declared) {
                                                                          {"TIMESTAMP", SqlType::kTimestamp},
                                                                          {"DATE", SqlType::kDate},
                                                                          {"TIME", SqlType::kTime},
-                                                                         {"DEC", SqlType::kDecimal}}};
-  SqlRows::Column out;
-  if (type == kSqliteDecimalText)
-    return SqlRows::Column{.name = "", .type = static_cast<std::uint32_t>(SqlType::kDecimal)};
-  for (const auto& [word, kind] : kWords) {
-    if (type.find(word) == std::string::npos) continue;
-    out.type = static_cast<std::uint32_t>(kind);
-    if (kind != SqlType::kDecimal) return out;
-    break;
-  }
-  if (type.find("DEC") == std::string::npos && type.find("NUMERIC") == std::string::npos) return std::nullopt;
-  out.type = static_cast<std::uint32_t>(SqlType::kDecimal);
+                                                                         {"DEC", SqlType::kDecimal},
+                                                                         {"NUMERIC", SqlType::kDecimal}}};
+  if (type == kSqliteDecimalText) return {.type = SqlType::kDecimal};
+  const auto* known = std::ranges::find_if(kWords, [&](const auto& word) { return type.contains(word.first); });
+  SqlRows::Column out{.type = known == kWords.end() ? SqlType::kUndeclared : known->second};
+  if (out.type != SqlType::kDecimal) return out;
   const auto [precision, scale] = digits_of(type);
   if (precision > 0 && precision < 1000) out.modifier = numeric_modifier(precision, std::clamp(scale, 0, precision));
   return out;
@@ -148,17 +137,13 @@ SqlType type_of_cell(int storage) {
   return storage == SQLITE_BLOB ? SqlType::kBytes : SqlType::kText;
 }
 
-constexpr std::uint32_t kUnknown = std::numeric_limits<std::uint32_t>::max();
-
 std::vector<SqlRows::Column> columns_of(sqlite3_stmt* statement) {
   const Library& lib = *library();
   std::vector<SqlRows::Column> out;
   for (int i = 0; i < lib.columns(statement); ++i) {
     const char* declared = lib.declared_type(statement, i);
-    SqlRows::Column column{.name = "", .type = kUnknown};
-    if (declared != nullptr) column = declared_column(declared).value_or(column);
-    column.name = lib.name(statement, i);
-    out.push_back(std::move(column));
+    out.push_back(declared_column(declared == nullptr ? "" : declared));
+    out.back().name = lib.name(statement, i);
   }
   return out;
 }
@@ -173,6 +158,138 @@ std::optional<std::string> cell_at(sqlite3_stmt* statement, int column) {
   const auto size = static_cast<std::size_t>(lib.size(statement, column));
   return size == 0 ? std::string() : std::string(static_cast<const char*>(data), size);
 }
+
+class Sqlite final : public Database {
+ public:
+  explicit Sqlite(std::shared_ptr<sqlite3> file) : file_(std::move(file)) {}
+
+  Result<SqlRows> run(const std::string& sql, const SqlParameters& parameters = {}) override {
+    if (!statement_ || sql_ != sql) {
+      statement_.reset();
+      DOHLE_ASSIGN(statement_, prepare(sql));
+      sql_ = sql;
+    }
+    DOHLE_TRY(bind(statement_, parameters));
+    constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+    auto all = step(statement_, columns_of(statement_.get()), kUnlimited, kUnlimited);
+    library()->reset(statement_.get());
+    if (!all) return fail(all.error());
+    return std::move(all->rows);
+  }
+
+  // The rows are copied aside first: the file is locked for others as long as a query of it is open, and what reads it
+  // may wait for brokers in between.
+  Result<> open(const std::string& query, const SqlParameters& parameters) override {
+    reading_.reset();
+    statement_.reset();
+    DOHLE_TRY(run("DROP TABLE IF EXISTS temp.connect_rows"));
+    // The copy loses the declared types. They are read after it, in the same transaction: SQLite notices a change of
+    // the schema only when a statement runs.
+    DOHLE_TRY(run("BEGIN"));
+    DOHLE_TRY(run("CREATE TEMP TABLE connect_rows AS " + query, parameters));
+    DOHLE_ASSIGN(const Statement original, prepare(query));
+    read_columns_ = columns_of(original.get());
+    DOHLE_TRY(run("COMMIT"));
+    DOHLE_ASSIGN(reading_, prepare("SELECT * FROM temp.connect_rows ORDER BY rowid"));
+    return {};
+  }
+
+  Result<SqlPart> fetch_part(std::size_t max_rows, std::size_t max_bytes) override {
+    auto part = step(reading_, read_columns_, max_rows, max_bytes);
+    if (part && !part->is_last) return part;
+    reading_.reset();
+    if (part) DOHLE_TRY(run("DROP TABLE temp.connect_rows"));
+    return part;
+  }
+
+  [[nodiscard]] const Dialect& dialect() const override { return sqlite_dialect(); }
+
+ private:
+  using Statement = std::shared_ptr<sqlite3_stmt>;
+
+  [[nodiscard]] Error last_error() const {
+    return error_of(library()->code(file_.get()), library()->error(file_.get()));
+  }
+
+  Result<Statement> prepare(const std::string& sql) const {
+    const Library* lib = library();
+    sqlite3_stmt* out = nullptr;
+    const char* rest = nullptr;
+    if (lib->prepare(file_.get(), sql.c_str(), static_cast<int>(sql.size()) + 1, &out, &rest) != SQLITE_OK) {
+      return fail(last_error());
+    }
+    Statement statement(out, lib->finalize);
+    if (std::string_view(rest).find_first_not_of(" \t\r\n;") != std::string_view::npos) {
+      return fail(Errc::kInvalidRequest, fmt::format("there is more than one statement in: {}", sql));
+    }
+    return statement;
+  }
+
+  Result<> bind(const Statement& statement, const SqlParameters& parameters) const {
+    const Library& lib = *library();
+    sqlite3_stmt* to = statement.get();
+    if (static_cast<std::size_t>(lib.parameters(to)) != parameters.size()) {
+      return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
+                                                     lib.parameters(to), parameters.size()));
+    }
+    // The values outlive the statement's run.
+    int place = 0;
+    for (const Value& value : parameters) {
+      ++place;
+      int status = SQLITE_OK;
+      if (const auto* integer = value.as<std::int64_t>()) {
+        status = lib.bind_integer(to, place, *integer);
+      } else if (const auto* number = value.as<double>()) {
+        status = lib.bind_number(to, place, *number);
+      } else if (const auto* text = value.as<std::string>()) {
+        status = lib.bind_text(to, place, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
+      } else if (const auto* octets = value.as<Value::Octets>()) {
+        status = lib.bind_bytes(to, place, octets->bytes.data(), octets->bytes.size(), SQLITE_STATIC);
+      } else {
+        status = lib.bind_null(to, place);
+      }
+      if (status != SQLITE_OK) return fail(last_error());
+    }
+    return {};
+  }
+
+  // Columns that were not declared have the type of their first value.
+  Result<SqlPart> step(const Statement& statement, std::vector<SqlRows::Column> columns, std::size_t max_rows,
+                       std::size_t max_bytes) const {
+    const Library& lib = *library();
+    sqlite3_stmt* from = statement.get();
+    SqlRows::Cells cells;
+    bool is_last = false;
+    for (std::size_t row = 0, bytes = 0; row < max_rows && bytes < max_bytes; ++row) {
+      const int status = lib.step(from);
+      is_last = status == SQLITE_DONE;
+      if (is_last) break;
+      // The statement compiled, so a value has caused this: malformed JSON, an overflow.
+      if (status == SQLITE_ERROR && lib.parameters(from) > 0) return fail(Errc::kMalformed, last_error().message);
+      if (status != SQLITE_ROW) return fail(last_error());
+      for (std::size_t i = 0; i < columns.size(); ++i) {
+        const int column = static_cast<int>(i);
+        const int storage = lib.type(from, column);
+        if (columns[i].type == SqlType::kUndeclared && storage != SQLITE_NULL) {
+          columns[i].type = type_of_cell(storage);
+        }
+        const auto& cell = cells.emplace_back(cell_at(from, column));
+        bytes += cell ? cell->size() : 0;
+      }
+    }
+    for (SqlRows::Column& column : columns) {
+      if (column.type == SqlType::kUndeclared) column.type = SqlType::kText;
+    }
+    return SqlPart{SqlRows(std::move(columns), std::move(cells)), is_last};
+  }
+
+  std::shared_ptr<sqlite3> file_;
+  // The last one stays prepared: rows are mostly written by the same.
+  std::string sql_;
+  Statement statement_;
+  Statement reading_;
+  std::vector<SqlRows::Column> read_columns_;
+};
 
 }  // namespace
 
@@ -197,7 +314,7 @@ Result<SqliteOptions> SqliteOptions::of(const JdbcUrl& url) {
   return out;
 }
 
-Result<std::unique_ptr<Database>> Sqlite::open(const JdbcUrl& url, bool makes_file, CallLimits limits) {
+Result<std::unique_ptr<Database>> open_sqlite(const JdbcUrl& url, bool makes_file, CallLimits limits) {
   DOHLE_ASSIGN(const SqliteOptions options, SqliteOptions::of(url));
   const Library* lib = library();
   if (lib == nullptr) {
@@ -210,7 +327,7 @@ Result<std::unique_ptr<Database>> Sqlite::open(const JdbcUrl& url, bool makes_fi
   sqlite3* opened = nullptr;
   const int status =
       lib->open(url.base.c_str(), &opened, SQLITE_OPEN_READWRITE | (makes_file ? SQLITE_OPEN_CREATE : 0), nullptr);
-  std::shared_ptr<void> file(opened, [lib](void* open) { lib->close(static_cast<sqlite3*>(open)); });
+  std::shared_ptr<sqlite3> file(opened, lib->close);
   if (status != SQLITE_OK) {
     const std::string why = opened == nullptr ? "out of memory" : lib->error(opened);
     return fail(Errc::kInvalidConfig, fmt::format("SQLite says of {}: {}", url.base, why));
@@ -228,124 +345,10 @@ Result<std::unique_ptr<Database>> Sqlite::open(const JdbcUrl& url, bool makes_fi
   }
   lib->create_function(opened, "connect_micros", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nullptr,
                        connect_micros, nullptr, nullptr, nullptr);
-  std::unique_ptr<Sqlite> out(new Sqlite(std::move(file)));
+  auto out = std::make_unique<Sqlite>(std::move(file));
   DOHLE_TRY(out->run("SELECT count(*) FROM sqlite_master"));  // whether it is a database at all
   for (const std::string& pragma : options.pragmas) DOHLE_TRY(out->run(pragma));
   return out;
-}
-
-Error Sqlite::last_error() const { return error_of(library()->code(handle(file_)), library()->error(handle(file_))); }
-
-Result<Sqlite::Statement> Sqlite::prepare(const std::string& sql) const {
-  const Library* lib = library();
-  sqlite3_stmt* out = nullptr;
-  const char* rest = nullptr;
-  if (lib->prepare(handle(file_), sql.c_str(), static_cast<int>(sql.size()) + 1, &out, &rest) != SQLITE_OK) {
-    return fail(last_error());
-  }
-  Statement statement(out, [lib](void* made) { lib->finalize(static_cast<sqlite3_stmt*>(made)); });
-  if (std::string_view(rest).find_first_not_of(" \t\r\n;") != std::string_view::npos) {
-    return fail(Errc::kInvalidRequest, fmt::format("there is more than one statement in: {}", sql));
-  }
-  return statement;
-}
-
-Result<> Sqlite::bind(const Statement& statement, const SqlParameters& parameters) const {
-  const Library& lib = *library();
-  sqlite3_stmt* to = statement_of(statement);
-  if (static_cast<std::size_t>(lib.parameters(to)) != parameters.size()) {
-    return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
-                                                   lib.parameters(to), parameters.size()));
-  }
-  // The values outlive the statement's run.
-  int place = 0;
-  for (const Value& value : parameters) {
-    ++place;
-    int status = SQLITE_OK;
-    if (const auto* integer = value.as<std::int64_t>()) {
-      status = lib.bind_integer(to, place, *integer);
-    } else if (const auto* number = value.as<double>()) {
-      status = lib.bind_number(to, place, *number);
-    } else if (const auto* text = value.as<std::string>()) {
-      status = lib.bind_text(to, place, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
-    } else if (const auto* octets = value.as<Value::Octets>()) {
-      status = lib.bind_bytes(to, place, octets->bytes.data(), octets->bytes.size(), SQLITE_STATIC);
-    } else {
-      status = lib.bind_null(to, place);
-    }
-    if (status != SQLITE_OK) return fail(last_error());
-  }
-  return {};
-}
-
-// Columns that were not declared have the type of their first value.
-Result<SqlPart> Sqlite::step(const Statement& statement, std::vector<SqlRows::Column> columns, std::size_t max_rows,
-                             std::size_t max_bytes) const {
-  const Library& lib = *library();
-  sqlite3_stmt* from = statement_of(statement);
-  SqlRows::Cells cells;
-  bool is_last = false;
-  for (std::size_t row = 0, bytes = 0; row < max_rows && bytes < max_bytes; ++row) {
-    const int status = lib.step(from);
-    is_last = status == SQLITE_DONE;
-    if (is_last) break;
-    // The statement compiled, so a value has caused this: malformed JSON, an overflow.
-    if (status == SQLITE_ERROR && lib.parameters(from) > 0) return fail(Errc::kMalformed, last_error().message);
-    if (status != SQLITE_ROW) return fail(last_error());
-    for (std::size_t i = 0; i < columns.size(); ++i) {
-      const int column = static_cast<int>(i);
-      const int storage = lib.type(from, column);
-      if (columns[i].type == kUnknown && storage != SQLITE_NULL) {
-        columns[i].type = static_cast<std::uint32_t>(type_of_cell(storage));
-      }
-      const auto& cell = cells.emplace_back(cell_at(from, column));
-      bytes += cell ? cell->size() : 0;
-    }
-  }
-  for (SqlRows::Column& column : columns) {
-    if (column.type == kUnknown) column.type = static_cast<std::uint32_t>(SqlType::kText);
-  }
-  return SqlPart{SqlRows(std::move(columns), std::move(cells)), is_last};
-}
-
-Result<SqlRows> Sqlite::run(const std::string& sql, const SqlParameters& parameters) {
-  if (!statement_ || sql_ != sql) {
-    statement_.reset();
-    DOHLE_ASSIGN(statement_, prepare(sql));
-    sql_ = sql;
-  }
-  const auto bound = bind(statement_, parameters);
-  if (!bound) return fail(bound.error());
-  constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
-  auto all = step(statement_, columns_of(statement_of(statement_)), kUnlimited, kUnlimited);
-  library()->reset(statement_of(statement_));
-  if (!all) return fail(all.error());
-  return std::move(all->rows);
-}
-
-// The rows are copied aside first: the file is locked for others as long as a query of it is open, and what reads it
-// may wait for brokers in between.
-Result<> Sqlite::open(const std::string& query, const SqlParameters& parameters) {
-  reading_.reset();
-  statement_.reset();
-  DOHLE_TRY(run("DROP TABLE IF EXISTS temp.connect_rows"));
-  // The copy loses the declared types. They are read after it, in the same transaction: SQLite notices a change of the
-  // schema only when a statement runs.
-  DOHLE_TRY(run("BEGIN"));
-  DOHLE_TRY(run("CREATE TEMP TABLE connect_rows AS " + query, parameters));
-  DOHLE_ASSIGN(const Statement original, prepare(query));
-  read_columns_ = columns_of(statement_of(original));
-  DOHLE_TRY(run("COMMIT"));
-  DOHLE_ASSIGN(reading_, prepare("SELECT * FROM temp.connect_rows ORDER BY rowid"));
-  return {};
-}
-
-Result<SqlPart> Sqlite::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
-  auto part = step(reading_, read_columns_, max_rows, max_bytes);
-  if (part && !part->is_last) return part;
-  reading_.reset();
-  if (part) DOHLE_TRY(run("DROP TABLE temp.connect_rows"));
-  return part;
 }
 
 }  // namespace dohle::connect

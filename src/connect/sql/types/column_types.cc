@@ -14,23 +14,6 @@
 namespace dohle::connect {
 namespace {
 
-// Numbers of types, as in PostgreSQL's pg_type.
-enum Oid : std::uint32_t {
-  kBool = 16,
-  kBytea = 17,
-  kInt8Column = 20,
-  kInt2Column = 21,
-  kInt4Column = 23,
-  kOidColumn = 26,
-  kFloat4Column = 700,
-  kFloat8Column = 701,
-  kDateColumn = 1082,
-  kTimeColumn = 1083,
-  kTimestampColumn = 1114,
-  kTimestampTzColumn = 1184,
-  kNumeric = 1700,
-};
-
 constexpr std::int64_t kMicros = 1'000'000;
 
 std::int64_t floor_div(std::int64_t a, std::int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
@@ -150,37 +133,17 @@ NumericMapping numeric_mapping(std::string_view text) {
   return text == "best_fit_eager_double" ? NumericMapping::kBestFitEagerDouble : NumericMapping::kNone;
 }
 
-bool has_free_scale(const SqlRows::Column& column) { return column.type == kNumeric && column.modifier < 4; }
-
 SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, NumericMapping mapping, std::int32_t scale) {
-  switch (column.type) {
-    case kBool:
-      return schema_of(Type::kBoolean, optional);
-    case kBytea:
-      return schema_of(Type::kBytes, optional);
-    case kInt2Column:
-      return schema_of(Type::kInt16, optional);
-    case kInt4Column:
-      return schema_of(Type::kInt32, optional);
-    case kInt8Column:
-    case kOidColumn:
-      return schema_of(Type::kInt64, optional);
-    case kFloat4Column:
-      return schema_of(Type::kFloat32, optional);
-    case kFloat8Column:
-      return schema_of(Type::kFloat64, optional);
-    case kDateColumn:
-      return logical_schema(kDate, optional);
-    case kTimeColumn:
-      return logical_schema(kTime, optional);
-    case kTimestampColumn:
-    case kTimestampTzColumn:
-      return logical_schema(kTimestamp, optional);
-    case kNumeric:
-      return schema_of_numeric(column.modifier, optional, mapping, scale);
-    default:
-      return schema_of(Type::kString, optional);  // what the server writes: UUIDs, JSON, enumerations, arrays ...
+  if (column.type == SqlType::kDecimal) {
+    return schema_of_numeric(column.modifier, optional, column.stays_decimal ? NumericMapping::kNone : mapping, scale);
   }
+  if (column.type == SqlType::kDate) return logical_schema(kDate, optional);
+  if (column.type == SqlType::kTime) return logical_schema(kTime, optional);
+  if (column.type == SqlType::kTimestamp) return logical_schema(kTimestamp, optional);
+  // In the order of SqlType.
+  constexpr std::array kTypes{Type::kString, Type::kBytes, Type::kBoolean, Type::kInt8,   Type::kInt16,
+                              Type::kInt32,  Type::kInt64, Type::kFloat32, Type::kFloat64};
+  return schema_of(kTypes.at(static_cast<std::size_t>(column.type)), optional);
 }
 
 Result<Value> value_of_column(const Schema& schema, std::string_view text) {
@@ -203,20 +166,6 @@ Result<Value> plain_value(const Schema& schema, std::string_view text) {
   if (schema.type == Type::kString) return text;
   const bool is_fraction = schema.type == Type::kFloat32 || schema.type == Type::kFloat64;
   return is_fraction ? number_value<double>(text) : number_value<std::int64_t>(text);
-}
-
-Result<std::string> column_type(const Schema& schema) {
-  if (schema.is(kDecimal)) return "DECIMAL";
-  if (schema.is(kDate)) return "DATE";
-  if (schema.is(kTime)) return "TIME";
-  if (schema.is(kTimestamp)) return "TIMESTAMP";
-  constexpr std::array<std::string_view, 9> kTypes{"SMALLINT",         "SMALLINT", "INT",  "BIGINT", "REAL",
-                                                   "DOUBLE PRECISION", "BOOLEAN",  "TEXT", "BYTEA"};
-  if (const auto index = static_cast<std::size_t>(schema.type); index < kTypes.size())
-    return std::string(kTypes[index]);
-  if (schema.type != Type::kArray || !schema.values) return no_column(schema);
-  DOHLE_ASSIGN(const std::string element, column_type(*schema.values));
-  return element + "[]";
 }
 
 Result<std::optional<std::string>> column_text(const Schema& schema, const Value& value) {

@@ -19,12 +19,9 @@ enum class NumericMapping : std::uint8_t { kNone, kPrecisionOnly, kBestFit, kBes
 // `scale` is for a NUMERIC that does not say how many digits it has after the point.
 [[nodiscard]] SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, NumericMapping mapping,
                                          std::int32_t scale);
-[[nodiscard]] bool has_free_scale(const SqlRows::Column& column);
 // A value as the server writes it.
 [[nodiscard]] Result<Value> value_of_column(const Schema& schema, std::string_view text);
 
-// The type of a column that is made for it: "DOUBLE PRECISION".
-[[nodiscard]] Result<std::string> column_type(const Schema& schema);
 // As the server reads it; nothing: NULL.
 [[nodiscard]] Result<std::optional<std::string>> column_text(const Schema& schema, const Value& value);
 

@@ -15,6 +15,13 @@ namespace dohle::connect {
 // Bound values: null, text, bytes, and numbers.
 using SqlParameters = Value::List;
 
+// The bytes of a text or a binary value; 0 for any other.
+[[nodiscard]] inline std::size_t variable_size(const Value& parameter) {
+  if (const auto* text = parameter.as<std::string>()) return text->size();
+  const auto* octets = parameter.as<Value::Octets>();
+  return octets != nullptr ? octets->bytes.size() : 0;
+}
+
 struct SqlStatement {
   std::string sql;
   SqlParameters parameters = {};
@@ -32,12 +39,30 @@ struct SqlBatch {
   std::string if_unmatched = {};      // runs with the same parameters when `sql` has changed no row
 };
 
+// The type of a column in a result. Each driver maps the types of its database to these.
+enum class SqlType : std::uint8_t {
+  kText,
+  kBytes,
+  kBoolean,
+  kInt8,
+  kInt16,
+  kInt32,
+  kInt64,
+  kFloat32,
+  kFloat64,
+  kDecimal,
+  kDate,
+  kTime,
+  kTimestamp,
+  kUndeclared,  // within the SQLite driver, until it has seen a value
+};
+
 // The rows of an answer.
 class SqlRows {
  public:
   struct Column {
     std::string name;
-    std::uint32_t type = 0;           // the database's own number of it
+    SqlType type = SqlType::kText;
     std::int32_t modifier = -1;       // of a NUMERIC: how many digits it has, as PostgreSQL says it
     bool is_local = false;            // a time without a zone
     bool is_in_session_zone = false;  // an instant, written without an offset in the session's time zone

@@ -7,7 +7,6 @@
 #include <base/property_lists.h>
 
 #include "sql/url/odbc_url.h"
-#include "sql/url/postgres_options.h"
 
 namespace dohle::connect {
 namespace {
@@ -150,13 +149,6 @@ Result<JdbcUrl> JdbcUrl::of(const Config& config) {
 bool is_driver_property(std::string_view key) {
   return key.starts_with("connection.") &&
          std::ranges::find(connection_keys(), key, &ConfigKey::name) == connection_keys().end();
-}
-
-Result<ConnectionSettings> connection_settings(const Config& config) {
-  DOHLE_ASSIGN(const JdbcUrl url, JdbcUrl::of(config));
-  if (url.kind != "postgresql") return fail(Errc::kInvalidConfig, "connection.url is not a PostgreSQL URL");
-  DOHLE_ASSIGN(PostgresOptions options, PostgresOptions::of(url));
-  return std::move(options.settings);
 }
 
 ConfigErrors permit_files(const PropertyMap& worker, const Config& config) {

@@ -38,8 +38,6 @@ struct JdbcUrl {
 // "a:1,[::1]:2". kInvalidConfig unless each is a host name or address, with an optional port.
 [[nodiscard]] Result<std::vector<JdbcUrl::Host>> parse_host_list(std::string_view text);
 
-// connection.url, connection.user and connection.password, as the settings of PostgreSQL's own library.
-[[nodiscard]] Result<ConnectionSettings> connection_settings(const Config& config);
 [[nodiscard]] const ConfigKeys& connection_keys();
 // Whether a setting is connection.NAME, which is passed on as the URL parameter NAME.
 [[nodiscard]] bool is_driver_property(std::string_view key);
