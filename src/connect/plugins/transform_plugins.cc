@@ -1,9 +1,7 @@
 // The transforms and predicates that there are. A new one is a line here.
 #include <connect/plugins.h>
 
-#include "connectors/debezium/transforms/extract_new_record_state.h"
-#include "connectors/debezium/transforms/outbox_router.h"
-#include "connectors/debezium/transforms/table_router.h"
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "transforms/predicates.h"
 #include "transforms/transforms.h"
 

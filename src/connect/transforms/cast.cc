@@ -129,8 +129,6 @@ Result<Value> cast_value(const Schema* schema, const Value& value, Type to) {
 
 class Cast final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     for (const std::string& one : config.list("spec")) {
       const std::size_t colon = one.find(':');
@@ -150,7 +148,6 @@ class Cast final : public PartTransform {
     if (whole_ && !casts_.empty()) {
       return fail(Errc::kInvalidConfig, "spec cannot have both a type for the whole value and types for fields");
     }
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -223,24 +220,14 @@ class Cast final : public PartTransform {
 
   std::optional<Type> whole_;
   std::vector<std::pair<std::string, Type>> casts_;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "spec", .type = KeyType::kList, .about = "field:type, ... or one type for the whole."},
-      kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin cast(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.Cast$Key", keys, make_part<Cast, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.Cast$Value", keys, make_part<Cast, Part::kValue>};
+  const ConfigKeys keys{{.name = "spec", .type = KeyType::kList, .about = "field:type, ... or one type for the whole."},
+                        kWithDefaultsKey};
+  return part_plugin<Cast>("Cast", part, keys);
 }
 
 }  // namespace dohle::connect

@@ -10,12 +10,9 @@ namespace {
 
 class ExtractField final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     name_ = config.text("field");
     DOHLE_ASSIGN(path_, FieldPath::parse(name_, config));
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -34,21 +31,13 @@ class ExtractField final : public PartTransform {
  private:
   std::string name_;
   FieldPath path_;
-  bool with_defaults_ = true;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{{.name = "field", .about = "The field's name."}, kWithDefaultsKey, kSyntaxKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin extract_field(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.ExtractField$Key", keys, make_part<ExtractField, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.ExtractField$Value", keys, make_part<ExtractField, Part::kValue>};
+  const ConfigKeys keys{{.name = "field", .about = "The field's name."}, kWithDefaultsKey, kSyntaxKey};
+  return part_plugin<ExtractField>("ExtractField", part, keys);
 }
 
 }  // namespace dohle::connect

@@ -10,15 +10,8 @@ class Filter final : public Transform {
   Result<std::optional<Record>> apply(Record /*record*/) override { return std::nullopt; }
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys;
-  return kKeys;
-}
-
 }  // namespace
 
-TransformPlugin filter() {
-  return {.class_name = "org.apache.kafka.connect.transforms.Filter", .keys = keys, .make = make_whole<Filter>};
-}
+TransformPlugin filter() { return kafka_plugin<make_configured<Filter>>("Filter", {}); }
 
 }  // namespace dohle::connect

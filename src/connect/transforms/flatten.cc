@@ -9,8 +9,6 @@ namespace {
 
 class Flatten final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     delimiter_ = config.text("delimiter");
     return {};
@@ -99,21 +97,13 @@ class Flatten final : public PartTransform {
   }
 
   std::string delimiter_;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{{.name = "delimiter", .otherwise = ".", .about = "The delimiter between field names."}};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin flatten(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.Flatten$Key", keys, make_part<Flatten, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.Flatten$Value", keys, make_part<Flatten, Part::kValue>};
+  return part_plugin<Flatten>("Flatten", part,
+                              {{.name = "delimiter", .otherwise = ".", .about = "The delimiter between field names."}});
 }
 
 }  // namespace dohle::connect

@@ -11,8 +11,6 @@ namespace {
 
 class HeaderFrom final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     fields_ = config.list("fields");
     headers_ = config.list("headers");
@@ -21,7 +19,6 @@ class HeaderFrom final : public PartTransform {
                   fmt::format("there are {} fields for {} headers", fields_.size(), headers_.size()));
     }
     moves_ = config.is("operation", "move");
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -71,26 +68,17 @@ class HeaderFrom final : public PartTransform {
   std::vector<std::string> fields_;
   std::vector<std::string> headers_;
   bool moves_ = false;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{{.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
-                                {.name = "headers", .type = KeyType::kList, .about = "A header for each of them."},
-                                {.name = "operation", .about = "Whether the fields are moved or copied.",
-                                 .allowed = {"move", "copy"}},
-                                kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin header_from(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.HeaderFrom$Key", keys, make_part<HeaderFrom, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.HeaderFrom$Value", keys, make_part<HeaderFrom, Part::kValue>};
+  const ConfigKeys keys{
+      {.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
+      {.name = "headers", .type = KeyType::kList, .about = "A header for each of them."},
+      {.name = "operation", .about = "Whether the fields are moved or copied.", .allowed = {"move", "copy"}},
+      kWithDefaultsKey};
+  return part_plugin<HeaderFrom>("HeaderFrom", part, keys);
 }
 
 }  // namespace dohle::connect

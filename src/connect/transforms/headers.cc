@@ -38,23 +38,16 @@ class InsertHeader final : public Transform {
   Header header_;
 };
 
-const ConfigKeys& drop_keys() {
-  static const ConfigKeys kKeys{{.name = "headers", .type = KeyType::kList, .about = "The names of the fields."}};
-  return kKeys;
-}
-const ConfigKeys& insert_keys() {
-  static const ConfigKeys kKeys{{.name = "header", .about = "The field's name."},
-                                {.name = "value.literal", .about = "Its value: a text, number, list ..."}};
-  return kKeys;
-}
-
 }  // namespace
 
 TransformPlugin drop_headers() {
-  return {"org.apache.kafka.connect.transforms.DropHeaders", drop_keys, make_whole<DropHeaders>};
+  const ConfigKeys keys{{.name = "headers", .type = KeyType::kList, .about = "The names of the fields."}};
+  return kafka_plugin<make_configured<DropHeaders>>("DropHeaders", keys);
 }
 TransformPlugin insert_header() {
-  return {"org.apache.kafka.connect.transforms.InsertHeader", insert_keys, make_whole<InsertHeader>};
+  const ConfigKeys keys{{.name = "header", .about = "The field's name."},
+                        {.name = "value.literal", .about = "Its value: a text, number, list ..."}};
+  return kafka_plugin<make_configured<InsertHeader>>("InsertHeader", keys);
 }
 
 }  // namespace dohle::connect

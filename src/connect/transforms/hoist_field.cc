@@ -7,8 +7,6 @@ namespace {
 
 class HoistField final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     field_ = config.text("field");
     return {};
@@ -31,21 +29,12 @@ class HoistField final : public PartTransform {
 
  private:
   std::string field_;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{{.name = "field", .about = "The field's name."}};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin hoist_field(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.HoistField$Key", keys, make_part<HoistField, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.HoistField$Value", keys, make_part<HoistField, Part::kValue>};
+  return part_plugin<HoistField>("HoistField", part, {{.name = "field", .about = "The field's name."}});
 }
 
 }  // namespace dohle::connect

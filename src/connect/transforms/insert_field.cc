@@ -9,8 +9,6 @@ namespace {
 
 class InsertField final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     bool has_any = false;
     for (std::size_t i = 0; i < kSettings.size(); ++i) {
@@ -22,7 +20,6 @@ class InsertField final : public PartTransform {
       has_any = has_any || !fields_[i].name.empty();
     }
     static_ = config.text("static.value");
-    with_defaults_ = config.flag(kWithDefaults);
     if (!has_any) return fail(Errc::kInvalidConfig, "none of its settings names a field");
     if (!fields_.back().name.empty() && static_.empty()) {
       return fail(Errc::kInvalidConfig, "static.field needs a static.value");
@@ -85,12 +82,12 @@ class InsertField final : public PartTransform {
 
   std::array<Inserted, 5> fields_;
   std::string static_;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
+}  // namespace
+
+TransformPlugin insert_field(Part part) {
+  const ConfigKeys keys{
       {.name = "topic.field", .otherwise = "", .about = "A field for the topic; a trailing ! makes it required."},
       {.name = "partition.field", .otherwise = "", .about = "For the partition."},
       {.name = "offset.field", .otherwise = "", .about = "For the offset, on the way to a sink."},
@@ -98,16 +95,7 @@ const ConfigKeys& keys() {
       {.name = "static.field", .otherwise = "", .about = "For static.value."},
       {.name = "static.value", .otherwise = "", .about = "A static value to add to each record."},
       kWithDefaultsKey};
-  return kKeys;
-}
-
-}  // namespace
-
-TransformPlugin insert_field(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.InsertField$Key", keys, make_part<InsertField, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.InsertField$Value", keys, make_part<InsertField, Part::kValue>};
+  return part_plugin<InsertField>("InsertField", part, keys);
 }
 
 }  // namespace dohle::connect

@@ -31,12 +31,9 @@ Result<Value> nothing_like(const Value& value, const Schema* schema, std::string
 
 class MaskField final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     fields_ = config.list("fields");
     replacement_ = config.text("replacement");
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -85,25 +82,17 @@ class MaskField final : public PartTransform {
 
   std::vector<std::string> fields_;
   std::string replacement_;
-  bool with_defaults_ = true;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
-      {.name = "replacement", .otherwise = "", .about =
-          "A text or number for all of them; otherwise 0, false or nothing."},
-      kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin mask_field(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.MaskField$Key", keys, make_part<MaskField, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.MaskField$Value", keys, make_part<MaskField, Part::kValue>};
+  const ConfigKeys keys{{.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
+                        {.name = "replacement",
+                         .otherwise = "",
+                         .about = "A text or number for all of them; otherwise 0, false or nothing."},
+                        kWithDefaultsKey};
+  return part_plugin<MaskField>("MaskField", part, keys);
 }
 
 }  // namespace dohle::connect

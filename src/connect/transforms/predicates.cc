@@ -5,12 +5,17 @@
 
 #include <base/java_regex.h>
 
+#include "transforms/transforms.h"
+
 namespace dohle::connect {
 namespace {
 
 class HasHeaderKey final : public Predicate {
  public:
-  explicit HasHeaderKey(std::string name) : name_(std::move(name)) {}
+  Result<> configure(const Config& config) {
+    name_ = config.text("name");
+    return {};
+  }
   Result<bool> test(const Record& record) override {
     return std::ranges::find(record.headers, name_, &Header::name) != record.headers.end();
   }
@@ -21,12 +26,16 @@ class HasHeaderKey final : public Predicate {
 
 class RecordIsTombstone final : public Predicate {
  public:
+  Result<> configure(const Config& /*config*/) { return {}; }
   Result<bool> test(const Record& record) override { return record.value.value.is_null(); }
 };
 
 class TopicNameMatches final : public Predicate {
  public:
-  explicit TopicNameMatches(JavaRegex regex) : regex_(std::move(regex)) {}
+  Result<> configure(const Config& config) {
+    DOHLE_ASSIGN(regex_, JavaRegex::compile(config.text("pattern")));
+    return {};
+  }
   Result<bool> test(const Record& record) override {
     if (record.topic != last_) {
       DOHLE_ASSIGN(matches_, regex_.matches(record.topic));
@@ -41,44 +50,22 @@ class TopicNameMatches final : public Predicate {
   bool matches_ = false;
 };
 
-const ConfigKeys& no_keys() {
-  static const ConfigKeys kKeys;
-  return kKeys;
-}
-const ConfigKeys& header_keys() {
-  static const ConfigKeys kKeys{{.name = "name", .about = "The header's name."}};
-  return kKeys;
-}
-const ConfigKeys& topic_keys() {
-  static const ConfigKeys kKeys{{.name = "pattern", .about = "An expression that the whole name of a topic matches."}};
-  return kKeys;
+template <typename T>
+PredicatePlugin predicate_plugin(const std::string& name, const ConfigKeys& keys) {
+  return kafka_plugin<make_configured<T, Predicate>, PredicatePlugin>("predicates." + name, keys);
 }
 
 }  // namespace
 
 PredicatePlugin has_header_key() {
-  return {.class_name = "org.apache.kafka.connect.transforms.predicates.HasHeaderKey",
-          .keys = header_keys,
-          .make = [](const Config& config) -> Result<std::unique_ptr<Predicate>> {
-            return std::make_unique<HasHeaderKey>(config.text("name"));
-          }};
+  return predicate_plugin<HasHeaderKey>("HasHeaderKey", {{.name = "name", .about = "The header's name."}});
 }
 
-PredicatePlugin record_is_tombstone() {
-  return {.class_name = "org.apache.kafka.connect.transforms.predicates.RecordIsTombstone",
-          .keys = no_keys,
-          .make = [](const Config&) -> Result<std::unique_ptr<Predicate>> {
-            return std::make_unique<RecordIsTombstone>();
-          }};
-}
+PredicatePlugin record_is_tombstone() { return predicate_plugin<RecordIsTombstone>("RecordIsTombstone", {}); }
 
 PredicatePlugin topic_name_matches() {
-  return {.class_name = "org.apache.kafka.connect.transforms.predicates.TopicNameMatches",
-          .keys = topic_keys,
-          .make = [](const Config& config) -> Result<std::unique_ptr<Predicate>> {
-            DOHLE_ASSIGN(JavaRegex regex, JavaRegex::compile(config.text("pattern")));
-            return std::make_unique<TopicNameMatches>(std::move(regex));
-          }};
+  return predicate_plugin<TopicNameMatches>(
+      "TopicNameMatches", {{.name = "pattern", .about = "An expression that the whole name of a topic matches."}});
 }
 
 }  // namespace dohle::connect

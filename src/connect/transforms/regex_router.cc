@@ -31,18 +31,12 @@ class RegexRouter final : public Transform {
   std::string instead_;
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "regex", .about = "An expression that the whole name of a topic matches."},
-      {.name = "replacement", .about = "The replacement topic; $1 is the first capture group."}};
-  return kKeys;
-}
-
 }  // namespace
 
 TransformPlugin regex_router() {
-  return {
-      .class_name = "org.apache.kafka.connect.transforms.RegexRouter", .keys = keys, .make = make_whole<RegexRouter>};
+  const ConfigKeys keys{{.name = "regex", .about = "An expression that the whole name of a topic matches."},
+                        {.name = "replacement", .about = "The replacement topic; $1 is the first capture group."}};
+  return kafka_plugin<make_configured<RegexRouter>>("RegexRouter", keys);
 }
 
 }  // namespace dohle::connect

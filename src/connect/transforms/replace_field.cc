@@ -11,8 +11,6 @@ namespace {
 
 class ReplaceField final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     exclude_ = config.list("exclude");
     include_ = config.list("include");
@@ -23,7 +21,6 @@ class ReplaceField final : public PartTransform {
       }
       renames_.emplace_back(one.substr(0, colon), one.substr(colon + 1));
     }
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -74,26 +71,17 @@ class ReplaceField final : public PartTransform {
   std::vector<std::string> exclude_;
   std::vector<std::string> include_;
   std::vector<std::pair<std::string, std::string>> renames_;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "exclude", .type = KeyType::kList, .otherwise = "", .about = "Fields that are left out."},
-      {.name = "include", .type = KeyType::kList, .otherwise = "", .about = "Fields that stay; otherwise all."},
-      {.name = "renames", .type = KeyType::kList, .otherwise = "", .about = "old:new, ..."},
-      kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin replace_field(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.ReplaceField$Key", keys, make_part<ReplaceField, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.ReplaceField$Value", keys, make_part<ReplaceField, Part::kValue>};
+  const ConfigKeys keys{
+      {.name = "exclude", .type = KeyType::kList, .otherwise = "", .about = "Fields that are left out."},
+      {.name = "include", .type = KeyType::kList, .otherwise = "", .about = "Fields that stay; otherwise all."},
+      {.name = "renames", .type = KeyType::kList, .otherwise = "", .about = "old:new, ..."},
+      kWithDefaultsKey};
+  return part_plugin<ReplaceField>("ReplaceField", part, keys);
 }
 
 }  // namespace dohle::connect

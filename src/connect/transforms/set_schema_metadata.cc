@@ -7,12 +7,9 @@ namespace {
 
 class SetSchemaMetadata final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     name_ = config.text("schema.name");
     if (!config.text("schema.version").empty()) version_ = static_cast<std::int32_t>(config.number("schema.version"));
-    with_defaults_ = config.flag(kWithDefaults);
     if (name_.empty() && !version_) {
       return fail(Errc::kInvalidConfig, "it needs a schema.name or a schema.version");
     }
@@ -47,27 +44,15 @@ class SetSchemaMetadata final : public PartTransform {
  private:
   std::string name_;
   std::optional<std::int32_t> version_;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "schema.name", .otherwise = "", .about = "The field's name."},
-      {.name = "schema.version", .type = KeyType::kInt, .otherwise = "", .about = "Its version."},
-      kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin set_schema_metadata(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.SetSchemaMetadata$Key", keys,
-            make_part<SetSchemaMetadata, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.SetSchemaMetadata$Value", keys,
-          make_part<SetSchemaMetadata, Part::kValue>};
+  const ConfigKeys keys{{.name = "schema.name", .otherwise = "", .about = "The field's name."},
+                        {.name = "schema.version", .type = KeyType::kInt, .otherwise = "", .about = "Its version."},
+                        kWithDefaultsKey};
+  return part_plugin<SetSchemaMetadata>("SetSchemaMetadata", part, keys);
 }
 
 }  // namespace dohle::connect

@@ -37,8 +37,6 @@ std::int64_t floor_to_day(std::int64_t ms) { return (ms >= 0 ? ms : ms - kDayMs 
 
 class TimestampConverter final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     field_ = config.text("field");
     for (std::size_t i = 0; i < kForms.size(); ++i) {
@@ -54,7 +52,6 @@ class TimestampConverter final : public PartTransform {
       return fail(Errc::kInvalidConfig, "target.type=string needs a format");
     }
     now_ms_ = runtime::make_system_clock()->wall_ms();
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -165,12 +162,12 @@ class TimestampConverter final : public PartTransform {
   std::int64_t precision_ = 1;
   std::optional<SimpleDateFormat> format_;
   std::int64_t now_ms_ = 0;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
+}  // namespace
+
+TransformPlugin timestamp_converter(Part part) {
+  const ConfigKeys keys{
       {.name = "field", .otherwise = "", .about = "The field; if unset, the whole key or value is converted."},
       {.name = "target.type", .about = "The target type.", .allowed = {"string", "unix", "Date", "Time", "Timestamp"}},
       {.name = "format", .otherwise = "", .about = "The format of strings, as a SimpleDateFormat pattern: yyyy-MM-dd."},
@@ -179,18 +176,7 @@ const ConfigKeys& keys() {
        .about = "The precision of Unix times.",
        .allowed = {"seconds", "milliseconds", "microseconds", "nanoseconds"}},
       kWithDefaultsKey};
-  return kKeys;
-}
-
-}  // namespace
-
-TransformPlugin timestamp_converter(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.TimestampConverter$Key", keys,
-            make_part<TimestampConverter, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.TimestampConverter$Value", keys,
-          make_part<TimestampConverter, Part::kValue>};
+  return part_plugin<TimestampConverter>("TimestampConverter", part, keys);
 }
 
 }  // namespace dohle::connect

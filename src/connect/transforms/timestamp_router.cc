@@ -32,17 +32,12 @@ class TimestampRouter final : public Transform {
   SimpleDateFormat timestamp_format_;
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "topic.format", .otherwise = "${topic}-${timestamp}", .about = "The new topic."},
-      {.name = "timestamp.format", .otherwise = "yyyyMMdd", .about = "A SimpleDateFormat pattern."}};
-  return kKeys;
-}
-
 }  // namespace
 
 TransformPlugin timestamp_router() {
-  return {"org.apache.kafka.connect.transforms.TimestampRouter", keys, make_whole<TimestampRouter>};
+  const ConfigKeys keys{{.name = "topic.format", .otherwise = "${topic}-${timestamp}", .about = "The new topic."},
+                        {.name = "timestamp.format", .otherwise = "yyyyMMdd", .about = "A SimpleDateFormat pattern."}};
+  return kafka_plugin<make_configured<TimestampRouter>>("TimestampRouter", keys);
 }
 
 }  // namespace dohle::connect

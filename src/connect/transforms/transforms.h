@@ -10,6 +10,8 @@
 
 #include <connect/transform.h>
 
+#include "transforms/fields.h"
+
 namespace dohle::connect {
 
 enum class Part : std::uint8_t { kKey, kValue };
@@ -17,29 +19,53 @@ enum class Part : std::uint8_t { kKey, kValue };
 // Of a record's key or its value: most come in both kinds, Cast$Key and Cast$Value.
 class PartTransform : public Transform {
  public:
-  explicit PartTransform(Part part) : part_(part) {}
-  Result<std::optional<Record>> apply(Record record) final;
+  // T has `Result<> configure(const Config&)`.
+  template <typename T, Part kPart>
+  static Result<std::unique_ptr<Transform>> make(const Config& config) {
+    auto out = std::make_unique<T>();
+    out->part_ = kPart;
+    out->with_defaults_ = config.flag(kWithDefaults);
+    DOHLE_TRY(out->configure(config));
+    return out;
+  }
+
+  Result<std::optional<Record>> apply(Record record) final {
+    DOHLE_TRY(change(part_ == Part::kKey ? record.key : record.value, record));
+    return record;
+  }
 
  protected:
   // `data` is that part of the record.
   [[nodiscard]] virtual Result<> change(SchemaAndValue& data, Record& record) = 0;
 
+  bool with_defaults_ = true;  // replace.null.with.default
+  SchemaCache schemas_;
+
  private:
-  Part part_;
+  Part part_ = Part::kValue;
 };
 
 // T has `Result<> configure(const Config&)`.
-template <typename T, Part kPart>
-Result<std::unique_ptr<Transform>> make_part(const Config& config) {
-  auto out = std::make_unique<T>(kPart);
-  DOHLE_TRY(out->configure(config));
-  return out;
-}
-template <typename T>
-Result<std::unique_ptr<Transform>> make_whole(const Config& config) {
+template <typename T, typename Interface = Transform>
+Result<std::unique_ptr<Interface>> make_configured(const Config& config) {
   auto out = std::make_unique<T>();
   DOHLE_TRY(out->configure(config));
   return out;
+}
+
+// The plug-in of that name in Kafka's package. The arguments of the first call for `kMake` are kept for all later ones.
+template <auto kMake, typename Plugin = TransformPlugin>
+Plugin kafka_plugin(const std::string& name, const ConfigKeys& keys) {
+  static const std::string kClassName = "org.apache.kafka.connect.transforms." + name;
+  static const ConfigKeys kKeys = keys;
+  return {kClassName, []() -> const ConfigKeys& { return kKeys; }, kMake};
+}
+
+// NAME$Key or NAME$Value, for a PartTransform.
+template <typename T>
+TransformPlugin part_plugin(const std::string& name, Part part, const ConfigKeys& keys) {
+  if (part == Part::kKey) return kafka_plugin<PartTransform::make<T, Part::kKey>>(name + "$Key", keys);
+  return kafka_plugin<PartTransform::make<T, Part::kValue>>(name + "$Value", keys);
 }
 
 [[nodiscard]] TransformPlugin cast(Part part);

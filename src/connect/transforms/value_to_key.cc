@@ -56,16 +56,12 @@ class ValueToKey final : public Transform {
   SchemaCache schemas_;
 };
 
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "fields", .type = KeyType::kList, .about = "The names of the fields."}, kWithDefaultsKey, kSyntaxKey};
-  return kKeys;
-}
-
 }  // namespace
 
 TransformPlugin value_to_key() {
-  return {"org.apache.kafka.connect.transforms.ValueToKey", keys, make_whole<ValueToKey>};
+  const ConfigKeys keys{
+      {.name = "fields", .type = KeyType::kList, .about = "The names of the fields."}, kWithDefaultsKey, kSyntaxKey};
+  return kafka_plugin<make_configured<ValueToKey>>("ValueToKey", keys);
 }
 
 }  // namespace dohle::connect

@@ -1,11 +1,11 @@
-#include "connectors/debezium/transforms/extract_new_record_state.h"
-
+// ExtractNewRecordState: makes the row that a change has left of the change.
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "transforms/fields.h"
 
 namespace dohle::connect {

@@ -1,5 +1,4 @@
-#include "connectors/debezium/transforms/outbox_router.h"
-
+// Debezium's outbox EventRouter: turns each row that is inserted into an outbox table into the event that it describes.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -11,6 +10,7 @@
 #include <base/trim.h>
 
 #include "connectors/debezium/name_patterns.h"
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "connectors/debezium/transforms/outbox_payload.h"
 #include "transforms/fields.h"
 

@@ -1,10 +1,9 @@
-#include "connectors/debezium/transforms/outbox_router.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "connectors/debezium/postgres/postgres_records.h"
 #include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "connectors/debezium/transforms/outbox_payload.h"
 
 namespace dohle::connect::debezium {

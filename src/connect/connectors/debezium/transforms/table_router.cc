@@ -1,5 +1,4 @@
-#include "connectors/debezium/transforms/table_router.h"
-
+// Debezium's ByLogicalTableRouter: sends the changes of several tables to one topic, and keeps their keys apart.
 #include <map>
 #include <memory>
 #include <utility>
@@ -7,6 +6,7 @@
 #include <base/java_regex.h>
 
 #include "connectors/debezium/capture_filter.h"
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "transforms/fields.h"
 
 namespace dohle::connect {
