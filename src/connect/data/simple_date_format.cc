@@ -2,20 +2,17 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstdlib>
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
 namespace {
 
-using std::chrono::days;
-using std::chrono::sys_days;
-
 constexpr std::int64_t kHourMs = 3'600'000;
 constexpr std::int64_t kDayMs = 24 * kHourMs;
-constexpr std::int64_t kFurthestMs = 950'000'000'000'000;  // some 30,000 years, as far as std::chrono counts
+constexpr std::int64_t kFurthestMs = 950'000'000'000'000;  // some 30,000 years
 constexpr std::string_view kLetters = "GyYMLwWDdFEuaHkKhmsSzZX";
 constexpr std::size_t kShort = 3;  // letters of a short name
 constexpr std::array<std::string_view, 12> kMonths{"January",   "February", "March",    "April",
@@ -27,51 +24,20 @@ constexpr std::array<std::string_view, 7> kDays{"Sunday",   "Monday", "Tuesday",
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-// A moment as a calendar has it.
-struct Moment {
-  explicit Moment(std::int64_t when)
-      : ms(std::clamp(when, -kFurthestMs, kFurthestMs)),
-        day(std::chrono::floor<days>(std::chrono::sys_time<std::chrono::milliseconds>(std::chrono::milliseconds(ms)))),
-        date(day),
-        in_day(ms - std::int64_t{day.time_since_epoch().count()} * kDayMs) {}
+absl::CivilSecond utc_time(std::int64_t ms) {
+  return absl::ToCivilSecond(absl::FromUnixMillis(ms), absl::UTCTimeZone());
+}
 
-  [[nodiscard]] int year() const { return static_cast<int>(date.year()); }
-  [[nodiscard]] int month() const { return static_cast<int>(static_cast<unsigned>(date.month())); }
-  [[nodiscard]] int day_of_month() const { return static_cast<int>(static_cast<unsigned>(date.day())); }
-  [[nodiscard]] int day_of_week() const { return static_cast<int>(std::chrono::weekday(day).c_encoding()); }
-  [[nodiscard]] int day_of_year() const { return day_of(date.year()); }
-  [[nodiscard]] int hour() const { return static_cast<int>(in_day / kHourMs); }
-  // Weeks begin on Sunday, and the first one has the first of January in it.
-  [[nodiscard]] int week_of_year() const {
-    const auto next = sys_days(
-        std::chrono::year_month_day(date.year() + std::chrono::years(1), std::chrono::January, std::chrono::day(1)));
-    if (next - day <= days(std::chrono::weekday(next).c_encoding())) return 1;
-    return (day_of_year() - 1 + first_weekday()) / 7 + 1;
-  }
-  [[nodiscard]] int week_year() const { return week_of_year() == 1 && month() == 12 ? year() + 1 : year(); }
-  [[nodiscard]] int week_of_month() const {
-    const int first = ((day_of_week() - (day_of_month() - 1)) % 7 + 7) % 7;
-    return (day_of_month() - 1 + first) / 7 + 1;
-  }
+// Sunday is 0.
+int weekday_of(absl::CivilSecond time) { return (static_cast<int>(absl::GetWeekday(time)) + 1) % 7; }
 
-  std::int64_t ms;
-  sys_days day;
-  std::chrono::year_month_day date;
-  std::int64_t in_day;  // ms
-
- private:
-  [[nodiscard]] int day_of(std::chrono::year of) const {
-    return static_cast<int>(
-               (day - sys_days(std::chrono::year_month_day(of, std::chrono::January, std::chrono::day(1)))).count()) +
-           1;
-  }
-  [[nodiscard]] int first_weekday() const { return ((day_of_week() - (day_of_year() - 1)) % 7 + 7) % 7; }
-};
+// Weeks begin on Sunday, and belong to the year of their last day.
+absl::CivilDay end_of_week(absl::CivilSecond time) { return absl::CivilDay(time) + (6 - weekday_of(time)); }
 
 std::string padded(std::int64_t number, std::size_t count) { return fmt::format("{:0{}}", number, count); }
 
-std::string year_text(int year, std::size_t count) {
-  const int of_era = year > 0 ? year : 1 - year;
+std::string year_text(std::int64_t year, std::size_t count) {
+  const std::int64_t of_era = year > 0 ? year : 1 - year;
   return count == 2 ? padded(of_era % 100, 2) : padded(of_era, count);
 }
 
@@ -79,7 +45,7 @@ std::string name(std::string_view whole, std::size_t count) {
   return std::string(count > kShort ? whole : whole.substr(0, kShort));
 }
 
-std::string text_of(const Moment& at, char letter, std::size_t count) {
+std::string text_of(absl::CivilSecond at, std::int64_t millis, char letter, std::size_t count) {
   const int hour = at.hour();
   switch (letter) {
     case 'G':
@@ -87,25 +53,25 @@ std::string text_of(const Moment& at, char letter, std::size_t count) {
     case 'y':
       return year_text(at.year(), count);
     case 'Y':
-      return year_text(at.week_year(), count);
+      return year_text(end_of_week(at).year(), count);
     case 'M':
     case 'L':
       return count < kShort ? padded(at.month(), count)
                             : name(kMonths[static_cast<std::size_t>(at.month()) - 1], count);
     case 'w':
-      return padded(at.week_of_year(), count);
+      return padded((absl::GetYearDay(end_of_week(at)) - 1) / 7 + 1, count);
     case 'W':
-      return padded(at.week_of_month(), count);
+      return padded((at.day() + 5 - weekday_of(at)) / 7 + 1, count);
     case 'D':
-      return padded(at.day_of_year(), count);
+      return padded(absl::GetYearDay(at), count);
     case 'd':
-      return padded(at.day_of_month(), count);
+      return padded(at.day(), count);
     case 'F':
-      return padded((at.day_of_month() - 1) / 7 + 1, count);
+      return padded((at.day() - 1) / 7 + 1, count);
     case 'E':
-      return name(kDays[static_cast<std::size_t>(at.day_of_week())], count);
+      return name(kDays[static_cast<std::size_t>(weekday_of(at))], count);
     case 'u':
-      return padded(at.day_of_week() == 0 ? 7 : at.day_of_week(), count);
+      return padded(weekday_of(at) == 0 ? 7 : weekday_of(at), count);
     case 'a':
       return hour < 12 ? "AM" : "PM";
     case 'H':
@@ -117,11 +83,11 @@ std::string text_of(const Moment& at, char letter, std::size_t count) {
     case 'h':
       return padded(hour % 12 == 0 ? 12 : hour % 12, count);
     case 'm':
-      return padded(at.in_day / 60'000 % 60, count);
+      return padded(at.minute(), count);
     case 's':
-      return padded(at.in_day / 1000 % 60, count);
+      return padded(at.second(), count);
     case 'S':
-      return padded(at.in_day % 1000, count);
+      return padded(millis, count);
     case 'z':
       return count > kShort ? "Coordinated Universal Time" : "UTC";
     case 'Z':
@@ -144,18 +110,9 @@ struct Parsed {
   std::int64_t zone = 0;      // ms that it is ahead of UTC
 
   [[nodiscard]] std::int64_t result() const {
-    const std::int64_t counted = is_before_christ ? 1 - year : year;
-    // Months beyond the twelfth are those of later years.
-    const std::int64_t months = month - 1;
-    const std::int64_t years = months >= 0 ? months / 12 : (months - 11) / 12;
-    const std::chrono::year_month_day first(std::chrono::year(static_cast<int>(counted + years)),
-                                            std::chrono::month(static_cast<unsigned>(months - years * 12 + 1)),
-                                            std::chrono::day(1));
-    const sys_days new_year(std::chrono::year_month_day(std::chrono::year(static_cast<int>(counted)),
-                                                        std::chrono::January, std::chrono::day(1)));
-    const std::int64_t at = day_of_year ? new_year.time_since_epoch().count() + *day_of_year - 1
-                                        : sys_days(first).time_since_epoch().count() + day - 1;
-    return at * kDayMs + hours * kHourMs + half_day + ms - zone;
+    // Months and days beyond their range continue in the following years and months.
+    const absl::CivilDay date(is_before_christ ? 1 - year : year, day_of_year ? 1 : month, day_of_year.value_or(day));
+    return (date - absl::CivilDay(1970, 1, 1)) * kDayMs + hours * kHourMs + half_day + ms - zone;
   }
 };
 
@@ -245,7 +202,7 @@ class Reader {
   }
 
   [[nodiscard]] std::int64_t in_century(std::int64_t number) const {
-    const std::int64_t first = Moment(now_ms_).year() - 80;
+    const std::int64_t first = utc_time(now_ms_).year() - 80;
     const std::int64_t out = first - first % 100 + number;
     return out < first ? out + 100 : out;
   }
@@ -304,50 +261,55 @@ class Reader {
 
 }  // namespace
 
-Result<SimpleDateFormat> SimpleDateFormat::make(std::string_view pattern) {
-  SimpleDateFormat out;
-  const auto add_text = [&](char c) {
-    if (out.pieces_.empty() || out.pieces_.back().letter != 0) out.pieces_.push_back({});
-    out.pieces_.back().text += c;
-  };
-  bool is_quoted = false;
-  for (std::size_t i = 0; i < pattern.size(); ++i) {
-    const char c = pattern[i];
-    if (c == '\'') {
-      // Two in a row are one that stands there.
-      if (i + 1 < pattern.size() && pattern[i + 1] == '\'')
-        add_text(pattern[i++]);
-      else
-        is_quoted = !is_quoted;
-    } else if (is_quoted || !is_letter(c)) {
-      add_text(c);
-    } else if (kLetters.find(c) == std::string_view::npos) {
-      return fail(Errc::kInvalidConfig, fmt::format("'{}' has the unknown pattern letter {}; put literal text in "
-                                                    "single quotes",
-                                                    pattern, c));
-    } else if (i > 0 && pattern[i - 1] == c && !out.pieces_.empty() && out.pieces_.back().letter == c) {
-      ++out.pieces_.back().count;
+std::string DatePattern::Piece::format(absl::CivilSecond time, std::int64_t millis) const {
+  return letter == 0 ? text : text_of(time, millis, letter, count);
+}
+
+DatePattern DatePattern::parse(std::string_view pattern, std::string_view letters) {
+  DatePattern out;
+  for (std::size_t size = 0; !pattern.empty() && out.unknown_letter == 0; pattern.remove_prefix(size)) {
+    const char c = pattern.front();
+    size = pattern.starts_with("''") ? 2 : 1;  // two quotes are a literal one
+    if (c == '\'' && size == 1) {
+      out.has_open_quote = !out.has_open_quote;
+    } else if (out.has_open_quote || !is_letter(c)) {
+      if (out.pieces.empty() || out.pieces.back().letter != 0) out.pieces.emplace_back();
+      out.pieces.back().text += c;
     } else {
-      out.pieces_.push_back({.letter = c, .count = 1});
+      size = std::min(pattern.find_first_not_of(c), pattern.size());
+      out.pieces.push_back({.letter = c, .count = size});
+      if (!letters.contains(c)) out.unknown_letter = c;
     }
   }
-  if (is_quoted) return fail(Errc::kInvalidConfig, fmt::format("'{}' has an unclosed quote", pattern));
+  return out;
+}
+
+Result<SimpleDateFormat> SimpleDateFormat::make(std::string_view pattern) {
+  SimpleDateFormat out;
+  out.pattern_ = DatePattern::parse(pattern, kLetters);
+  if (const char c = out.pattern_.unknown_letter) {
+    return fail(Errc::kInvalidConfig,
+                fmt::format("'{}' has the unknown pattern letter {}; put literal text in single quotes", pattern, c));
+  }
+  if (out.pattern_.has_open_quote)
+    return fail(Errc::kInvalidConfig, fmt::format("'{}' has an unclosed quote", pattern));
   return out;
 }
 
 std::string SimpleDateFormat::format(std::int64_t ms) const {
-  const Moment at(ms);
+  ms = std::clamp(ms, -kFurthestMs, kFurthestMs);
+  const absl::CivilSecond time = utc_time(ms);
   std::string out;
-  for (const Piece& piece : pieces_) out += piece.letter == 0 ? piece.text : text_of(at, piece.letter, piece.count);
+  for (const DatePattern::Piece& piece : pattern_.pieces) out += piece.format(time, (ms % 1000 + 1000) % 1000);
   return out;
 }
 
 std::optional<std::int64_t> SimpleDateFormat::parse(std::string_view text, std::int64_t now_ms) const {
   Reader reader(text, now_ms);
   Parsed out;
-  for (std::size_t i = 0; i < pieces_.size(); ++i) {
-    const Piece& piece = pieces_[i];
-    const bool is_followed = i + 1 < pieces_.size() && pieces_[i + 1].letter != 0;
+  for (std::size_t i = 0; i < pattern_.pieces.size(); ++i) {
+    const DatePattern::Piece& piece = pattern_.pieces[i];
+    const bool is_followed = i + 1 < pattern_.pieces.size() && pattern_.pieces[i + 1].letter != 0;
     if (piece.letter == 0 ? !reader.take(piece.text)
                           : !reader.take_field(piece.letter, piece.count, is_followed, out)) {
       return std::nullopt;

@@ -7,9 +7,27 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/time/civil_time.h>
 #include <base/result.h>
 
 namespace dohle::connect {
+
+// The syntax that the patterns of Java and Joda-Time share: runs of a letter, and literal text, which may be quoted.
+struct DatePattern {
+  struct Piece {
+    char letter = 0;  // 0: `text` is a literal
+    std::size_t count = 0;
+    std::string text = {};
+
+    // In SimpleDateFormat's meaning of the letter. `millis` is the fraction of the second.
+    [[nodiscard]] std::string format(absl::CivilSecond time, std::int64_t millis) const;
+  };
+  std::vector<Piece> pieces;
+  bool has_open_quote = false;
+  char unknown_letter = 0;  // the first that is not among `letters`; parsing ends there
+
+  [[nodiscard]] static DatePattern parse(std::string_view pattern, std::string_view letters);
+};
 
 class SimpleDateFormat {
  public:
@@ -22,12 +40,7 @@ class SimpleDateFormat {
   [[nodiscard]] std::optional<std::int64_t> parse(std::string_view text, std::int64_t now_ms = 0) const;
 
  private:
-  struct Piece {
-    char letter = 0;  // 0: `text` stands there as it is
-    std::size_t count = 0;
-    std::string text = {};
-  };
-  std::vector<Piece> pieces_;
+  DatePattern pattern_;
 };
 
 }  // namespace dohle::connect

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <optional>
 
+#include <absl/time/civil_time.h>
 #include <fmt/format.h>
 
 namespace dohle::connect::debezium {
@@ -62,30 +63,21 @@ class Scanner {
     if (take(":")) seconds += number(59);
     return (is_east ? seconds : -seconds) * kMicros;
   }
-  std::int64_t day_without_era(std::int64_t& year) {
-    year = number(kMostYears);
+  // "2020-02-29", as days since 1970. " BC" follows at the very end of the text.
+  std::int64_t day(std::int64_t max_year) {
+    const bool is_before_christ = rest_.ends_with(" BC");
+    if (is_before_christ) rest_.remove_suffix(3);
+    const std::int64_t year = number(max_year);
     expect("-");
     const std::int64_t month = number(12, 1);
     expect("-");
-    return month * 100 + number(31, 1);
+    return absl::CivilDay(is_before_christ ? 1 - year : year, month, number(31, 1)) - absl::CivilDay(1970, 1, 1);
   }
 
  private:
-  static constexpr std::int64_t kMostYears = 5'874'897;  // of a date
   std::string_view rest_;
   bool failed_ = false;
 };
-
-std::int64_t day_of(std::int64_t year, std::int64_t month_and_day, bool is_before_christ) {
-  if (is_before_christ) year = 1 - year;
-  // Years go round every 400; std::chrono::year has only 16 bits.
-  constexpr std::int64_t kDaysIn400Years = 146'097;
-  const std::int64_t rounds = year / 400;
-  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(year % 400)),
-                                         std::chrono::month(static_cast<unsigned>(month_and_day / 100)),
-                                         std::chrono::day(static_cast<unsigned>(month_and_day % 100))};
-  return std::chrono::sys_days(date).time_since_epoch().count() + rounds * kDaysIn400Years;
-}
 
 std::unexpected<Error> no_time(std::string_view text) {
   return fail(Errc::kMalformed, fmt::format("'{}' is not a valid PostgreSQL time", text));
@@ -110,11 +102,10 @@ Result<std::int64_t> parse_day(std::string_view text) {
   // PostgreSQL's own representation. Debezium's overflows to a day long before 1970.
   if (const auto day = infinite(text, INT32_MAX, INT32_MIN)) return *day;
   Scanner in(text);
-  std::int64_t year = 0;
-  const std::int64_t month_and_day = in.day_without_era(year);
-  const bool is_before_christ = in.take(" BC");
+  constexpr std::int64_t kMaxYear = 5'874'897;
+  const std::int64_t day = in.day(kMaxYear);
   if (!in.is_at_end()) return no_time(text);
-  return day_of(year, month_and_day, is_before_christ);
+  return day;
 }
 
 Result<std::int64_t> parse_time(std::string_view text) {
@@ -128,15 +119,14 @@ Result<std::int64_t> parse_time(std::string_view text) {
 Result<std::int64_t> parse_moment(std::string_view text) {
   if (const auto moment = infinite(text, kInfiniteMicros, kMinusInfiniteMicros)) return *moment;
   Scanner in(text);
-  std::int64_t year = 0;
-  const std::int64_t month_and_day = in.day_without_era(year);
+  constexpr std::int64_t kMaxYear = 294'276;
+  const std::int64_t day = in.day(kMaxYear);
   in.expect(" ");
   const std::int64_t micros = in.clock();
   const std::int64_t zone = in.zone();
-  const bool is_before_christ = in.take(" BC");
-  if (!in.is_at_end() || year > 294'276) return no_time(text);
+  if (!in.is_at_end()) return no_time(text);
   // PostgreSQL counts from 2000, so that its last thirty years do not fit into 64 bits from 1970 on.
-  const __int128 moment = __int128{day_of(year, month_and_day, is_before_christ)} * kDayMicros + micros - zone;
+  const __int128 moment = __int128{day} * kDayMicros + micros - zone;
   return static_cast<std::int64_t>(std::clamp<__int128>(moment, kMinusInfiniteMicros, kInfiniteMicros));
 }
 

@@ -3,13 +3,13 @@
 // They differ from SimpleDateFormat's: Y is the calendar year, and weeks are those of ISO 8601.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <base/result.h>
+
+#include "data/simple_date_format.h"
 
 namespace dohle::connect {
 
@@ -23,12 +23,7 @@ class PathFormat {
   [[nodiscard]] bool has_names() const;
 
  private:
-  struct Piece {
-    char letter = 0;  // 0: a literal
-    std::size_t count = 0;
-    std::string literal = {};
-  };
-  std::vector<Piece> pieces_;
+  DatePattern pattern_;
 };
 
 }  // namespace dohle::connect
