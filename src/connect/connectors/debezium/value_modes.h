@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include <connect/config.h>
+#include <connect/schema.h>
 #include <connect/value.h>
 
 namespace dohle::connect::debezium {
@@ -25,6 +27,15 @@ struct ValueModes {
 
   [[nodiscard]] static ValueModes of(const Config& config);
 };
+
+// The schemas of columns that several databases have. None is optional or has a default.
+[[nodiscard]] Schema semantic_schema(Type type, std::string_view name);
+[[nodiscard]] Schema numeric_schema(ValueModes::Numbers mode, std::int32_t precision, std::int32_t scale);
+[[nodiscard]] Schema bits_schema(std::int32_t length);
+[[nodiscard]] Schema spatial_schema(bool is_point);
+[[nodiscard]] Schema date_schema(ValueModes::Times mode);
+// Of a time of day or a timestamp, without a zone. `digits` is the precision of its seconds.
+[[nodiscard]] Schema local_time_schema(ValueModes::Times mode, bool has_date, std::int32_t digits);
 
 // Bytes as binary.handling.mode wants them.
 [[nodiscard]] Value binary_value(std::string bytes, ValueModes::Binary mode);

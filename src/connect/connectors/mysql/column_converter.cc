@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <base/ascii.h>
@@ -14,7 +16,6 @@
 
 #include "connectors/debezium/times.h"
 #include "connectors/mysql/binlog/binary_json.h"
-#include "connectors/mysql/column_schema.h"
 #include "connectors/mysql/ddl/sql_tokens.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -58,6 +59,74 @@ Value vector_value(std::string_view bytes) {
 }
 
 std::int64_t adjusted_year(std::int64_t year) { return year < 70 ? year + 2000 : (year < 100 ? year + 1900 : year); }
+
+Schema integer_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+  constexpr std::int32_t kUnsignedDigits = 20;
+  if (column.integer_bytes == 8 && column.is_unsigned && modes.has_precise_unsigned) {
+    return numeric_schema(ValueModes::Numbers::kPrecise, kUnsignedDigits, 0);
+  }
+  const int bytes = column.integer_bytes + (column.is_unsigned ? 1 : 0);
+  return {.type = bytes <= 2 ? Type::kInt16 : (bytes <= 4 ? Type::kInt32 : Type::kInt64)};
+}
+
+Schema labels_schema(const ColumnDefinition& column) {
+  Schema out = semantic_schema(Type::kString,
+                               column.kind == ColumnKind::kEnum ? "io.debezium.data.Enum" : "io.debezium.data.EnumSet");
+  std::string allowed;
+  for (const std::string& label : column.labels) {
+    if (&label != &column.labels.front()) allowed += ',';
+    for (const char c : label) allowed += c == ',' ? std::string("\\,") : std::string(1, c);
+  }
+  out.parameters = {{"allowed", allowed}};
+  return out;
+}
+
+// Neither optional nor with a default.
+Schema column_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+  Schema out;
+  switch (column.kind) {
+    case ColumnKind::kInteger:
+      return integer_schema(column, modes);
+    case ColumnKind::kBoolean:
+      return {.type = Type::kBoolean};
+    case ColumnKind::kFloat:
+      return {.type = column.scale ? Type::kFloat64 : Type::kFloat32};
+    case ColumnKind::kDouble:
+      return {.type = Type::kFloat64};
+    case ColumnKind::kDecimal:
+      return numeric_schema(modes.shared.numbers, column.length.value_or(0), column.scale.value_or(0));
+    case ColumnKind::kBit:
+      return bits_schema(column.length.value_or(0));
+    case ColumnKind::kYear:
+      return semantic_schema(Type::kInt32, "io.debezium.time.Year");
+    case ColumnKind::kDate:
+      return date_schema(modes.shared.times);
+    case ColumnKind::kTime:
+      return local_time_schema(modes.shared.times, false, 6);
+    case ColumnKind::kDateTime:
+      return local_time_schema(modes.shared.times, true, column.length.value_or(0));
+    case ColumnKind::kTimestamp:
+      return semantic_schema(Type::kString, "io.debezium.time.ZonedTimestamp");
+    case ColumnKind::kBytes:
+      return {.type = modes.shared.binary == ValueModes::Binary::kBytes ? Type::kBytes : Type::kString};
+    case ColumnKind::kEnum:
+    case ColumnKind::kSet:
+      return labels_schema(column);
+    case ColumnKind::kJson:
+      return semantic_schema(Type::kString, "io.debezium.data.Json");
+    case ColumnKind::kUuid:
+      return semantic_schema(Type::kString, "io.debezium.data.Uuid");
+    case ColumnKind::kPoint:
+    case ColumnKind::kGeometry:
+      return spatial_schema(column.kind == ColumnKind::kPoint);
+    case ColumnKind::kVector:
+      out = semantic_schema(Type::kArray, "io.debezium.data.FloatVector");
+      out.values = schema_of(Type::kFloat32);
+      return out;
+    default:
+      return out;
+  }
+}
 
 }  // namespace
 

@@ -42,20 +42,10 @@ constexpr std::array<std::uint32_t, 15> kTexts{18,       19,   25,   650,  774, 
 // Debezium has no arrays of these.
 constexpr std::array<std::uint32_t, 8> kNeverInArrays{19, kXml, kPoint, kMoney, kInterval, kBitColumn, kVarbit, 1790};
 
-Schema named(Type type, std::string_view name) { return {.type = type, .name = std::string(name), .version = 1}; }
-
-Schema point_schema() {
-  Schema out = named(Type::kStruct, "io.debezium.data.geometry.Point");
-  out.doc = "Geometry (POINT)";
-  out.fields = {{"x", schema_of(Type::kFloat64)},
-                {"y", schema_of(Type::kFloat64)},
-                {"wkb", schema_of(Type::kBytes, true)},
-                {"srid", schema_of(Type::kInt32, true)}};
-  return out;
-}
+std::int32_t fraction_digits(std::int32_t modifier) { return modifier < 0 ? 6 : modifier; }
 
 Schema free_decimal_schema() {
-  Schema out = named(Type::kStruct, "io.debezium.data.VariableScaleDecimal");
+  Schema out = semantic_schema(Type::kStruct, "io.debezium.data.VariableScaleDecimal");
   out.doc = "Variable scaled decimal";
   out.fields = {{"scale", schema_of(Type::kInt32)}, {"value", schema_of(Type::kBytes)}};
   return out;
@@ -79,6 +69,7 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
     at = types.find(type);
   }
   auto out = make_known(type, modifier, modes);
+  if (out) out->digits_ = fraction_digits(modifier);
   if (!out && at != types.end()) {
     const PostgresType& known = at->second;
     if (!known.labels.empty()) {
@@ -129,7 +120,8 @@ std::optional<ColumnCodec> ColumnCodec::make_known(std::uint32_t type, std::int3
       return make_bytes(modes);
     case kBitColumn:
     case kVarbit:
-      return make_bits(modifier, modes);
+      return ColumnCodec(modifier == 1 ? Kind::kBit : Kind::kBits, bits_schema(modifier < 0 ? INT32_MAX : modifier),
+                         modes);
     case kJson:
     case kJsonb:
       return make_text(modes, "io.debezium.data.Json");
@@ -140,19 +132,22 @@ std::optional<ColumnCodec> ColumnCodec::make_known(std::uint32_t type, std::int3
     case kTsvector:
       return make_text(modes, "io.debezium.data.Tsvector");
     case kPoint:
-      return ColumnCodec(Kind::kPoint, point_schema(), modes);
+      return ColumnCodec(Kind::kPoint, spatial_schema(true), modes);
     case kDate:
-      return make_temporal(Kind::kDay, modifier, modes);
+      return ColumnCodec(Kind::kDay, date_schema(modes.times), modes);
     case kTime:
-      return make_temporal(Kind::kTime, modifier, modes);
+      return ColumnCodec(Kind::kTime, local_time_schema(modes.times, false, fraction_digits(modifier)), modes);
     case kTimestamp:
-      return make_temporal(Kind::kMoment, modifier, modes);
+      return ColumnCodec(Kind::kMoment, local_time_schema(modes.times, true, fraction_digits(modifier)), modes);
     case kTimeTz:
-      return make_temporal(Kind::kZonedTime, modifier, modes);
+      return ColumnCodec(Kind::kZonedTime, semantic_schema(Type::kString, "io.debezium.time.ZonedTime"), modes);
     case kTimestampTz:
-      return make_temporal(Kind::kZonedMoment, modifier, modes);
+      return ColumnCodec(Kind::kZonedMoment, semantic_schema(Type::kString, "io.debezium.time.ZonedTimestamp"), modes);
     case kInterval:
-      return make_temporal(Kind::kInterval, modifier, modes);
+      return ColumnCodec(Kind::kInterval,
+                         modes.intervals_as_text ? semantic_schema(Type::kString, "io.debezium.time.Interval")
+                                                 : semantic_schema(Type::kInt64, "io.debezium.time.MicroDuration"),
+                         modes);
     default:
       return std::nullopt;
   }
@@ -163,29 +158,23 @@ std::optional<ColumnCodec> ColumnCodec::make_named(std::string_view name, const 
   if (name == "citext") return make_text(modes);
   if (name == "ltree") return make_text(modes, "io.debezium.data.Ltree");
   if (name != "hstore") return std::nullopt;
-  if (!modes.hstore_as_map) return ColumnCodec(Kind::kPairs, named(Type::kString, "io.debezium.data.Json"), modes);
+  if (!modes.hstore_as_map)
+    return ColumnCodec(Kind::kPairs, semantic_schema(Type::kString, "io.debezium.data.Json"), modes);
   Schema map{.type = Type::kMap, .keys = schema_of(Type::kString), .values = schema_of(Type::kString, true)};
   return ColumnCodec(Kind::kPairs, std::move(map), modes);
 }
 
 ColumnCodec ColumnCodec::make_text(const ValueModes& modes, std::string_view name) {
-  return {Kind::kText, name.empty() ? Schema{.type = Type::kString} : named(Type::kString, name), modes};
+  return {Kind::kText, name.empty() ? Schema{.type = Type::kString} : semantic_schema(Type::kString, name), modes};
 }
 
 ColumnCodec ColumnCodec::make_numeric(std::int32_t modifier, const ValueModes& modes) {
-  if (modes.numbers == ValueModes::Numbers::kDouble) return {Kind::kDecimal, {.type = Type::kFloat64}, modes};
   const bool is_free = modifier < 4;
-  const std::int32_t scale = is_free ? 0 : (modifier - 4) & 0x7FF;
-  if (modes.numbers == ValueModes::Numbers::kString) {
-    ColumnCodec out(Kind::kDecimal, {.type = Type::kString}, modes);
-    out.scale_ = scale;
-    return out;
-  }
-  if (is_free) return {Kind::kFreeDecimal, free_decimal_schema(), modes};
-  Schema schema = *decimal_schema(scale);
-  schema.parameters.emplace_back("connect.decimal.precision", std::to_string(((modifier - 4) >> 16) & 0xFFFF));
-  ColumnCodec out(Kind::kDecimal, std::move(schema), modes);
-  out.scale_ = scale;
+  if (is_free && modes.numbers == ValueModes::Numbers::kPrecise) return {Kind::kDecimal, free_decimal_schema(), modes};
+  const std::int32_t packed = is_free ? 0 : modifier - 4;
+  const std::int32_t scale = packed & 0x7FF;
+  ColumnCodec out(Kind::kDecimal, numeric_schema(modes.numbers, packed >> 16, scale), modes);
+  if (modes.numbers != ValueModes::Numbers::kDouble) out.scale_ = scale;
   return out;
 }
 
@@ -201,49 +190,6 @@ ColumnCodec ColumnCodec::make_money(const ValueModes& modes) {
 
 ColumnCodec ColumnCodec::make_bytes(const ValueModes& modes) {
   return {Kind::kBytes, {.type = modes.binary == ValueModes::Binary::kBytes ? Type::kBytes : Type::kString}, modes};
-}
-
-ColumnCodec ColumnCodec::make_bits(std::int32_t modifier, const ValueModes& modes) {
-  if (modifier == 1) return {Kind::kBit, {.type = Type::kBoolean}, modes};
-  Schema schema = named(Type::kBytes, "io.debezium.data.Bits");
-  schema.parameters = {{"length", std::to_string(modifier < 0 ? INT32_MAX : modifier)}};
-  return {Kind::kBits, std::move(schema), modes};
-}
-
-ColumnCodec ColumnCodec::make_temporal(Kind kind, std::int32_t modifier, const ValueModes& modes) {
-  using Times = ValueModes::Times;
-  const bool is_short = modifier >= 0 && modifier <= 3;
-  const auto schema = [&]() -> Schema {
-    if (kind == Kind::kZonedTime) return named(Type::kString, "io.debezium.time.ZonedTime");
-    if (kind == Kind::kZonedMoment) return named(Type::kString, "io.debezium.time.ZonedTimestamp");
-    if (kind == Kind::kInterval) {
-      return modes.intervals_as_text ? named(Type::kString, "io.debezium.time.Interval")
-                                     : named(Type::kInt64, "io.debezium.time.MicroDuration");
-    }
-    if (kind == Kind::kDay) {
-      if (modes.times == Times::kIso) return named(Type::kString, "io.debezium.time.IsoDate");
-      return named(Type::kInt32, modes.times == Times::kConnect ? connect::kDate : "io.debezium.time.Date");
-    }
-    const bool is_time = kind == Kind::kTime;
-    if (modes.times == Times::kIso) {
-      return named(Type::kString, is_time ? "io.debezium.time.IsoTime" : "io.debezium.time.IsoTimestamp");
-    }
-    if (modes.times == Times::kConnect) {
-      return is_time ? named(Type::kInt32, connect::kTime) : named(Type::kInt64, connect::kTimestamp);
-    }
-    if (modes.times == Times::kNanos) {
-      return named(Type::kInt64, is_time ? "io.debezium.time.NanoTime" : "io.debezium.time.NanoTimestamp");
-    }
-    const bool in_millis =
-        is_short && (modes.times == Times::kAdaptive || (modes.times == Times::kMicroTime && !is_time));
-    if (in_millis) {
-      return is_time ? named(Type::kInt32, "io.debezium.time.Time") : named(Type::kInt64, "io.debezium.time.Timestamp");
-    }
-    return named(Type::kInt64, is_time ? "io.debezium.time.MicroTime" : "io.debezium.time.MicroTimestamp");
-  };
-  ColumnCodec out(kind, schema(), modes);
-  out.digits_ = modifier < 0 ? 6 : modifier;
-  return out;
 }
 
 }  // namespace dohle::connect::debezium

@@ -54,7 +54,6 @@ class ColumnCodec {
     kBit,
     kBits,
     kDecimal,
-    kFreeDecimal,
     kDay,
     kTime,
     kMoment,
@@ -73,12 +72,9 @@ class ColumnCodec {
   static ColumnCodec make_numeric(std::int32_t modifier, const ValueModes& modes);
   static ColumnCodec make_money(const ValueModes& modes);
   static ColumnCodec make_bytes(const ValueModes& modes);
-  static ColumnCodec make_bits(std::int32_t modifier, const ValueModes& modes);
-  static ColumnCodec make_temporal(Kind kind, std::int32_t modifier, const ValueModes& modes);
 
   [[nodiscard]] Result<Value> read_money(std::string_view text) const;
   [[nodiscard]] Result<Value> read_decimal(std::string_view text) const;
-  [[nodiscard]] Result<Value> read_free_decimal(std::string_view text) const;
   [[nodiscard]] Result<Value> read_bytes(std::string_view text) const;
   [[nodiscard]] Result<Value> read_temporal(std::string_view text) const;
   [[nodiscard]] Result<Value> read_pairs(std::string_view text) const;

@@ -11,6 +11,7 @@
 
 #include "connectors/debezium/postgres/column_codec.h"
 #include "connectors/debezium/times.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -28,10 +29,7 @@ Result<Value> read_integer(std::string_view text) {
 
 Result<double> read_double(std::string_view text) {
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
-  if (text == "NaN") return std::numeric_limits<double>::quiet_NaN();
-  if (text == "Infinity") return kInfinity;
-  if (text == "-Infinity") return -kInfinity;
-  double number = 0;
+  double number = 0;  // from_chars() also reads NaN, Infinity and -Infinity
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc::result_out_of_range) return text.starts_with('-') ? -kInfinity : kInfinity;
   if (error != std::errc() || end != text.data() + text.size()) return no_value(text, "number");
@@ -39,7 +37,7 @@ Result<double> read_double(std::string_view text) {
 }
 
 // '101' as the bytes of a number, the lowest first, without those above its highest bit.
-Result<std::string> read_bits(std::string_view text) {
+Result<Value> read_bits(std::string_view text) {
   std::string out((text.size() + 7) / 8, '\0');
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char bit = text[text.size() - 1 - i];
@@ -47,7 +45,7 @@ Result<std::string> read_bits(std::string_view text) {
     if (bit == '1') out[i / 8] = static_cast<char>(out[i / 8] | (1 << (i % 8)));
   }
   while (out.ends_with('\0')) out.pop_back();
-  return out;
+  return Value::Octets{std::move(out)};
 }
 
 Result<std::string> read_hex(std::string_view text) {
@@ -90,6 +88,11 @@ std::optional<std::string> quoted(std::string_view text, std::size_t& at) {
   if (at == text.size()) return std::nullopt;
   ++at;
   return out;
+}
+
+Result<Value> variable_scale_decimal(std::string_view text) {
+  DOHLE_ASSIGN(const Decimal decimal, Decimal::parse(without_fraction_zeros(text)));
+  return Value::Struct{{decimal.scale(), Value::Octets{decimal.unscaled()}}};
 }
 
 // With so many digits after the point, or more.
@@ -169,22 +172,16 @@ Result<Value> ColumnCodec::read(std::string_view text) const {
       if (schema_.type == Type::kInt16) return read_integer<std::int16_t>(text);
       if (schema_.type == Type::kInt32) return read_integer<std::int32_t>(text);
       return read_integer<std::int64_t>(text);
-    case Kind::kFraction: {
-      DOHLE_ASSIGN(const double number, read_double(text));
-      return number;
-    }
+    case Kind::kFraction:
+      return read_double(text);
     case Kind::kText:
       return text;
     case Kind::kBytes:
       return read_bytes(text);
-    case Kind::kBits: {
-      DOHLE_ASSIGN(std::string bytes, read_bits(text));
-      return Value::Octets{std::move(bytes)};
-    }
+    case Kind::kBits:
+      return read_bits(text);
     case Kind::kDecimal:
       return is_money_ ? read_money(text) : read_decimal(text);
-    case Kind::kFreeDecimal:
-      return read_free_decimal(text);
     case Kind::kPairs:
       return read_pairs(text);
     case Kind::kPoint:
@@ -211,32 +208,17 @@ Result<Value> ColumnCodec::read_decimal(std::string_view text) const {
     if (text == "Infinity") return "POSITIVE_INFINITY";
     return text == "-Infinity" ? Value("NEGATIVE_INFINITY") : Value(text);
   }
-  if (schema_.type == Type::kFloat64) {
-    DOHLE_ASSIGN(const double number, read_double(text));
-    return number;
-  }
+  if (schema_.type == Type::kFloat64) return read_double(text);
   if (text == "NaN" || text.ends_with("Infinity")) {
     return fail(Errc::kMalformed, fmt::format("{} is not a decimal; decimal.handling.mode=string accepts it", text));
   }
+  if (schema_.type == Type::kStruct) return variable_scale_decimal(text);
   DOHLE_ASSIGN(Decimal decimal, Decimal::parse(text));
-  if (decimal.scale() == scale_) return decimal;
   if (decimal.scale() < scale_) {
     DOHLE_ASSIGN(decimal, Decimal::parse(padded(text, scale_)));
   }
   if (decimal.scale() == scale_) return decimal;
   return no_value(text, fmt::format("number with {} digits after the point", scale_));
-}
-
-Result<Value> ColumnCodec::read_free_decimal(std::string_view text) const {
-  if (text == "NaN" || text.ends_with("Infinity")) {
-    return fail(Errc::kMalformed, fmt::format("{} is not a decimal; decimal.handling.mode=string accepts it", text));
-  }
-  if (text.find('.') != std::string_view::npos) {
-    while (text.ends_with('0')) text.remove_suffix(1);
-    if (text.ends_with('.')) text.remove_suffix(1);
-  }
-  DOHLE_ASSIGN(const Decimal decimal, Decimal::parse(text));
-  return Value::Struct{{decimal.scale(), Value::Octets{decimal.unscaled()}}};
 }
 
 Result<Value> ColumnCodec::read_bytes(std::string_view text) const {
@@ -361,28 +343,23 @@ Value ColumnCodec::unchanged() const {
 Value ColumnCodec::zero() const {
   const auto read_or_null = [this](std::string_view text) { return read(text).value_or(Value()); };
   switch (kind_) {
-    case Kind::kBoolean:
-    case Kind::kBit:
-      return false;
     case Kind::kText:
     case Kind::kPairs:
-      return kind_ == Kind::kText ? Value("") : read_or_null("");
     case Kind::kBytes:
     case Kind::kBits:
-      return schema_.type == Type::kBytes ? Value(Value::Octets{}) : Value("");
+      return read_or_null("");
     case Kind::kDecimal:
       return read_or_null(padded("0", scale_));
     case Kind::kDay:
       return read_or_null("1970-01-01");
     case Kind::kTime:
     case Kind::kZonedTime:
+    case Kind::kInterval:
       return read_or_null("00:00:00");
     case Kind::kMoment:
       return read_or_null("1970-01-01 00:00:00");
     case Kind::kZonedMoment:
       return "1970-01-01T00:00:00Z";
-    case Kind::kInterval:
-      return read_or_null("00:00:00");
     case Kind::kPoint:
       return point(0, 0);
     case Kind::kArray:
