@@ -189,14 +189,12 @@ double Decimal::to_double() const {
 }
 
 Result<std::int64_t> Decimal::to_int64() const {
-  std::int64_t out = 0;
   const auto whole = static_cast<std::int64_t>(digits_.size()) - scale_;
-  if (whole <= 0 || digits_ == "0") return out;
+  if (whole <= 0 || digits_ == "0") return 0;
   std::string text = (negative_ ? "-" : "") + digits_.substr(0, static_cast<std::size_t>(whole));
   if (whole <= std::numeric_limits<std::int64_t>::digits10 + 1) {
     text.resize(static_cast<std::size_t>(whole) + (negative_ ? 1 : 0), '0');
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    if (error == std::errc() && end == text.data() + text.size()) return out;
+    if (const auto number = parse_number<std::int64_t>(text)) return *number;
   }
   return fail(Errc::kMalformed, to_string() + " does not fit into 64 bits");
 }

@@ -1,12 +1,14 @@
 #include "data/json_payload.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <utility>
 
+#include <base/ascii.h>
 #include <connect/json_text.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -38,11 +40,7 @@ class PayloadReader {
   [[nodiscard]] bool is_at_end() const { return left_.empty(); }
 
  private:
-  bool takes(std::string_view word) {
-    if (!left_.starts_with(word)) return false;
-    left_.remove_prefix(word.size());
-    return true;
-  }
+  bool takes(std::string_view word) { return take_prefix(left_, word); }
 
   [[nodiscard]] std::optional<Value> checked(const Schema& schema, Value json) const {
     auto out = read_data(&schema, std::move(json), options_);
@@ -96,13 +94,10 @@ class PayloadReader {
     const std::size_t size = std::min(left_.find_first_not_of("0123456789+-.eE"), left_.size());
     if (size == 0) return std::nullopt;
     const std::string_view digits = left_.substr(0, size);
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + size, number);
-    const bool is_plain =
-        error == std::errc() && end == digits.data() + size && digits.front() != '0' && digits.front() != '-';
-    if (!is_plain) return read_any(schema, size);
+    const auto number = parse_number<std::int64_t>(digits);
+    if (!number || digits.front() == '0' || digits.front() == '-') return read_any(schema, size);
     left_.remove_prefix(size);
-    return checked(schema, number);
+    return checked(schema, *number);
   }
 
   std::string_view left_;

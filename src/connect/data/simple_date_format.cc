@@ -7,6 +7,8 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -121,11 +123,7 @@ class Reader {
  public:
   Reader(std::string_view text, std::int64_t now_ms) : rest_(text), now_ms_(now_ms) {}
 
-  bool take(std::string_view literal) {
-    if (!rest_.starts_with(literal)) return false;
-    rest_.remove_prefix(literal.size());
-    return true;
-  }
+  bool take(std::string_view literal) { return take_prefix(rest_, literal); }
 
   // `is_followed`: by another field, so that this one has `count` digits and no more.
   bool take_field(char letter, std::size_t count, bool is_followed, Parsed& out) {

@@ -9,6 +9,7 @@
 #include <base/base64.h>
 
 #include "data/simple_date_format.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -298,16 +299,8 @@ class TextReader {
 void append(std::string& to, const SchemaAndValue& data, bool is_inner);
 
 void append_quoted(std::string& to, std::string_view text, bool is_inner) {
-  if (!is_inner) {
-    to += text;
-    return;
-  }
-  to += '"';
-  for (const char c : text) {
-    if (c == '\\' || c == '"') to += '\\';
-    to += c;
-  }
-  to += '"';
+  if (is_inner) return append_backslash_quoted(to, text);
+  to += text;
 }
 
 void append_struct(std::string& to, const Schema& schema, const Value::List& fields) {

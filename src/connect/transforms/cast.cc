@@ -1,7 +1,6 @@
 // Cast: gives fields, or a whole key or value, another type.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 
@@ -58,11 +57,9 @@ Result<Value> integer_of(const Value& value, Type to) {
   if (text == nullptr) return out_of_range(value);
   std::string_view digits = *text;
   if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  const bool is_read = error == std::errc() && end == digits.data() + digits.size();
-  if (!is_read || narrowed(number, to) != number) return out_of_range(value);
-  return number;
+  const auto number = parse_number<std::int64_t>(digits);
+  if (!number || narrowed(*number, to) != *number) return out_of_range(value);
+  return *number;
 }
 
 // "1e5", "-Infinity", "0.5f"

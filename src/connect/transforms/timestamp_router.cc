@@ -1,15 +1,10 @@
 // TimestampRouter: a record's topic by its name and the record's time, as one for each day.
 #include "data/simple_date_format.h"
+#include "data/text_syntax.h"
 #include "transforms/transforms.h"
 
 namespace dohle::connect {
 namespace {
-
-void replace_all(std::string& in, std::string_view what, std::string_view with) {
-  for (std::size_t at = in.find(what); at != std::string::npos; at = in.find(what, at + with.size())) {
-    in.replace(at, what.size(), with);
-  }
-}
 
 class TimestampRouter final : public Transform {
  public:
@@ -20,10 +15,8 @@ class TimestampRouter final : public Transform {
   }
   Result<std::optional<Record>> apply(Record record) override {
     if (!record.timestamp_ms) return fail(Errc::kMalformed, "the record has no timestamp");
-    std::string topic = topic_format_;
-    replace_all(topic, "${topic}", record.topic);
-    replace_all(topic, "${timestamp}", timestamp_format_.format(*record.timestamp_ms));
-    record.topic = std::move(topic);
+    const std::string time = timestamp_format_.format(*record.timestamp_ms);
+    record.topic = with_replaced(with_replaced(topic_format_, "${topic}", record.topic), "${timestamp}", time);
     return record;
   }
 

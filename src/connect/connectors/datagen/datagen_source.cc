@@ -1,11 +1,11 @@
 #include "connectors/datagen/datagen_source.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <optional>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
@@ -108,9 +108,8 @@ std::expected<Blueprint, ConfigError> read_blueprint(const Config& config, runti
   if (!key_field.empty() && !out.key_field)
     return invalid_setting("schema.keyfield", "the schema has no field " + key_field);
   if (const std::string& seed = config.text("random.seed"); !seed.empty()) {
-    const auto [end, error] = std::from_chars(seed.data(), seed.data() + seed.size(), out.seed.emplace());
-    if (error != std::errc() || end != seed.data() + seed.size())
-      return invalid_setting("random.seed", "it is not an integer");
+    out.seed = parse_number<std::int64_t>(seed);
+    if (!out.seed) return invalid_setting("random.seed", "it is not an integer");
   }
   return out;
 }

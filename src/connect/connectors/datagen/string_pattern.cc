@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include <base/text_encoding.h>
 #include <fmt/format.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect::datagen {
 namespace {
@@ -47,11 +48,7 @@ class StringPattern::Parser {
     return fail(Errc::kInvalidConfig, fmt::format("the regex '{}' has {}", regex_.substr(0, 100), what));
   }
 
-  bool take(std::string_view token) {
-    if (!left_.starts_with(token)) return false;
-    left_.remove_prefix(token.size());
-    return true;
-  }
+  bool take(std::string_view token) { return take_prefix(left_, token); }
 
   // One character of UTF-8.
   Result<char32_t> take_character() {
@@ -63,11 +60,7 @@ class StringPattern::Parser {
   }
 
   std::optional<std::size_t> take_count() {
-    std::size_t out = 0;
-    const auto [end, error] = std::from_chars(left_.data(), left_.data() + left_.size(), out);
-    if (error != std::errc()) return std::nullopt;
-    left_.remove_prefix(static_cast<std::size_t>(end - left_.data()));
-    return std::min(out, kMaxPatternSteps + 1);
+    return take_integer<std::size_t>(left_).transform([](std::size_t n) { return std::min(n, kMaxPatternSteps + 1); });
   }
 
   // A character or an escape, as the characters that it stands for.

@@ -8,10 +8,10 @@
 #include <base/property_lists.h>
 #include <base/text_encoding.h>
 
+#include "data/text_syntax.h"
+
 namespace dohle::connect::debezium {
 namespace {
-
-bool is_word(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 
 Result<NamePatterns> patterns_of(const Config& config, const std::string& key) {
   auto patterns = NamePatterns::parse(config.text(key));
@@ -150,7 +150,7 @@ std::string adjusted(std::string_view name, NameAdjustment how, bool keeps_point
     const auto [code, size] = decode_utf8_unchecked(name);
     const char c = name.front();
     const bool is_digit = c >= '0' && c <= '9';
-    const bool is_valid = is_word(c) || (keeps_points && c == '.');
+    const bool is_valid = is_alphanumeric_or(c, keeps_points ? "_." : "_");
     const bool is_marked = how == NameAdjustment::kAvroUnicode && c == '_';  // what marks the others
     if (is_valid && !is_marked && !(is_digit && out.empty())) {
       out += c;
@@ -169,7 +169,7 @@ std::string topic_name(std::string_view name) {
   std::string out;
   while (!name.empty()) {
     const char c = name.front();
-    out += is_word(c) || c == '.' || c == '-' ? c : '_';
+    out += is_alphanumeric_or(c, "_.-") ? c : '_';
     name.remove_prefix(decode_utf8_unchecked(name).size);
   }
   return out;

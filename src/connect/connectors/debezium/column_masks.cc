@@ -48,11 +48,8 @@ std::string java_object(std::string_view text) {
     }
     const std::uint32_t code = decode_utf8_unchecked(text.substr(at)).code - 0x10000;
     at += 3;
-    for (const std::uint32_t half : {0xD800U | (code >> 10U), 0xDC00U | (code & 0x3FFU)}) {
-      characters += static_cast<char>(0xE0U | (half >> 12U));
-      characters += static_cast<char>(0x80U | ((half >> 6U) & 0x3FU));
-      characters += static_cast<char>(0x80U | (half & 0x3FU));
-    }
+    append_utf8(characters, 0xD800U | (code >> 10U));
+    append_utf8(characters, 0xDC00U | (code & 0x3FFU));
   }
   const bool is_short = characters.size() <= 0xFFFF;
   std::string out = {'\xAC', '\xED', '\0', '\5', is_short ? 't' : '|'};

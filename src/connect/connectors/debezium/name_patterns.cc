@@ -3,13 +3,11 @@
 #include <algorithm>
 
 #include <base/result.h>
+#include <base/trim.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium {
-namespace {
-
-bool is_word(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
-
-}  // namespace
 
 std::vector<std::string> split_escaped(std::string_view text, char at) {
   std::vector<std::string> out(1);
@@ -22,10 +20,7 @@ std::vector<std::string> split_escaped(std::string_view text, char at) {
       out.back() += text[i];
     }
   }
-  for (std::string& each : out) {
-    const auto first = each.find_first_not_of(" \t\r\n");
-    each = first == std::string::npos ? "" : each.substr(first, each.find_last_not_of(" \t\r\n") - first + 1);
-  }
+  for (std::string& each : out) each = std::string(trimmed(each));
   std::erase(out, "");
   return out;
 }
@@ -59,9 +54,7 @@ std::string NamePatterns::first_missing(const std::vector<std::string>& names) c
 std::vector<std::string> NamePatterns::plain_names() const {
   std::vector<std::string> out;
   for (const auto& [text, pattern] : patterns_) {
-    if (std::ranges::all_of(text, [](char c) { return is_word(c) || c == '.' || c == '-' || c == ' '; })) {
-      out.push_back(text);
-    }
+    if (is_alphanumeric_or(text, "_.- ")) out.push_back(text);
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/property_lists.h>
@@ -205,8 +206,7 @@ bool is_unknown_security_key(const std::string& key, const ConfigKeys& keys, con
   if (std::ranges::find(keys, key, &ConfigKey::name) != keys.end() || !renamed(key, config).first.empty()) return false;
   if (config.text(key).empty() || config.is(key, "false")) return false;
   if (key == "database.ssl.truststore.password") return false;  // a PEM file has none
-  std::string name = key;
-  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+  const std::string name = ascii_lower(key);
   constexpr std::array<std::string_view, 6> kWords{"ssl", "tls", "certificate", "gss", "channelbinding", "requireauth"};
   return std::ranges::any_of(kWords, [&](std::string_view one) { return name.contains(one); });
 }
@@ -240,11 +240,7 @@ ConfigKeys shared_settings() {
   return out;
 }
 
-std::string word(const Config& config, std::string_view key) {
-  std::string out = config.text(key);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
-}
+std::string word(const Config& config, std::string_view key) { return ascii_lower(config.text(key)); }
 
 bool is_open_ended_key(std::string_view key) {
   return is_mask(key) || key.starts_with("signal.consumer.") ||

@@ -1,13 +1,14 @@
 #include "connectors/debezium/times.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <optional>
 
 #include <absl/time/civil_time.h>
 #include <fmt/format.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -18,31 +19,13 @@ class Scanner {
   explicit Scanner(std::string_view text) : rest_(text) {}
   [[nodiscard]] bool has_failed() const { return failed_; }
   [[nodiscard]] bool is_at_end() const { return !failed_ && rest_.empty(); }
-  bool take(std::string_view text) {
-    if (!rest_.starts_with(text)) return false;
-    rest_.remove_prefix(text.size());
-    return true;
-  }
+  bool take(std::string_view text) { return take_prefix(rest_, text); }
   void expect(std::string_view text) { failed_ = !take(text) || failed_; }
   std::int64_t number(std::int64_t most, std::int64_t least = 0) {
-    std::int64_t out = 0;
-    const auto [end, error] = std::from_chars(rest_.data(), rest_.data() + rest_.size(), out);
-    if (error != std::errc() || out < least || out > most) {
-      failed_ = true;
-      return 0;
-    }
-    rest_.remove_prefix(static_cast<std::size_t>(end - rest_.data()));
-    return out;
-  }
-  // ".789" as microseconds
-  std::int64_t fraction() {
-    std::int64_t out = 0;
-    if (!take(".")) return 0;
-    for (std::int64_t unit = kMicros / 10; !rest_.empty() && rest_[0] >= '0' && rest_[0] <= '9'; unit /= 10) {
-      out += (rest_[0] - '0') * unit;
-      rest_.remove_prefix(1);
-    }
-    return out;
+    const auto out = take_integer<std::int64_t>(rest_);
+    if (out && *out >= least && *out <= most) return *out;
+    failed_ = true;
+    return 0;
   }
   // "12:34:56.789"
   std::int64_t clock(std::int64_t most_hours = 24) {
@@ -51,13 +34,12 @@ class Scanner {
     const std::int64_t minutes = number(59);
     std::int64_t seconds = 0;
     if (take(":")) seconds = number(60);
-    return ((hours * 60 + minutes) * 60 + seconds) * kMicros + fraction();
+    return ((hours * 60 + minutes) * 60 + seconds) * kMicros + (take(".") ? take_fraction_micros(rest_) : 0);
   }
   // "+02:30", "-08" or nothing, as microseconds
   std::int64_t zone() {
-    const bool is_east = rest_.starts_with('+');
-    if (!is_east && !rest_.starts_with('-')) return 0;
-    rest_.remove_prefix(1);
+    const bool is_east = take("+");
+    if (!is_east && !take("-")) return 0;
     std::int64_t seconds = number(24) * 3600;
     if (take(":")) seconds += number(59) * 60;
     if (take(":")) seconds += number(59);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "connectors/elasticsearch/search_settings.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -56,14 +57,8 @@ std::string RecordIndexer::index_of(const std::string& topic) const {
   }
   const std::string index = index_of_topic(topic);
   if (!writes_streams_ || stream_namespace_.empty()) return stream_prefix_ + index;
-  constexpr std::string_view kTopicVariable = "${topic}";
   constexpr std::size_t kMaxNamespaceLength = 100;
-  std::string name = stream_namespace_;
-  for (auto at = name.find(kTopicVariable); at != std::string::npos;
-       at = name.find(kTopicVariable, at + index.size())) {
-    name.replace(at, kTopicVariable.size(), index);
-  }
-  return stream_prefix_ + name.substr(0, kMaxNamespaceLength);
+  return stream_prefix_ + with_replaced(stream_namespace_, "${topic}", index).substr(0, kMaxNamespaceLength);
 }
 
 RecordIndexer::Id RecordIndexer::id_for(const std::string& topic) const {

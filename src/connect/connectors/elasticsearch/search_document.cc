@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "sql/types/column_types.h"
@@ -43,8 +44,7 @@ std::string_view plain_type(const Schema& schema) {
 }  // namespace
 
 std::string index_of_topic(std::string_view topic) {
-  std::string out(topic);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  std::string out = ascii_lower(topic);
   out.erase(0, out.find_first_not_of("-_+"));
   if (out == "." || out == "..") return out == "." ? "dot" : "dotdot";
   return out;

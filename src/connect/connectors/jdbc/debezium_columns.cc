@@ -10,6 +10,7 @@
 #include <connect/json_text.h>
 
 #include "connectors/jdbc/sink_table.h"
+#include "data/text_syntax.h"
 #include "sql/types/column_types.h"
 
 namespace dohle::connect {
@@ -104,10 +105,9 @@ Result<Value> point_of_struct(const Schema& schema, const Value& value) {
 std::string hstore_text(const Value::Map& map) {
   const auto in_quotes = [](const Value& value) {
     if (value.is_null()) return std::string("NULL");
-    std::string out = "\"";
-    for (const char c : to_text(SchemaAndValue{{}, value}))
-      out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
-    return out + '"';
+    std::string out;
+    append_backslash_quoted(out, to_text(SchemaAndValue{{}, value}));
+    return out;
   };
   return joined(0, map.size(), ",",
                 [&](std::size_t i) { return in_quotes(map[i].key) + "=>" + in_quotes(map[i].value); });

@@ -7,6 +7,8 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -14,11 +16,7 @@ using From = SinkTable::Column::From;
 
 // "shop.orders" is a table in a schema. A part in quotes may contain dots.
 TableName table_name(const std::string& format, const std::string& topic) {
-  constexpr std::string_view kTopic = "${topic}";
-  std::string whole = format;
-  for (auto at = whole.find(kTopic); at != std::string::npos; at = whole.find(kTopic, at + topic.size())) {
-    whole.replace(at, kTopic.size(), topic);
-  }
+  const std::string whole = with_replaced(format, "${topic}", topic);
   TableName out;
   std::string_view left = whole;
   for (;;) {

@@ -1,23 +1,21 @@
 #include "connectors/jdbc/source_rows.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <set>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
 
 // Of an integer, or of a NUMERIC that holds one.
 std::optional<std::int64_t> cursor_number(std::string_view text) {
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  const std::string_view rest = text.substr(static_cast<std::size_t>(end - text.data()));
-  const bool is_whole = rest.empty() || (rest[0] == '.' && rest.find_first_not_of('0', 1) == std::string_view::npos);
-  return error == std::errc() && is_whole ? std::optional(out) : std::nullopt;
+  return parse_number<std::int64_t>(without_fraction_zeros(text));
 }
 
 bool shows_wall_clock(const SqlRows::Column& column) { return column.is_local || column.is_in_session_zone; }

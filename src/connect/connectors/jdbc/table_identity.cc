@@ -16,6 +16,7 @@
 #include <fmt/ranges.h>
 
 #include "api/source_identity.h"
+#include "data/text_syntax.h"
 #include "sql/types/column_types.h"
 
 namespace dohle::connect {
@@ -28,19 +29,11 @@ std::uint32_t last_row_checksum(const SqlRows& rows, std::uint32_t sum) {
   return sum;
 }
 
-// Removes what a wider column type adds to a value: spaces, and zeros at the end of a fraction.
-std::string_view without_padding(std::string_view value) {
-  value = trimmed(value);
-  if (!value.contains('.')) return value;
-  while (value.ends_with('0')) value.remove_suffix(1);
-  if (value.ends_with('.')) value.remove_suffix(1);
-  return value;
-}
-
 RowChecksums row_checksums(const SqlRows& rows, std::size_t row) {
   RowChecksums out;
   for (std::size_t i = 0; i < rows.columns().size(); ++i) {
-    const std::string_view value = without_padding(rows.at(row, i).value_or(""));
+    // Removes what a wider column type adds to a value: spaces, and zeros at the end of a fraction.
+    const std::string_view value = without_fraction_zeros(trimmed(rows.at(row, i).value_or("")));
     out.push_back((crc32c(as_bytes(rows.columns()[i].name), 0) << 16U) | (crc32c(as_bytes(value), 0) >> 16U));
   }
   return out;

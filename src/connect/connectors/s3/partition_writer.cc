@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "connectors/s3/s3_settings.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -19,11 +20,9 @@ constexpr std::string_view kEndsPrefix = "ends=";
 
 std::set<std::int64_t> parse_batch_ends(std::string_view metadata) {
   std::set<std::int64_t> out;
-  if (!metadata.starts_with(kEndsPrefix)) return out;
-  for (std::size_t at = kEndsPrefix.size(); at < metadata.size();) {
-    const std::size_t comma = std::min(metadata.find(',', at), metadata.size());
-    if (const auto end = parse_number<std::int64_t>(metadata.substr(at, comma - at))) out.insert(*end);
-    at = comma + 1;
+  if (!take_prefix(metadata, kEndsPrefix)) return out;
+  while (!metadata.empty()) {
+    if (const auto end = parse_number<std::int64_t>(take_until(metadata, ','))) out.insert(*end);
   }
   return out;
 }

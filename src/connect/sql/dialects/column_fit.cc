@@ -36,10 +36,9 @@ struct ExactNumber {
     if (out.is_negative || text.starts_with('+')) text.remove_prefix(1);
     if (const auto e = text.find_first_of("eE"); e != std::string_view::npos) {
       const std::string_view power = text.substr(e + (text.substr(e + 1).starts_with('+') ? 2 : 1));
-      std::int32_t exponent = 0;
-      const auto [end, error] = std::from_chars(power.data(), power.data() + power.size(), exponent);
-      if (error != std::errc() || end != power.data() + power.size()) return std::nullopt;
-      out.exponent = exponent;
+      const auto exponent = parse_number<std::int32_t>(power);
+      if (!exponent) return std::nullopt;
+      out.exponent = *exponent;
       text = text.substr(0, e);
     }
     out.digits = text;
@@ -319,11 +318,7 @@ TypeArguments type_arguments(std::string_view declared) {
   const auto open = declared.find('(');
   if (open == std::string_view::npos) return {};
   const std::string_view inside = declared.substr(open + 1, declared.find(')', open) - open - 1);
-  const auto number = [](std::string_view text) -> std::optional<std::int32_t> {
-    const auto out = parse_number<std::int64_t>(trimmed(text));
-    if (!out || *out < INT32_MIN || *out > INT32_MAX) return std::nullopt;
-    return static_cast<std::int32_t>(*out);
-  };
+  const auto number = [](std::string_view text) { return parse_number<std::int32_t>(trimmed(text)); };
   const auto comma = inside.find(',');
   return {number(inside.substr(0, comma)),
           comma == std::string_view::npos ? std::nullopt : number(inside.substr(comma + 1))};

@@ -11,6 +11,7 @@
 #include <base/result.h>
 #include <connect/schema.h>
 
+#include "data/text_syntax.h"
 #include "sql/dialects/column_fit.h"
 #include "sql/types/column_types.h"
 #include "sql/types/sql_rows.h"
@@ -51,8 +52,8 @@ class Dialect {
 
   [[nodiscard]] virtual DialectTraits traits() const { return {}; }
   // A name, or a text where no value can be bound, whatever they hold.
-  [[nodiscard]] virtual std::string quoted(std::string_view name) const = 0;
-  [[nodiscard]] virtual std::string literal(std::string_view text) const = 0;
+  [[nodiscard]] virtual std::string quoted(std::string_view name) const { return enclosed(name, '"', '"'); }
+  [[nodiscard]] virtual std::string literal(std::string_view text) const { return enclosed(text, '\'', '\''); }
   [[nodiscard]] std::string quoted(const TableName& table) const;
   // What a name is that a statement has without quotes.
   [[nodiscard]] virtual std::string unquoted(std::string_view name) const { return std::string(name); }

@@ -13,11 +13,7 @@ namespace {
 class MariaDbDialect final : public Dialect {
  public:
   using Dialect::quoted;
-  std::string quoted(std::string_view name) const override {
-    std::string out = "`";
-    for (const char c : name) out += c == '`' ? "``" : std::string(1, c);
-    return out + '`';
-  }
+  std::string quoted(std::string_view name) const override { return enclosed(name, '`', '`'); }
   // As bytes: what a backslash means depends on a setting of the server.
   std::string literal(std::string_view text) const override {
     if (text.empty()) return "''";

@@ -15,8 +15,6 @@ namespace {
 // PostgreSQL through psqlODBC. It exists so that the ODBC code runs against a real driver and database.
 class OdbcPostgresDialect final : public OdbcDialect {
  public:
-  using Dialect::quoted;
-  std::string quoted(std::string_view name) const override { return native_.quoted(name); }
   std::string literal(std::string_view text) const override { return native_.literal(text); }
   std::string unquoted(std::string_view name) const override { return native_.unquoted(name); }
   bool same_name(std::string_view a, std::string_view b) const override { return a == b; }
@@ -76,12 +74,6 @@ Result<Value> OdbcDialect::value_of(const Schema& schema, std::string_view text)
   if (schema.type == Type::kString && !looks_like_utf8(text))
     return fail(Errc::kMalformed, "the value is not valid UTF-16");
   return Dialect::value_of(schema, text);
-}
-
-std::string OdbcDialect::enclosed(std::string_view text, char open, char close) {
-  std::string out(1, open);
-  for (const char c : text) out.append(c == close ? 2 : 1, c);
-  return out + close;
 }
 
 std::string OdbcDialect::type_name(std::string_view declared) {

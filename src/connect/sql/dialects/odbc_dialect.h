@@ -15,8 +15,6 @@ class OdbcDialect : public Dialect {
   [[nodiscard]] Result<Value> value_of(const Schema& schema, std::string_view text) const override;
 
  protected:
-  // Between `open` and `close`, with each `close` doubled.
-  [[nodiscard]] static std::string enclosed(std::string_view text, char open, char close);
   // "varchar" of "VARCHAR(20) CP1252"
   [[nodiscard]] static std::string type_name(std::string_view declared);
   // typed_place() with a literal instead of the parameter.

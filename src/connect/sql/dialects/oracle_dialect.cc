@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
@@ -49,15 +50,7 @@ class OracleDialect final : public OdbcDialect {
             .has_nanoseconds = true,
             .describes_new_types = true};
   }
-  using Dialect::quoted;
-  // Oracle rejects a name with a quote, doubled or not.
-  std::string quoted(std::string_view name) const override { return enclosed(name, '"', '"'); }
-  std::string literal(std::string_view text) const override { return enclosed(text, '\'', '\''); }
-  std::string unquoted(std::string_view name) const override {
-    std::string out(name);
-    for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c;
-    return out;
-  }
+  std::string unquoted(std::string_view name) const override { return ascii_upper(name); }
   bool same_name(std::string_view a, std::string_view b) const override { return a == b; }
 
   // "VARCHAR2(20) BYTE IN AL32UTF8", "NUMBER(10,2)", "TIMESTAMP(6) WITH TIME ZONE"

@@ -3,6 +3,7 @@
 #include <span>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/hash_map.h>
 #include <fmt/format.h>
 
@@ -22,29 +23,15 @@ std::string array_of(std::span<const SqlParameters> rows, std::size_t column) {
       out += "NULL";
       continue;
     }
-    out += '"';
-    std::string_view left = *text;
-    for (auto at = left.find_first_of("\"\\"); at != std::string_view::npos; at = left.find_first_of("\"\\")) {
-      out.append(left.substr(0, at)) += '\\';
-      out += left[at];
-      left.remove_prefix(at + 1);
-    }
-    out.append(left) += '"';
+    append_backslash_quoted(out, *text);
   }
   return out + "}";
 }
 
 class PostgresDialect final : public Dialect {
  public:
-  using Dialect::quoted;
-  std::string quoted(std::string_view name) const override { return quoted_name(name); }
   std::string literal(std::string_view text) const override { return quoted_text(text); }
-  std::string unquoted(std::string_view name) const override {
-    std::string out(name);
-    std::ranges::transform(out, out.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    return out;
-  }
+  std::string unquoted(std::string_view name) const override { return ascii_lower(name); }
   std::string place(std::size_t number) const override { return fmt::format("${}", number); }
   bool same_name(std::string_view a, std::string_view b) const override { return a == b; }
 

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "sql/dialects/dialect.h"
-#include "sql/dialects/postgres_quoting.h"
 #include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
@@ -16,13 +15,6 @@ constexpr std::int64_t kMicrosOfMinute = 60'000'000;
 // read, and the first is written.
 class SqliteDialect final : public Dialect {
  public:
-  using Dialect::quoted;
-  std::string quoted(std::string_view name) const override { return quoted_name(name); }
-  std::string literal(std::string_view text) const override {
-    std::string out = "'";
-    for (const char c : text) out += c == '\'' ? "''" : std::string(1, c);
-    return out + '\'';
-  }
   std::string place(std::size_t number) const override { return fmt::format("?{}", number); }
 
   // By SQLite's rules for a column's affinity.

@@ -12,6 +12,7 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
 #include "sql/types/column_types.h"
 
 namespace dohle::connect {
@@ -58,9 +59,7 @@ Result<Value> strict_text(std::string text, const ColumnType& column) {
 Result<Value> strict_decimal(std::string_view text, const ColumnType& column) {
   const auto number = Decimal::parse(trimmed(text));
   if (!number) return does_not_fit(column, "text that is not a number is not a value");
-  std::string out = number->to_plain_string();
-  if (out.contains('.')) out.erase(out.find_last_not_of('0') + 1);
-  if (out.ends_with('.')) out.pop_back();
+  std::string out(without_fraction_zeros(number->to_plain_string()));
   const std::size_t first = out.find_first_of("123456789");
   if (first == std::string::npos) return "0";
   const std::size_t last = out.find_last_of("123456789");

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "data/java_text.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -48,9 +49,7 @@ Result<std::string> array_text(const Schema& schema, const Value::List& list) {
       out += "NULL";
       continue;
     }
-    out += '"';
-    for (const char c : *text) out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
-    out += '"';
+    append_backslash_quoted(out, *text);
   }
   return out + "}";
 }
@@ -63,19 +62,6 @@ Result<Value> number_value(std::string_view text) {
   const bool is_too_large = error == std::errc::result_out_of_range;
   return fail(Errc::kMalformed,
               fmt::format("{} {}", text, is_too_large ? "does not fit into 64 bits" : "is not a number"));
-}
-
-// What stands at the front, which is gone then.
-template <typename Number>
-bool take(std::string_view& text, Number& into) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), into);
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return error == std::errc();
-}
-bool take(std::string_view& text, char sign) {
-  const bool is_there = text.starts_with(sign);
-  text.remove_prefix(is_there ? 1 : 0);
-  return is_there;
 }
 
 }  // namespace
@@ -205,31 +191,24 @@ Result<std::int64_t> parse_timestamp(std::string_view text) {
   std::string_view left = text;
   const bool is_before_christ = left.ends_with(" BC");
   if (is_before_christ) left.remove_suffix(3);
-  int year = 0;
-  unsigned month = 0;
-  unsigned day = 0;
-  int hour = 0;
-  int minute = 0;
-  int second = 0;
-  bool is_time = take(left, year) && take(left, '-') && take(left, month) && take(left, '-') && take(left, day);
-  if (is_time && !left.empty()) {
-    is_time = take(left, ' ') && take(left, hour) && take(left, ':') && take(left, minute) && take(left, ':') &&
-              take(left, second);
-  }
-  // std::chrono would wrap larger numbers around.
-  is_time = is_time && year > -30'000 && year < 30'000 && month <= 12 && day <= 31 && hour >= 0 && hour <= 24 &&
-            minute >= 0 && minute < 60 && second >= 0 && second <= 60;
+  bool is_time = true;
+  const auto field = [&]<typename Integer>(std::string_view separator, Integer min, Integer max) {
+    const auto number = take_prefix(left, separator) ? take_integer<Integer>(left) : std::nullopt;
+    is_time = is_time && number && *number >= min && *number <= max;
+    return is_time ? *number : min;
+  };
+  const int year = field("", -29'999, 29'999);  // std::chrono would wrap larger numbers around
+  const unsigned month = field("-", 1U, 12U);
+  const unsigned day = field("-", 1U, 31U);
+  const bool has_clock = !left.empty();
+  const int hour = has_clock ? field(" ", 0, 24) : 0;
+  const int minute = has_clock ? field(":", 0, 59) : 0;
+  const int second = has_clock ? field(":", 0, 60) : 0;
   const auto date =
       std::chrono::year(is_before_christ ? 1 - year : year) / std::chrono::month(month) / std::chrono::day(day);
   if (!is_time || !date.ok())
     return fail(Errc::kMalformed, fmt::format("'{}' is not a time that Connect can represent", text));
-  std::int64_t micros = 0;
-  if (take(left, '.')) {
-    std::int64_t unit = kMicros / 10;
-    for (; !left.empty() && left.front() >= '0' && left.front() <= '9'; left.remove_prefix(1), unit /= 10) {
-      micros += (left.front() - '0') * unit;
-    }
-  }
+  const std::int64_t micros = take_prefix(left, ".") ? take_fraction_micros(left) : 0;
   const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
   return (days * 86'400 + hour * 3600 + minute * 60 + second) * kMicros + micros;
 }

@@ -4,57 +4,16 @@
 #include <optional>
 #include <string_view>
 
+#include <base/percent.h>
 #include <base/property_lists.h>
 
+#include "data/text_syntax.h"
 #include "sql/url/odbc_url.h"
 
 namespace dohle::connect {
 namespace {
 
 using enum KeyType;
-
-std::optional<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  const auto digit = [](char c) {
-    return std::string_view("0123456789abcdef").find(c >= 'A' && c <= 'F' ? c + 32 : c);
-  };
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    const std::size_t high = digit(text[i + 1]);
-    const std::size_t low = digit(text[i + 2]);
-    if (high > 15 || low > 15) return std::nullopt;
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
-}
-
-std::vector<JdbcUrl::Host> parse_hosts(std::string_view text) {
-  std::vector<JdbcUrl::Host> out;
-  while (!text.empty()) {
-    const auto comma = text.find(',');
-    const std::string_view one = text.substr(0, comma);
-    const auto colon = one.rfind(':');
-    const bool has_port = colon != std::string_view::npos && one.find(']', colon) == std::string_view::npos;
-    std::string_view name = one.substr(0, has_port ? colon : one.size());
-    if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
-    out.push_back({std::string(name), std::string(has_port ? one.substr(colon + 1) : "")});
-    text = comma == std::string_view::npos ? std::string_view() : text.substr(comma + 1);
-  }
-  return out;
-}
-
-// Libraries take more than a name where they expect a host: options, and paths of sockets.
-bool is_host_name(std::string_view name) {
-  return std::ranges::all_of(name, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view(".-_:").find(c) != std::string_view::npos;
-  });
-}
 
 std::optional<std::string> kind_of(std::string_view scheme) {
   if (scheme == "mysql" || scheme == "mariadb") return "mariadb";
@@ -65,10 +24,18 @@ std::optional<std::string> kind_of(std::string_view scheme) {
 }  // namespace
 
 Result<std::vector<JdbcUrl::Host>> parse_host_list(std::string_view text) {
-  std::vector<JdbcUrl::Host> out = parse_hosts(text);
-  for (const JdbcUrl::Host& host : out) {
-    const bool has_number = host.port.find_first_not_of("0123456789") == std::string::npos && host.port.size() <= 5;
-    if (!is_host_name(host.name) || !has_number) {
+  std::vector<JdbcUrl::Host> out;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view one = take_until(rest, ',');
+    const auto colon = one.rfind(':');
+    const bool has_port = colon != std::string_view::npos && one.find(']', colon) == std::string_view::npos;
+    std::string_view name = one.substr(0, has_port ? colon : one.size());
+    if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
+    const std::string_view port = has_port ? one.substr(colon + 1) : "";
+    out.push_back({std::string(name), std::string(port)});
+    const bool has_number = port.find_first_not_of("0123456789") == std::string::npos && port.size() <= 5;
+    // Libraries take more than a name where they expect a host: options, and paths of sockets.
+    if (!is_alphanumeric_or(name, ".-_:") || !has_number) {
       return fail(Errc::kInvalidConfig, "connection.url has the host '" + std::string(text) + "'; expected HOST:PORT");
     }
   }
@@ -92,14 +59,10 @@ Result<JdbcUrl> JdbcUrl::parse(std::string_view url) {
   for (const std::string_view mode : {"sequential:", "failover:", "loadbalance:", "load-balance:"}) {
     if (*kind == "mariadb" && url.starts_with(mode)) url.remove_prefix(mode.size());
   }
-  const auto question = url.find('?');
-  std::string_view properties = question == std::string_view::npos ? std::string_view() : url.substr(question + 1);
-  url = url.substr(0, question);
-  if (*kind != "sqlite" && url.starts_with("//")) {
-    url.remove_prefix(2);
-    const std::string_view hosts = url.substr(0, url.find('/'));
-    DOHLE_ASSIGN(out.hosts, parse_host_list(hosts));
-    url.remove_prefix(std::min(url.size(), hosts.size() + 1));
+  std::string_view properties = url;
+  url = take_until(properties, '?');
+  if (*kind != "sqlite" && take_prefix(url, "//")) {
+    DOHLE_ASSIGN(out.hosts, parse_host_list(take_until(url, '/')));
   } else if (*kind == "postgresql" && url.starts_with('/')) {
     url.remove_prefix(1);
   } else if (*kind == "mariadb") {
@@ -107,16 +70,15 @@ Result<JdbcUrl> JdbcUrl::parse(std::string_view url) {
   }
   const auto wrong = [] { return fail(Errc::kInvalidConfig, "connection.url has an invalid percent escape"); };
   // A file's name stands there as it is.
-  const auto base = *kind == "sqlite" ? std::string(url) : percent_decoded(url);
+  const auto base = *kind == "sqlite" ? std::string(url) : decode_percent(url);
   if (!base) return wrong();
   out.base = *base;
   while (!properties.empty()) {
-    const std::string_view one = properties.substr(0, properties.find('&'));
-    properties.remove_prefix(std::min(properties.size(), one.size() + 1));
-    const auto equals = one.find('=');
-    const auto value = percent_decoded(equals == std::string_view::npos ? "" : one.substr(equals + 1));
+    std::string_view one = take_until(properties, '&');
+    const std::string_view name = take_until(one, '=');
+    const auto value = decode_percent(one);
     if (!value) return wrong();
-    out.properties.emplace_back(one.substr(0, equals), *value);
+    out.properties.emplace_back(name, *value);
   }
   return out;
 }
@@ -154,8 +116,7 @@ bool is_driver_property(std::string_view key) {
 ConfigErrors permit_files(const PropertyMap& worker, const Config& config) {
   const auto url = JdbcUrl::parse(config.text("connection.url"));
   if (!url || url->kind != "sqlite") return {};
-  const auto path = worker.find("plugin.path");
-  if (path != worker.end() && path->second.find("sqlite-jdbc") != std::string::npos) return {};
+  if (setting_text(worker, "plugin.path").contains("sqlite-jdbc")) return {};
   return {{"connection.url",
            "connection.url names a file of the worker's machine, which is allowed where the worker's "
            "plugin.path names sqlite-jdbc"}};

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
-#include <charconv>
 
 #include <base/ascii.h>
 #include <base/trim.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
@@ -27,24 +27,20 @@ constexpr auto kUnsupportedInDataSource = std::to_array<UrlParameters::Unsupport
 std::string attribute_value(OdbcVendor vendor, std::string_view value) {
   if (vendor == OdbcVendor::kOracle) return std::string(value);  // whose driver takes braces as part of the value
   if (value.find_first_of(";{}") == std::string_view::npos && trimmed(value) == value) return std::string(value);
-  std::string out = "{";
-  for (const char c : value) out.append(c == '}' ? 2 : 1, c);
-  return out + '}';
+  return enclosed(value, '{', '}');
 }
 
 // 0 for a driver of somebody else. Microsoft's drivers before 18 ignore TLS settings that they do not know.
 int driver_rank(OdbcVendor vendor, const std::string& name) {
-  int version = 0;
-  std::from_chars(name.data() + std::min(name.find_first_of("0123456789"), name.size()), name.data() + name.size(),
-                  version);
+  std::string_view digits = std::string_view(name).substr(std::min(name.find_first_of("0123456789"), name.size()));
+  const int version = take_integer<int>(digits).value_or(0);
   if (vendor == OdbcVendor::kOracle) return ascii_lower(name).starts_with("oracle") ? std::max(version, 1) : 0;
   return name.starts_with("ODBC Driver ") && name.ends_with(" for SQL Server") && version >= 18 ? version : 0;
 }
 
 // Only a name: a connection string would let a REST client choose a library for the worker to load.
 Result<OdbcOptions> data_source_options(const std::string& name, std::string_view dialect_name) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::string_view("_-. ").contains(c); };
-  if (name.empty() || !std::ranges::all_of(name, is_plain)) {
+  if (name.empty() || !is_alphanumeric_or(name, "_-. ")) {
     return fail(Errc::kInvalidConfig,
                 "connection.url must be jdbc:odbc:NAME, with a data source of the worker's odbc.ini");
   }

@@ -8,6 +8,7 @@
 #include <base/ascii.h>
 #include <base/trim.h>
 
+#include "data/text_syntax.h"
 #include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
@@ -15,12 +16,6 @@ namespace {
 
 std::unexpected<Error> invalid_url(std::string_view why) {
   return fail(Errc::kInvalidConfig, "connection.url " + std::string(why));
-}
-
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view out = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), out.size() + 1));
-  return out;
 }
 
 // Up to a semicolon, or in braces with }} for a brace.
@@ -121,15 +116,10 @@ Result<JdbcUrl> parse_oracle_url(std::string_view text) {
 }  // namespace
 
 std::optional<Result<JdbcUrl>> parse_odbc_url(std::string_view url) {
-  const auto take = [&](std::string_view prefix) {
-    const bool is_there = url.starts_with(prefix);
-    url.remove_prefix(is_there ? prefix.size() : 0);
-    return is_there;
-  };
-  if (take("jdbc:sqlserver://")) return parse_sql_server_url(url);
-  if (take("jdbc:jtds:sqlserver://")) return parse_jtds_url(url);
-  if (take("jdbc:oracle:thin:") || take("jdbc:oracle:oci:")) return parse_oracle_url(url);
-  if (take("jdbc:odbc:")) return JdbcUrl{.kind = "odbc", .base = std::string(trimmed(url))};
+  if (take_prefix(url, "jdbc:sqlserver://")) return parse_sql_server_url(url);
+  if (take_prefix(url, "jdbc:jtds:sqlserver://")) return parse_jtds_url(url);
+  if (take_prefix(url, "jdbc:oracle:thin:") || take_prefix(url, "jdbc:oracle:oci:")) return parse_oracle_url(url);
+  if (take_prefix(url, "jdbc:odbc:")) return JdbcUrl{.kind = "odbc", .base = std::string(trimmed(url))};
   return std::nullopt;
 }
 

@@ -1,12 +1,12 @@
 #include "sql/url/oracle_descriptor.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/trim.h>
 
+#include "data/text_syntax.h"
 #include "sql/url/jdbc_url.h"
 #include "sql/url/url_parameters.h"
 
@@ -21,9 +21,7 @@ std::unexpected<Error> invalid_descriptor() {
 
 bool take_symbol(std::string_view& text, char symbol) {
   text = trimmed(text);
-  if (!text.starts_with(symbol)) return false;
-  text.remove_prefix(1);
-  return true;
+  return take_prefix(text, {&symbol, 1});
 }
 
 std::string take_before(std::string_view& text, std::string_view ends) {
@@ -35,8 +33,7 @@ std::string take_before(std::string_view& text, std::string_view ends) {
 // After its opening parenthesis.
 Result<OracleDescriptor> take_descriptor(std::string_view& text, int depth) {
   OracleDescriptor out{ascii_lower(take_before(text, "="))};
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '.'; };
-  if (depth > kMaxDescriptorDepth || out.name.empty() || !std::ranges::all_of(out.name, is_plain) ||
+  if (depth > kMaxDescriptorDepth || out.name.empty() || !is_alphanumeric_or(out.name, "_.") ||
       !take_symbol(text, '=')) {
     return invalid_descriptor();
   }

@@ -1,13 +1,13 @@
 // The connection properties of Oracle's thin driver, as a connect descriptor for its ODBC driver.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 #include <utility>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
 #include "sql/url/odbc_options.h"
 #include "sql/url/oracle_descriptor.h"
 
@@ -123,8 +123,7 @@ Result<> complete_description(OracleDescriptor& description, const OracleDescrip
 }
 
 Result<std::string> oracle_address(std::string_view address, const OracleDescriptor& additions) {
-  const auto is_of_alias = [](unsigned char c) { return std::isalnum(c) != 0 || std::string_view("_.-").contains(c); };
-  if (!address.empty() && std::ranges::all_of(address, is_of_alias)) {
+  if (!address.empty() && is_alphanumeric_or(address, "_.-")) {
     if (additions.find("security") == nullptr) return std::string(address);
     return fail(Errc::kInvalidConfig, "with a TNS alias, TLS settings belong in tnsnames.ora or sqlnet.ora");
   }

@@ -1,11 +1,11 @@
 // The connection properties of Microsoft's JDBC driver and of jTDS, as attributes of Microsoft's ODBC driver.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
 #include "sql/url/odbc_options.h"
 
 namespace dohle::connect {
@@ -59,8 +59,7 @@ std::string sql_server_address(UrlParameters& parameters, bool is_jtds) {
     host.erase(at);
   }
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::string_view(".-_:$#").contains(c); };
-  if (!std::ranges::all_of(host + instance, is_plain))
+  if (!is_alphanumeric_or(host + instance, ".-_:$#"))
     parameters.reject("serverName", "is not a host name, with an optional instance");
   const auto port = parameters.number("portNumber");
   if (port > UINT16_MAX) parameters.reject("portNumber", "is above 65535");

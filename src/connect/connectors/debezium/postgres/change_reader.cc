@@ -27,13 +27,12 @@ Result<std::unique_ptr<ChangeReader>> ChangeReader::start(std::unique_ptr<CopyCo
                                                           const Config& config, std::int64_t from,
                                                           std::unique_ptr<ChangeEvents> events) {
   const std::string& slot = config.text("slot.name");
-  std::string publication;  // in an option, which is a text, stands a name
-  for (const char c : quoted_name(config.text("publication.name"))) publication += c == '\'' ? "''" : std::string(1, c);
+  const std::string publication = enclosed(quoted_name(config.text("publication.name")), '\'', '\'');
   DOHLE_ASSIGN(const auto version, connection->run("SHOW server_version_num"));
   constexpr int kWithMessages = 140'000;
   const bool has_messages = !version.empty() && std::atoi(version.front().c_str()) >= kWithMessages;
   const auto started = connection->start(
-      fmt::format("START_REPLICATION SLOT {} LOGICAL {:X}/{:X} (proto_version '1', publication_names '{}'{})",
+      fmt::format("START_REPLICATION SLOT {} LOGICAL {:X}/{:X} (proto_version '1', publication_names {}{})",
                   quoted_name(slot), static_cast<std::uint64_t>(from) >> 32U, from & 0xFFFFFFFF, publication,
                   has_messages ? ", messages 'true'" : ""));
   if (!started && started.error().code == Errc::kWouldBlock) {

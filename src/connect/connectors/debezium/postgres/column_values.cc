@@ -135,9 +135,7 @@ bool is_made_by_function(std::string_view expression) {
                                                    "LOCALTIMESTAMP"};
   if (std::ranges::find(kTimes, expression) != kTimes.end()) return true;
   if (expression.starts_with('(')) expression.remove_prefix(1);
-  const auto end = std::ranges::find_if_not(expression, [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '.';
-  });
+  const auto end = std::ranges::find_if_not(expression, [](char c) { return is_alphanumeric_or(c, "_."); });
   return end != expression.begin() && end != expression.end() && *end == '(';
 }
 

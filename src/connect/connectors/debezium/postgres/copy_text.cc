@@ -5,24 +5,10 @@ namespace {
 
 // Of what COPY writes behind a backslash; nothing else occurs.
 char unescaped(char c) {
-  switch (c) {
-    case 'b':
-      return '\b';
-    case 'f':
-      return '\f';
-    case 'n':
-      return '\n';
-    case 'r':
-      return '\r';
-    case 't':
-      return '\t';
-    case 'v':
-      return '\v';
-    case '\\':
-      return '\\';
-    default:
-      return 0;
-  }
+  constexpr std::string_view kLetters = "bfnrtv\\";
+  constexpr std::string_view kCharacters = "\b\f\n\r\t\v\\";
+  const std::size_t at = kLetters.find(c);
+  return at == std::string_view::npos ? '\0' : kCharacters[at];
 }
 
 }  // namespace

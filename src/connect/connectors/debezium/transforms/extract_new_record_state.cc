@@ -103,8 +103,6 @@ class ExtractNewRecordState final : public Transform {
         route_(config.text("route.by.field")),
         with_defaults_(config.flag(kWithDefaults)) {
     mode_ = config.text("delete.tombstone.handling.mode");
-    std::ranges::transform(mode_, mode_.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; });
     keeps_tombstones_ = mode_ == "rewrite-with-tombstone";
     const std::string& old_mode = config.text("delete.handling.mode");
     if (mode_ == "tombstone" && !(old_mode.empty() && config.text("drop.tombstones").empty())) {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/java_regex.h>
@@ -211,8 +212,7 @@ Result<std::unique_ptr<Transform>> make_outbox_router(const Config& config) {
   std::vector<OutboxField> fields;
   for (const std::string& entry : config.list("table.fields.additional.placement")) {
     const std::vector<std::string> parts = debezium::split_escaped(entry, ':');
-    std::string place = parts.size() == 2 || parts.size() == 3 ? parts[1] : "";
-    for (char& c : place) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+    std::string place = parts.size() == 2 || parts.size() == 3 ? ascii_lower(parts[1]) : "";
     if (place != "header" && place != "envelope" && place != "partition") {
       return fail(
           Errc::kInvalidConfig,

@@ -133,10 +133,8 @@ class BinaryJsonWriter {
     const DateTime date = unpack_date_time(packed >> 24U, fraction);
     if (type == kDate) return text(date.date_text());
     const std::int64_t micros = type == kOldTime ? unpack_duration(packed >> 24U, fraction) : date.micros;
-    const std::int64_t seconds = micros / kMicros;
     const std::string prefix = type == kOldTime ? (is_negative ? "-" : "") : date.date_text() + " ";
-    return text(fmt::format("{}{:02}:{:02}:{:02}.{:06}", prefix, seconds / 3600, seconds / 60 % 60, seconds % 60,
-                            micros % kMicros));
+    return text(prefix + time_text(micros, 6));
   }
 
   std::size_t max_size_;

@@ -1,12 +1,12 @@
 #include "connectors/mysql/binlog/binary_values.h"
 
 #include <array>
-#include <charconv>
 #include <chrono>
 
 #include <fmt/format.h>
 
 #include "connectors/debezium/times.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -24,14 +24,8 @@ std::int64_t fraction_micros(std::uint64_t fraction, std::size_t size) {
 // Takes a number and the separator after it, if there is one.
 std::optional<std::uint32_t> take_field(std::string_view& text, char separator) {
   constexpr std::uint32_t kMaxField = 9999;
-  std::uint32_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || out > kMaxField) return std::nullopt;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  if (text.empty()) return out;
-  if (text.front() != separator) return std::nullopt;
-  text.remove_prefix(1);
-  return out;
+  const auto out = take_integer<std::uint32_t>(text);
+  return out && *out <= kMaxField && (text.empty() || take_prefix(text, {&separator, 1})) ? out : std::nullopt;
 }
 
 DateTime date_time_of_epoch(std::int64_t seconds, std::int64_t micros) {
@@ -81,19 +75,13 @@ std::optional<std::int64_t> DateTime::epoch_day() const {
 std::string DateTime::date_text() const { return fmt::format("{:04}-{:02}-{:02}", year, month, day); }
 
 std::optional<std::int64_t> parse_duration(std::string_view text) {
-  const bool is_negative = text.starts_with('-');
-  text.remove_prefix(is_negative ? 1 : 0);
+  const bool is_negative = take_prefix(text, "-");
   const auto hours = take_field(text, ':');
   const auto minutes = take_field(text, ':');
   const auto seconds = text.empty() ? 0 : take_field(text, '.');
   if (!hours || !minutes || !seconds) return std::nullopt;
-  std::int64_t out = clock_micros(*hours, *minutes, *seconds);
-  std::int64_t unit = kMicros;
-  for (const char digit : text) {
-    if (digit < '0' || digit > '9') return std::nullopt;
-    unit /= 10;
-    out += (digit - '0') * unit;
-  }
+  const std::int64_t out = clock_micros(*hours, *minutes, *seconds) + take_fraction_micros(text);
+  if (!text.empty()) return std::nullopt;
   return is_negative ? -out : out;
 }
 

@@ -8,6 +8,8 @@
 #include <base/ascii.h>
 #include <base/text_encoding.h>
 
+#include "data/text_syntax.h"
+
 namespace dohle::connect::debezium::mysql {
 namespace {
 
@@ -76,11 +78,7 @@ bool same_name(std::string_view a, std::string_view b) {
   return static_cast<std::uint8_t>(*in_a) >= 0x80 && lower_name(a) == lower_name(b);
 }
 
-std::string backquoted(std::string_view name) {
-  std::string out = "`";
-  for (const char c : name) out.append(c == '`' ? 2 : 1, c);
-  return out + '`';
-}
+std::string backquoted(std::string_view name) { return enclosed(name, '`', '`'); }
 
 // The server executes the text of /*!50100 ... */. Where it does not, it logs the comment without the '!'.
 void SqlTokens::skip_blanks() {
