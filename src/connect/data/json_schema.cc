@@ -7,6 +7,7 @@
 #include <connect/json_text.h>
 
 #include "data/json_data.h"
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
@@ -53,37 +54,28 @@ Result<SchemaRef> read_inner(const Value& json, std::string_view name, const Jso
 }
 
 Result<> read_fields(Schema& out, const Value& json, const JsonDataOptions& options) {
-  const Value* fields = json.find("fields");
-  const auto* list = fields == nullptr ? nullptr : fields->as<Value::List>();
+  const auto* list = json_member(json, "fields").as<Value::List>();
   if (list == nullptr) return fail(Errc::kMalformed, "the schema of a struct has no array \"fields\"");
   std::set<std::string_view> names;
   for (const Value& field : *list) {
-    const Value* name = field.find("field");
-    if (name == nullptr || name->as<std::string>() == nullptr) {
-      return fail(Errc::kMalformed, "a field of a struct has no name in \"field\"");
-    }
-    if (!names.insert(*name->as<std::string>()).second) {
-      return fail(Errc::kMalformed, "a struct has two fields named " + *name->as<std::string>());
+    const auto* name = json_member(field, "field").as<std::string>();
+    if (name == nullptr) return fail(Errc::kMalformed, "a field of a struct has no name in \"field\"");
+    if (!names.insert(*name).second) {
+      return fail(Errc::kMalformed, "a struct has two fields named " + *name);
     }
     DOHLE_ASSIGN(SchemaRef schema, read_schema(field, options));
-    out.fields.push_back({*name->as<std::string>(), std::move(schema)});
+    out.fields.push_back({*name, std::move(schema)});
   }
   return {};
 }
 
 Result<> read_labels(Schema& out, const Value& json) {
-  const auto text = [&](std::string_view key, std::optional<std::string>& into) {
-    const Value* value = json.find(key);
-    if (value != nullptr && value->as<std::string>() != nullptr) into = *value->as<std::string>();
-  };
-  text("name", out.name);
-  text("doc", out.doc);
-  if (const Value* version = json.find("version"); version != nullptr && version->as<std::int64_t>() != nullptr) {
-    out.version = static_cast<std::int32_t>(*version->as<std::int64_t>());
-  }
-  const Value* parameters = json.find("parameters");
-  if (parameters == nullptr || parameters->as<Value::Map>() == nullptr) return {};
-  for (const auto& [key, value] : *parameters->as<Value::Map>()) {
+  if (const auto* name = json_member(json, "name").as<std::string>()) out.name = *name;
+  if (const auto* doc = json_member(json, "doc").as<std::string>()) out.doc = *doc;
+  if (const auto version = json_integer(json, "version")) out.version = static_cast<std::int32_t>(*version);
+  const auto* parameters = json_member(json, "parameters").as<Value::Map>();
+  if (parameters == nullptr) return {};
+  for (const auto& [key, value] : *parameters) {
     if (value.as<std::string>() == nullptr) return fail(Errc::kMalformed, "a parameter of a schema is not a string");
     out.parameters.emplace_back(*key.as<std::string>(), *value.as<std::string>());
   }
@@ -135,8 +127,7 @@ Result<SchemaRef> read_schema(const Value& json, const JsonDataOptions& options)
   } else if (out.type == Type::kStruct) {
     DOHLE_TRY(read_fields(out, json, options));
   }
-  const Value* optional = json.find("optional");
-  out.optional = optional != nullptr && optional->as<bool>() != nullptr && *optional->as<bool>();
+  out.optional = json_member(json, "optional") == Value(true);
   DOHLE_TRY(read_labels(out, json));
   if (const Value* otherwise = json.find("default"); otherwise != nullptr && !otherwise->is_null()) {
     DOHLE_ASSIGN(out.default_value, read_data(&out, *otherwise, options));

@@ -12,6 +12,7 @@
 
 #include "connectors/datagen/quickstarts.h"
 #include "connectors/datagen/value_generator.h"
+#include "data/json_members.h"
 #include "schema_registry/avro_data.h"
 
 namespace dohle::connect {
@@ -122,11 +123,7 @@ struct Progress {
 };
 
 Progress read_progress(const Value& offset, std::optional<std::int64_t> seed, std::size_t task) {
-  const auto number = [&](std::string_view name) {
-    const Value* found = offset.find(name);
-    const auto* value = found == nullptr ? nullptr : found->as<std::int64_t>();
-    return value == nullptr ? 0 : *value;
-  };
+  const auto number = [&](std::string_view name) { return json_integer(offset, name).value_or(0); };
   if (!offset.is_null()) {
     return {std::clamp<std::int64_t>(number("task.generation"), 0, INT32_MAX),
             std::clamp<std::int64_t>(number("current.iteration"), 0, INT64_MAX / 2),

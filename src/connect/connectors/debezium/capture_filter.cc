@@ -13,12 +13,6 @@
 namespace dohle::connect::debezium {
 namespace {
 
-Result<NamePatterns> patterns_of(const Config& config, const std::string& key) {
-  auto patterns = NamePatterns::parse(config.text(key));
-  if (!patterns) return fail(Errc::kInvalidConfig, key + ": " + patterns.error().message);
-  return patterns;
-}
-
 // "a.b:c,d;e.f:g" as expressions for a.b.c, a.b.d and e.f.g.
 Result<std::vector<NamePatterns>> key_patterns(std::string_view setting) {
   std::vector<NamePatterns> out;
@@ -50,10 +44,8 @@ bool CaptureFilter::Lists::take(const std::string& name) const {
 
 Result<CaptureFilter::Lists> CaptureFilter::lists(const Config& config, const std::string& kind) {
   Lists out;
-  for (const auto& [key, into] :
-       {std::pair(kind + ".include.list", &out.include), {kind + ".exclude.list", &out.exclude}}) {
-    DOHLE_ASSIGN(*into, patterns_of(config, key));
-  }
+  DOHLE_ASSIGN(out.include, NamePatterns::of(config, kind + ".include.list"));
+  DOHLE_ASSIGN(out.exclude, NamePatterns::of(config, kind + ".exclude.list"));
   if (out.include.is_empty() || out.exclude.is_empty()) return out;
   return fail(Errc::kInvalidConfig, fmt::format("set either {0}.include.list or {0}.exclude.list, not both", kind));
 }
@@ -67,9 +59,9 @@ Result<CaptureFilter> CaptureFilter::of(const Config& config, Container containe
   DOHLE_ASSIGN(out.tables_, lists(config, "table"));
   DOHLE_ASSIGN(out.columns_, lists(config, "column"));
   DOHLE_ASSIGN(out.messages_, lists(config, "message.prefix"));
-  DOHLE_ASSIGN(out.snapshot_, patterns_of(config, "snapshot.include.collection.list"));
-  DOHLE_ASSIGN(out.propagated_columns_, patterns_of(config, "column.propagate.source.type"));
-  DOHLE_ASSIGN(out.propagated_types_, patterns_of(config, "datatype.propagate.source.type"));
+  DOHLE_ASSIGN(out.snapshot_, NamePatterns::of(config, "snapshot.include.collection.list"));
+  DOHLE_ASSIGN(out.propagated_columns_, NamePatterns::of(config, "column.propagate.source.type"));
+  DOHLE_ASSIGN(out.propagated_types_, NamePatterns::of(config, "datatype.propagate.source.type"));
   DOHLE_ASSIGN(out.masks_, ColumnMasks::of(config));
   DOHLE_ASSIGN(out.keys_, key_patterns(config.text("message.key.columns")));
   return out;

@@ -128,9 +128,8 @@ Result<ColumnMasks> ColumnMasks::of(const Config& config) {
   for (const auto& [key, value] : config.all()) {
     if (!is_mask(key)) continue;
     DOHLE_ASSIGN(ColumnMask mask, ColumnMask::parse(key));
-    auto columns = NamePatterns::parse(value);
-    if (!columns) return fail(Errc::kInvalidConfig, key + ": " + columns.error().message);
-    out.masks_.emplace_back(std::move(*columns), std::move(mask));
+    DOHLE_ASSIGN(NamePatterns columns, NamePatterns::of(config, key));
+    out.masks_.emplace_back(std::move(columns), std::move(mask));
   }
   std::ranges::sort(out.masks_, {}, [](const auto& one) { return one.second.kind(); });
   return out;

@@ -10,14 +10,6 @@ constexpr std::string_view kVersion = "3.3.1.Final";  // whose records these are
 
 }  // namespace
 
-SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, bool optional) {
-  return std::make_shared<const Schema>(Schema{.type = Type::kStruct,
-                                               .optional = optional,
-                                               .name = std::string(name),
-                                               .version = 1,
-                                               .fields = std::move(fields)});
-}
-
 Value::Struct source_block(const RecordStyle& style, std::int64_t time_us, std::string_view snapshot,
                            std::string_view database, Value sequence) {
   Value::Struct out;

@@ -33,8 +33,6 @@ struct ChangeContext {
   ChangeCounts* counts = nullptr;  // updated for each record; null: records have no "transaction" block
 };
 
-// A struct schema with version 1.
-[[nodiscard]] SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, bool optional = false);
 // The first fields of a "source" block; the connector appends its own. `snapshot` is "false", "first", "last" ...
 [[nodiscard]] Value::Struct source_block(const RecordStyle& style, std::int64_t time_us, std::string_view snapshot,
                                          std::string_view database, Value sequence = {});

@@ -14,6 +14,7 @@
 
 #include "connectors/debezium/name_patterns.h"
 #include "connectors/debezium/shared_settings.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -27,12 +28,7 @@ constexpr std::size_t kAfterField = 1;
 constexpr std::size_t kSourceField = 2;
 constexpr std::size_t kOperationField = 4;
 
-const Value::List& list_at(const Value& map, std::string_view key) {
-  static const Value::List kEmpty;
-  const Value* entry = map.find(key);
-  const auto* list = entry == nullptr ? nullptr : entry->as<Value::List>();
-  return list == nullptr ? kEmpty : *list;
-}
+const Value::List& list_at(const Value& map, std::string_view key) { return json_items(json_member(map, key)); }
 
 std::string text_or_empty(const Value& value) {
   const auto* text = value.as<std::string>();

@@ -34,6 +34,12 @@ Result<NamePatterns> NamePatterns::parse(std::string_view list) {
   return out;
 }
 
+Result<NamePatterns> NamePatterns::of(const Config& config, const std::string& key) {
+  auto patterns = parse(config.text(key));
+  if (!patterns) return fail(Errc::kInvalidConfig, key + ": " + patterns.error().message);
+  return patterns;
+}
+
 std::optional<std::size_t> NamePatterns::find(const std::string& name) const {
   const auto at =
       std::ranges::find_if(patterns_, [&](const auto& one) { return one.second.matches_name(name); });

@@ -10,6 +10,7 @@
 
 #include <base/java_regex.h>
 #include <base/result.h>
+#include <connect/config.h>
 
 namespace dohle::connect::debezium {
 
@@ -17,6 +18,8 @@ namespace dohle::connect::debezium {
 class NamePatterns {
  public:
   [[nodiscard]] static Result<NamePatterns> parse(std::string_view list);
+  // Of a setting, which kInvalidConfig names.
+  [[nodiscard]] static Result<NamePatterns> of(const Config& config, const std::string& key);
   [[nodiscard]] bool is_empty() const { return patterns_.empty(); }
   // The first that matches.
   [[nodiscard]] std::optional<std::size_t> find(const std::string& name) const;

@@ -11,6 +11,7 @@
 #include <base/property_lists.h>
 #include <base/trim.h>
 
+#include "api/joined_keys.h"
 #include "connectors/debezium/column_masks.h"
 
 namespace dohle::connect::debezium {
@@ -203,7 +204,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 18> kFixedKe
 // Debezium passes unknown database.* settings to the JDBC driver. Those about encryption must not be ignored.
 bool is_unknown_security_key(const std::string& key, const ConfigKeys& keys, const Config& config) {
   if (!key.starts_with("database.") && !key.starts_with("driver.")) return false;
-  if (std::ranges::find(keys, key, &ConfigKey::name) != keys.end() || !renamed(key, config).first.empty()) return false;
+  if (defines_key(keys, key) || !renamed(key, config).first.empty()) return false;
   if (config.text(key).empty() || config.is(key, "false")) return false;
   if (key == "database.ssl.truststore.password") return false;  // a PEM file has none
   const std::string name = ascii_lower(key);
@@ -233,12 +234,7 @@ void check_signals(const Config& config, ConfigErrors& out) {
 
 }  // namespace
 
-ConfigKeys shared_settings() {
-  ConfigKeys out = capture_keys();
-  std::ranges::move(signal_keys(), std::back_inserter(out));
-  std::ranges::move(output_keys(), std::back_inserter(out));
-  return out;
-}
+ConfigKeys shared_settings() { return joined_keys({capture_keys(), signal_keys(), output_keys()}); }
 
 std::string word(const Config& config, std::string_view key) { return ascii_lower(config.text(key)); }
 

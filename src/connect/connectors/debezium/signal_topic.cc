@@ -11,6 +11,7 @@
 #include <connect/json_text.h>
 
 #include "connectors/debezium/shared_settings.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -36,8 +37,7 @@ SignalTopic::SignalTopic(const Config& config, const Value& offset) : config_(co
   topic_ = config.text("signal.kafka.topic");
   if (topic_.empty()) topic_ = config.text("topic.prefix") + "-signal";
   const auto saved = parse_json(offset.text_at(kSignalOffsetsEntry));
-  const Value* entry = saved ? saved->find(topic_) : nullptr;
-  const auto* offsets = entry == nullptr ? nullptr : entry->as<Value::List>();
+  const auto* offsets = saved ? json_member(*saved, topic_).as<Value::List>() : nullptr;
   for (std::size_t i = 0; offsets != nullptr && i < offsets->size(); ++i) {
     if (const auto* next = (*offsets)[i].as<std::int64_t>()) next_offsets_[static_cast<std::int32_t>(i)] = *next;
   }

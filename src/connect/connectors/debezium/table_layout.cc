@@ -21,20 +21,17 @@ SchemaRef source_block_schema(std::string_view connector, const std::vector<Fiel
   snapshot.parameters = {
       {"allowed", "true,first,first_in_data_collection,last_in_data_collection,last,false,incremental"}};
   snapshot.default_value = "false";
-  Schema out{.type = Type::kStruct,
-             .name = fmt::format("io.debezium.connector.{}.Source", connector),
-             .version = 1,
-             .fields = {{"version", text},
-                        {"connector", text},
-                        {"name", text},
-                        {"ts_ms", schema_of(Type::kInt64)},
-                        {"snapshot", std::make_shared<const Schema>(std::move(snapshot))},
-                        {"db", text},
-                        {"sequence", schema_of(Type::kString, true)},
-                        {"ts_us", number},
-                        {"ts_ns", number}}};
-  out.fields.insert(out.fields.end(), own_fields.begin(), own_fields.end());
-  return std::make_shared<const Schema>(std::move(out));
+  std::vector<Field> fields{{"version", text},
+                            {"connector", text},
+                            {"name", text},
+                            {"ts_ms", schema_of(Type::kInt64)},
+                            {"snapshot", std::make_shared<const Schema>(std::move(snapshot))},
+                            {"db", text},
+                            {"sequence", schema_of(Type::kString, true)},
+                            {"ts_us", number},
+                            {"ts_ns", number}};
+  fields.insert(fields.end(), own_fields.begin(), own_fields.end());
+  return versioned_struct(fmt::format("io.debezium.connector.{}.Source", connector), std::move(fields));
 }
 
 SchemaRef envelope_schema(const std::string& name, const SchemaRef& value, const SchemaRef& source) {
@@ -61,15 +58,19 @@ void add_source_type(Schema& schema, const SourceColumn& column) {
 
 }  // namespace
 
+SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, bool optional) {
+  Schema out = semantic_schema(Type::kStruct, name);
+  out.optional = optional;
+  out.fields = std::move(fields);
+  return std::make_shared<const Schema>(std::move(out));
+}
+
 const SchemaRef& transaction_block_schema() {
-  static const SchemaRef kSchema =
-      std::make_shared<const Schema>(Schema{.type = Type::kStruct,
-                                            .optional = true,
-                                            .name = "event.block",
-                                            .version = 1,
-                                            .fields = {{"id", schema_of(Type::kString)},
-                                                       {"total_order", schema_of(Type::kInt64)},
-                                                       {"data_collection_order", schema_of(Type::kInt64)}}});
+  static const SchemaRef kSchema = versioned_struct("event.block",
+                                                    {{"id", schema_of(Type::kString)},
+                                                     {"total_order", schema_of(Type::kInt64)},
+                                                     {"data_collection_order", schema_of(Type::kInt64)}},
+                                                    true);
   return kSchema;
 }
 

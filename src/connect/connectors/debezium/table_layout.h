@@ -39,6 +39,8 @@ struct RecordStyle {
   [[nodiscard]] bool skips(char operation) const { return skipped.contains(operation); }
 };
 
+// A struct schema with version 1.
+[[nodiscard]] SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, bool optional = false);
 // The schema of the field "transaction".
 [[nodiscard]] const SchemaRef& transaction_block_schema();
 

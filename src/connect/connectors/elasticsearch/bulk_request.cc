@@ -5,6 +5,8 @@
 #include <connect/json_text.h>
 #include <fmt/format.h>
 
+#include "data/json_members.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -16,19 +18,17 @@ ChangeOutcome outcome_of(const Value& item) {
   const auto* map = item.as<Value::Map>();
   if (map == nullptr || map->empty()) return {kRefused, "a response without a status"};
   const Value& result = map->front().value;
-  const Value* status = result.find("status");
-  const auto* number = status == nullptr ? nullptr : status->as<std::int64_t>();
+  const std::optional<std::int64_t> status = json_integer(result, "status");
   const std::string why = reason_in(result);
-  const auto is = [&](std::int64_t code) { return number != nullptr && *number == code; };
-  if (number != nullptr && *number < 300) return {};
+  if (status && *status < 300) return {};
   const bool is_update = map->front().key == Value("update");
-  if (is(409)) return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{};
-  if (is(404) && map->front().key == Value("delete") && why.empty()) return {};
+  if (status == 409) return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{};
+  if (status == 404 && map->front().key == Value("delete") && why.empty()) return {};
   // An index that was deleted is made again; one on a full disk is blocked for a while.
   const bool passes = why.starts_with("cluster_block_exception") || why.starts_with("index_not_found_exception") ||
                       why.starts_with("unavailable_shards_exception");
-  if (is(429) || (number != nullptr && *number >= 500) || passes) return {kBusy, why};
-  return {is(400) ? kMalformed : kRefused, why};
+  if (status == 429 || status >= 500 || passes) return {kBusy, why};
+  return {status == 400 ? kMalformed : kRefused, why};
 }
 
 }  // namespace
@@ -62,8 +62,7 @@ std::string reason_in(const Value& answer) {
 
 Result<std::vector<ChangeOutcome>> read_outcomes(std::string_view answer, std::size_t count) {
   const auto json = parse_json(answer);
-  const Value* items = json ? json->find("items") : nullptr;
-  const auto* list = items == nullptr ? nullptr : items->as<Value::List>();
+  const auto* list = json ? json_member(*json, "items").as<Value::List>() : nullptr;
   if (list == nullptr || list->size() != count) {
     return fail(Errc::kInvalidRequest,
                 "the endpoint is not a search server: its response has no result for each document");

@@ -10,6 +10,7 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
+#include "api/joined_keys.h"
 #include "connectors/elasticsearch/search_connection.h"
 
 namespace dohle::connect {
@@ -76,19 +77,16 @@ ConfigKeys record_keys() {
        .type = kBoolean,
        .otherwise = "false",
        .about = "Whether a record that cannot be a document is skipped."},
+      {.name = "batch.size",
+       .type = kInt,
+       .otherwise = "2000",
+       .about = "The maximum number of documents in a request.",
+       .min = 1},
   };
-}
-
-ConfigKeys joined(std::initializer_list<ConfigKeys> parts) {
-  ConfigKeys out;
-  for (const ConfigKeys& part : parts) std::ranges::copy(part, std::back_inserter(out));
-  return out;
 }
 
 ConfigKeys own_elasticsearch_keys() {
   return {
-      {.name = "batch.size", .type = kInt, .otherwise = "2000", .about =
-          "The maximum number of documents in a request.", .min = 1},
       {.name = "bulk.size.bytes",
        .type = kLong,
        .otherwise = "5242880",
@@ -150,8 +148,6 @@ ConfigKeys elasticsearch_target_keys() {
 
 ConfigKeys own_opensearch_keys() {
   return {
-      {.name = "batch.size", .type = kInt, .otherwise = "2000", .about =
-          "The maximum number of documents in a request.", .min = 1},
       {.name = "bulk.max.operations.size",
        .type = kInt,
        .otherwise = "-1",
@@ -219,14 +215,14 @@ ConfigErrors check_external_resources(const Config& config) {
 
 const ConfigKeys& elasticsearch_keys() {
   static const ConfigKeys kKeys =
-      joined({connection_keys(), search_tls_keys(kElasticsearchSslPrefix), search_proxy_keys(), record_keys(),
-              own_elasticsearch_keys(), elasticsearch_target_keys()});
+      joined_keys({connection_keys(), search_tls_keys(kElasticsearchSslPrefix), search_proxy_keys(), record_keys(),
+                   own_elasticsearch_keys(), elasticsearch_target_keys()});
   return kKeys;
 }
 
 const ConfigKeys& opensearch_keys() {
   static const ConfigKeys kKeys =
-      joined({connection_keys(), search_tls_keys(kOpenSearchSslPrefix), record_keys(), own_opensearch_keys()});
+      joined_keys({connection_keys(), search_tls_keys(kOpenSearchSslPrefix), record_keys(), own_opensearch_keys()});
   return kKeys;
 }
 

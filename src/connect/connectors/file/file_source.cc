@@ -12,6 +12,7 @@
 
 #include "api/source_identity.h"
 #include "connectors/file/file_connectors.h"
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
@@ -35,9 +36,8 @@ class FileSourceTask final : public SourceTask {
         partition_(object({{"filename", path_}})),
         schema_(schema_of(Type::kString)) {
     const Value offset = context_.stored_offset(partition_);
-    const Value* position = offset.find("position");
-    const auto* number = position == nullptr ? nullptr : position->as<std::int64_t>();
-    if (number != nullptr && *number > 0) position_ = static_cast<std::uint64_t>(*number);
+    if (const auto number = json_integer(offset, "position"); number > 0)
+      position_ = static_cast<std::uint64_t>(*number);
     identity_ = offset.text_at(kSourceIdentity);
   }
 

@@ -4,6 +4,7 @@
 
 #include <base/property_lists.h>
 
+#include "api/joined_keys.h"
 #include "connectors/jdbc/debezium_records.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
@@ -14,16 +15,8 @@ namespace {
 
 constexpr std::string_view kHibernateConnection = "hibernate.connection.";
 
-ConfigKeys with_rare_keys(ConfigKeys keys) {
-  const ConfigKeys rare{
-      {.name = "dialect.sqlserver.identity.insert",
-       .type = KeyType::kBoolean,
-       .otherwise = "false",
-       .about = "Whether fields are written to identity columns of SQL Server, which needs ALTER on the table."},
-      {.name = "oracle.empty.as.null",
-       .type = KeyType::kBoolean,
-       .otherwise = "false",
-       .about = "Whether empty strings and bytes are written to Oracle, which stores them as NULL."},
+ConfigKeys naming_strategy_keys() {
+  return {
       {.name = "collection.naming.strategy",
        .otherwise = "",
        .about = "Only the default is supported; use transforms.",
@@ -38,13 +31,11 @@ ConfigKeys with_rare_keys(ConfigKeys keys) {
        .allowed = {"", "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy",
                    "io.debezium.sink.naming.DefaultColumnNamingStrategy"}},
   };
-  keys.insert(keys.end(), rare.begin(), rare.end());
-  return keys;
 }
 
 const ConfigKeys& debezium_sink_keys() {
   using enum KeyType;
-  static const ConfigKeys kKeys = with_rare_keys({
+  static const ConfigKeys kOwn{
       {.name = "connection.url",
        .about = "The JDBC URL: jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mariadb://..., jdbc:mysql://..., "
                 "jdbc:oracle:thin:@... or jdbc:sqlserver://..."},
@@ -99,7 +90,8 @@ const ConfigKeys& debezium_sink_keys() {
        .otherwise = "1000",
        .about = "The shortest pause before a retry.",
        .min = 0},
-  });
+  };
+  static const ConfigKeys kKeys = joined_keys({kOwn, sink_vendor_keys(), naming_strategy_keys()});
   return kKeys;
 }
 

@@ -11,6 +11,9 @@ namespace dohle::connect {
 [[nodiscard]] Plugin jdbc_sink();
 [[nodiscard]] Plugin debezium_jdbc_sink();
 
+// The settings for Oracle and SQL Server that both sinks have.
+[[nodiscard]] ConfigKeys sink_vendor_keys();
+
 struct SinkOptions;
 // The task of jdbc_sink(), for a connector that translates its own settings and records.
 [[nodiscard]] std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, SinkOptions options);

@@ -13,6 +13,7 @@
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
+#include "api/joined_keys.h"
 #include "connectors/jdbc/database_session.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
@@ -24,93 +25,78 @@ namespace {
 
 using enum KeyType;
 
-ConfigKeys with_vendor_keys(ConfigKeys keys) {
-  const ConfigKeys vendors{
-      {.name = "mssql.use.merge.holdlock",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether an upsert in SQL Server locks the key's range."},
-      {.name = "dialect.sqlserver.identity.insert",
+ConfigKeys table_writing_keys() {
+  return {
+      {.name = "insert.mode",
+       .otherwise = "insert",
+       .about = "Whether rows are added, added or replaced, or changed only.",
+       .allowed = {"insert", "upsert", "update"}},
+      {.name = "pk.mode",
+       .otherwise = "none",
+       .about = "Where the primary key comes from: topic, partition and offset, the record's key, or its value.",
+       .allowed = {"none", "kafka", "record_key", "record_value"}},
+      {.name = "pk.fields", .type = kList, .otherwise = "", .about = "The fields of the primary key; otherwise all."},
+      {.name = "fields.whitelist",
+       .type = kList,
+       .otherwise = "",
+       .about = "The fields of the value that are written."},
+      {.name = "table.name.format",
+       .otherwise = "${topic}",
+       .about = "The table's name, perhaps with its schema and a dot."},
+      {.name = "auto.create", .type = kBoolean, .otherwise = "false", .about = "Whether a missing table is created."},
+      {.name = "auto.evolve", .type = kBoolean, .otherwise = "false", .about = "Whether missing columns are added."},
+      {.name = "delete.enabled",
        .type = kBoolean,
        .otherwise = "false",
-       .about = "Whether fields are written to identity columns of SQL Server, which needs ALTER on the table."},
-      {.name = "oracle.empty.as.null",
+       .about = "Whether a record without a value deletes its row; needs pk.mode=record_key."},
+      {.name = "batch.size", .type = kInt, .otherwise = "3000", .about = "The most rows in one statement.", .min = 0},
+      {.name = "table.types",
+       .type = kList,
+       .otherwise = "",
+       .about = "The types of tables that may be written: TABLE, PARTITIONED TABLE, VIEW; if unset, all."},
+      {.name = "max.retries",
+       .type = kInt,
+       .otherwise = "",
+       .about = "Retries of a transient error before the task fails; if unset, errors.retry.timeout decides.",
+       .min = 0},
+      {.name = "retry.backoff.ms",
+       .type = kInt,
+       .otherwise = "",
+       .about = "The shortest pause before a retry; 3000 if only max.retries is set.",
+       .min = 0},
+      {.name = "replace.null.with.default",
+       .type = kBoolean,
+       .otherwise = "",
+       .about = "Whether a null field is written as its default value; if unset, only to a NOT NULL column."},
+      {.name = "date.timezone",
+       .otherwise = "UTC",
+       .about = "With DB_TIMEZONE, a date moves to the previous day if db.timezone is west of UTC.",
+       .allowed = {"UTC", "DB_TIMEZONE"}},
+      {.name = "timestamp.fields.list",
+       .type = kList,
+       .otherwise = "",
+       .about = "INT64 and STRING fields that count from 1970 and are written as timestamps."},
+      {.name = "timestamp.precision.mode",
+       .otherwise = "microseconds",
+       .about = "The unit of those fields.",
+       .allowed = {"microseconds", "nanoseconds"}},
+      {.name = "string.output.value.column.name",
+       .otherwise = "record_value",
+       .about = "The column for a record value that is a string."},
+      {.name = "trim.sensitive.log",
        .type = kBoolean,
        .otherwise = "false",
-       .about = "Whether empty strings and bytes are written to Oracle, which stores them as NULL."},
+       .about = "Whether the database's message about a rejected row, which may quote values, is withheld."},
   };
-  keys.insert(keys.end(), vendors.begin(), vendors.end());
-  return keys;
 }
 
 const ConfigKeys& keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out = with_vendor_keys(connection_keys());
-    const ConfigKeys own{
-        {.name = "insert.mode",
-         .otherwise = "insert",
-         .about = "Whether rows are added, added or replaced, or changed only.",
-         .allowed = {"insert", "upsert", "update"}},
-        {.name = "pk.mode",
-         .otherwise = "none",
-         .about = "Where the primary key comes from: topic, partition and offset, the record's key, or its value.",
-         .allowed = {"none", "kafka", "record_key", "record_value"}},
-        {.name = "pk.fields", .type = kList, .otherwise = "", .about = "The fields of the primary key; otherwise all."},
-        {.name = "fields.whitelist",
-         .type = kList,
-         .otherwise = "",
-         .about = "The fields of the value that are written."},
-        {.name = "table.name.format",
-         .otherwise = "${topic}",
-         .about = "The table's name, perhaps with its schema and a dot."},
-        {.name = "auto.create", .type = kBoolean, .otherwise = "false", .about = "Whether a missing table is created."},
-        {.name = "auto.evolve", .type = kBoolean, .otherwise = "false", .about = "Whether missing columns are added."},
-        {.name = "delete.enabled",
-         .type = kBoolean,
-         .otherwise = "false",
-         .about = "Whether a record without a value deletes its row; needs pk.mode=record_key."},
-        {.name = "batch.size", .type = kInt, .otherwise = "3000", .about = "The most rows in one statement.", .min = 0},
-        {.name = "table.types",
-         .type = kList,
-         .otherwise = "",
-         .about = "The types of tables that may be written: TABLE, PARTITIONED TABLE, VIEW; if unset, all."},
-        {.name = "max.retries",
-         .type = kInt,
-         .otherwise = "",
-         .about = "Retries of a transient error before the task fails; if unset, errors.retry.timeout decides.",
-         .min = 0},
-        {.name = "retry.backoff.ms",
-         .type = kInt,
-         .otherwise = "",
-         .about = "The shortest pause before a retry; 3000 if only max.retries is set.",
-         .min = 0},
-        {.name = "replace.null.with.default",
-         .type = kBoolean,
-         .otherwise = "",
-         .about = "Whether a null field is written as its default value; if unset, only to a NOT NULL column."},
-        {.name = "date.timezone",
-         .otherwise = "UTC",
-         .about = "With DB_TIMEZONE, a date moves to the previous day if db.timezone is west of UTC.",
-         .allowed = {"UTC", "DB_TIMEZONE"}},
-        {.name = "timestamp.fields.list",
-         .type = kList,
-         .otherwise = "",
-         .about = "INT64 and STRING fields that count from 1970 and are written as timestamps."},
-        {.name = "timestamp.precision.mode",
-         .otherwise = "microseconds",
-         .about = "The unit of those fields.",
-         .allowed = {"microseconds", "nanoseconds"}},
-        {.name = "string.output.value.column.name",
-         .otherwise = "record_value",
-         .about = "The column for a record value that is a string."},
-        {.name = "trim.sensitive.log",
-         .type = kBoolean,
-         .otherwise = "false",
-         .about = "Whether the database's message about a rejected row, which may quote values, is withheld."},
-    };
-    std::ranges::copy(own, std::back_inserter(out));
-    return out;
-  }();
+  static const ConfigKey kHoldLock{.name = "mssql.use.merge.holdlock",
+                                   .type = kBoolean,
+                                   .otherwise = "true",
+                                   .about = "Whether an upsert in SQL Server locks the key's range."};
+  static const ConfigKeys kKeys =
+      joined_keys({connection_keys(), {kHoldLock}, sink_vendor_keys(), table_writing_keys()});
   return kKeys;
 }
 
@@ -408,6 +394,19 @@ ConfigErrors check_sink(const Config& config) {
 }
 
 }  // namespace
+
+ConfigKeys sink_vendor_keys() {
+  return {
+      {.name = "dialect.sqlserver.identity.insert",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether fields are written to identity columns of SQL Server, which needs ALTER on the table."},
+      {.name = "oracle.empty.as.null",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether empty strings and bytes are written to Oracle, which stores them as NULL."},
+  };
+}
 
 std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, SinkOptions options) {
   return std::make_unique<JdbcSinkTask>(context, std::move(options));

@@ -10,6 +10,7 @@
 #include <base/log.h>
 #include <base/topic_name.h>
 
+#include "api/joined_keys.h"
 #include "api/source_identity.h"
 #include "connectors/jdbc/database_session.h"
 #include "connectors/jdbc/jdbc_connectors.h"
@@ -42,66 +43,57 @@ ConfigKeys type_mapping_keys() {
 }
 
 const ConfigKeys& keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out = connection_keys();
-    const ConfigKeys own{
-        {.name = "mode",
-         .about = "How new rows are found: in bulk, by an incrementing column, by a timestamp column, or by both.",
-         .allowed = {"bulk", "incrementing", "timestamp", "timestamp+incrementing"}},
-        {.name = "topic.prefix",
-         .otherwise = "",
-         .about = "A table's topic is this and its name; a query's topic is this alone."},
-        {.name = "timestamp.initial",
-         .type = kLong,
-         .otherwise = "",
-         .about = "Begin after this time, in ms; -1: now."},
-        {.name = "timestamp.delay.interval.ms",
-         .type = kLong,
-         .otherwise = "0",
-         .about = "How old a row has to be, so that transactions that began earlier can end.",
-         .min = 0},
-        {.name = "validate.non.null",
-         .type = kBoolean,
-         .otherwise = "",
-         .about = "true: cursor columns must be NOT NULL. false: rows without a cursor value are skipped. If unset, "
-                  "such a row fails the task."},
-        {.name = "transaction.isolation.mode",
-         .otherwise = "DEFAULT",
-         .about = "The isolation level of queries.",
-         .allowed = {"DEFAULT", "READ_UNCOMMITTED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE",
-                     "SQL_SERVER_SNAPSHOT"}},
-        {.name = "query.retry.attempts",
-         .type = kInt,
-         .otherwise = "-1",
-         .about = "Failed queries in a row before the task fails; with -1 or 0, errors.retry.timeout decides.",
-         .min = -1},
-        {.name = "query.masked",
-         .type = kPassword,
-         .otherwise = "",
-         .about = "Like query, but hidden wherever settings are shown."},
-        {.name = "query", .otherwise = "", .about = "A query to read instead of tables."},
-        {.name = "query.suffix", .otherwise = "", .about = "What follows each query."},
-        {.name = "poll.interval.ms",
-         .type = kLong,
-         .otherwise = "5000",
-         .about = "The interval between polls of a table.",
-         .min = 0},
-        {.name = "batch.max.rows",
-         .type = kInt,
-         .otherwise = "1000",
-         .about = "Rows that are read at a time; fewer if they exceed 4 MiB.",
-         .min = 1},
-        {.name = "table.poll.interval.ms",
-         .type = kLong,
-         .otherwise = "60000",
-         .about = "The interval between checks for new tables.",
-         .min = 1},
-    };
-    std::ranges::copy(TableChoice::keys(), std::back_inserter(out));
-    std::ranges::copy(own, std::back_inserter(out));
-    std::ranges::copy(type_mapping_keys(), std::back_inserter(out));
-    return out;
-  }();
+  static const ConfigKeys kOwn{
+      {.name = "mode",
+       .about = "How new rows are found: in bulk, by an incrementing column, by a timestamp column, or by both.",
+       .allowed = {"bulk", "incrementing", "timestamp", "timestamp+incrementing"}},
+      {.name = "topic.prefix",
+       .otherwise = "",
+       .about = "A table's topic is this and its name; a query's topic is this alone."},
+      {.name = "timestamp.initial", .type = kLong, .otherwise = "", .about = "Begin after this time, in ms; -1: now."},
+      {.name = "timestamp.delay.interval.ms",
+       .type = kLong,
+       .otherwise = "0",
+       .about = "How old a row has to be, so that transactions that began earlier can end.",
+       .min = 0},
+      {.name = "validate.non.null",
+       .type = kBoolean,
+       .otherwise = "",
+       .about = "true: cursor columns must be NOT NULL. false: rows without a cursor value are skipped. If unset, "
+                "such a row fails the task."},
+      {.name = "transaction.isolation.mode",
+       .otherwise = "DEFAULT",
+       .about = "The isolation level of queries.",
+       .allowed = {"DEFAULT", "READ_UNCOMMITTED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE",
+                   "SQL_SERVER_SNAPSHOT"}},
+      {.name = "query.retry.attempts",
+       .type = kInt,
+       .otherwise = "-1",
+       .about = "Failed queries in a row before the task fails; with -1 or 0, errors.retry.timeout decides.",
+       .min = -1},
+      {.name = "query.masked",
+       .type = kPassword,
+       .otherwise = "",
+       .about = "Like query, but hidden wherever settings are shown."},
+      {.name = "query", .otherwise = "", .about = "A query to read instead of tables."},
+      {.name = "query.suffix", .otherwise = "", .about = "What follows each query."},
+      {.name = "poll.interval.ms",
+       .type = kLong,
+       .otherwise = "5000",
+       .about = "The interval between polls of a table.",
+       .min = 0},
+      {.name = "batch.max.rows",
+       .type = kInt,
+       .otherwise = "1000",
+       .about = "Rows that are read at a time; fewer if they exceed 4 MiB.",
+       .min = 1},
+      {.name = "table.poll.interval.ms",
+       .type = kLong,
+       .otherwise = "60000",
+       .about = "The interval between checks for new tables.",
+       .min = 1},
+  };
+  static const ConfigKeys kKeys = joined_keys({connection_keys(), TableChoice::keys(), kOwn, type_mapping_keys()});
   return kKeys;
 }
 

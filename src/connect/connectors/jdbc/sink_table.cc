@@ -84,13 +84,7 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
   out.value_schema_ = record.value.schema;
   out.name_ = table_name(options.table_format, record.topic);
   out.deletes_ = record.value.value.is_null();
-  out.times_ = options.times;
-  out.replaces_null_ = options.replaces_null;
-  out.has_nanoseconds_ = options.has_nanoseconds;
-  out.holds_lock_ = options.holds_lock;
-  out.inserts_identity_ = options.inserts_identity;
-  out.empty_as_null_ = options.empty_as_null;
-  out.has_column_types_ = options.has_column_types;
+  out.options_ = options;
   if (!options.quotes) {
     for (std::string& part : out.name_) part = dialect.unquoted(part);
   }
@@ -101,9 +95,9 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
   if (out.deletes_ && !options.deletes) {
     return fail(Errc::kMalformed, "a record without a value deletes a row only with delete.enabled=true");
   }
-  DOHLE_TRY(out.add_keys(record, options));
+  DOHLE_TRY(out.add_keys(record));
   out.keys_ = out.columns_.size();
-  if (!out.deletes_) DOHLE_TRY(out.add_values(record, options));
+  if (!out.deletes_) DOHLE_TRY(out.add_values(record));
   if (out.columns_.empty()) return fail(Errc::kMalformed, "a record has no field that could be a column");
   for (Column& column : out.columns_) {
     const bool can_count =
@@ -133,55 +127,57 @@ void SinkTable::add_fields(const SchemaRef& schema, Column::From from, const std
   }
 }
 
-Result<> SinkTable::add_keys(const SinkRecord& record, const SinkOptions& options) {
-  if (options.key == KeyMode::kNone) return {};
-  if (options.key == KeyMode::kKafka) {
+Result<> SinkTable::add_keys(const SinkRecord& record) {
+  if (options_.key == KeyMode::kNone) return {};
+  if (options_.key == KeyMode::kKafka) {
     const std::array<std::string, 3> kUsual{"__connect_topic", "__connect_partition", "__connect_offset"};
-    const auto name = [&](std::size_t i) { return options.key_fields.size() == 3 ? options.key_fields[i] : kUsual[i]; };
+    const auto name = [&](std::size_t i) {
+      return options_.key_fields.size() == 3 ? options_.key_fields[i] : kUsual[i];
+    };
     columns_ = {{name(0), schema_of(Type::kString), From::kTopic},
                 {name(1), schema_of(Type::kInt32), From::kPartition},
                 {name(2), schema_of(Type::kInt64), From::kOffset}};
     return {};
   }
-  const bool is_key = options.key == KeyMode::kRecordKey;
+  const bool is_key = options_.key == KeyMode::kRecordKey;
   const SchemaAndValue& source = is_key ? record.key : record.value;
   const std::string_view what = is_key ? "key" : "value";
   if (!source.schema || source.value.is_null()) {
     return fail(Errc::kMalformed, fmt::format("a record's {} has no schema, or is missing; pk.mode needs it", what));
   }
   if (source.schema->type != Type::kStruct) {
-    if (!is_key || options.key_fields.size() != 1) {
+    if (!is_key || options_.key_fields.size() != 1) {
       return fail(Errc::kMalformed, fmt::format("a record's {} is not a struct: pk.fields has to name one column",
                                                 what));
     }
-    columns_.push_back({options.key_fields.front(), source.schema, From::kKey});
+    columns_.push_back({options_.key_fields.front(), source.schema, From::kKey});
     return {};
   }
-  for (const std::string& name : options.key_fields) {
+  for (const std::string& name : options_.key_fields) {
     if (!source.schema->field(name))
       return fail(Errc::kMalformed, fmt::format("a record's {} has no field {}", what, name));
   }
-  add_fields(source.schema, is_key ? From::kKeyField : From::kValueField, options.key_fields);
+  add_fields(source.schema, is_key ? From::kKeyField : From::kValueField, options_.key_fields);
   return {};
 }
 
-Result<> SinkTable::add_values(const SinkRecord& record, const SinkOptions& options) {
+Result<> SinkTable::add_values(const SinkRecord& record) {
   if (record.value.schema && record.value.schema->type == Type::kString) {
-    if (!options.value_fields.empty() || !options.timestamp_fields.empty()) {
+    if (!options_.value_fields.empty() || !options_.timestamp_fields.empty()) {
       return fail(Errc::kMalformed,
                   "fields.whitelist and timestamp.fields.list do not apply to a value that is a string");
     }
-    if (std::ranges::find(columns_, options.string_column, &Column::name) != columns_.end()) {
+    if (std::ranges::find(columns_, options_.string_column, &Column::name) != columns_.end()) {
       return fail(Errc::kMalformed, "string.output.value.column.name names a key column");
     }
-    columns_.push_back({options.string_column, schema_of(Type::kString, true), From::kValue});
+    columns_.push_back({options_.string_column, schema_of(Type::kString, true), From::kValue});
     return {};
   }
   if (!record.value.schema || record.value.schema->type != Type::kStruct) {
     return fail(Errc::kMalformed,
                 "a record's value is not a struct with a schema: JsonConverter gives one with schemas.enable=true");
   }
-  add_fields(record.value.schema, From::kValueField, options.value_fields);
+  add_fields(record.value.schema, From::kValueField, options_.value_fields);
   return {};
 }
 
@@ -215,7 +211,7 @@ Result<SqlParameters> SinkTable::row(const SinkRecord& record) const {
         made = record.offset;
         break;
     }
-    if (value->is_null() && (i < keys_ || replaces_null_.value_or(stored_[i].never_null)))
+    if (value->is_null() && (i < keys_ || options_.replaces_null.value_or(stored_[i].never_null)))
       value = &column.schema->default_value;
     auto bound = bind(column, stored_[i].description, *value);
     if (!bound) return fail(bound.error().code, fmt::format("column {}: {}", column.name, bound.error().message));
@@ -225,13 +221,13 @@ Result<SqlParameters> SinkTable::row(const SinkRecord& record) const {
 }
 
 Result<Value> SinkTable::bind(const Column& column, const ColumnType& type, const Value& value) const {
-  if (value.is_null() || (empty_as_null_ && type.limits.empty_is_null && is_empty_value(value))) return Value();
+  if (value.is_null() || (options_.empty_as_null && type.limits.empty_is_null && is_empty_value(value))) return Value();
   if (column.is_epoch_time) {
-    DOHLE_ASSIGN(const std::int64_t micros, epoch_micros(value, has_nanoseconds_));
-    DOHLE_ASSIGN(Value instant, fit_instant(micros, type, times_));
+    DOHLE_ASSIGN(const std::int64_t micros, epoch_micros(value, options_.has_nanoseconds));
+    DOHLE_ASSIGN(Value instant, fit_instant(micros, type, options_.times));
     return dialect_->for_column(std::move(instant), type);
   }
-  DOHLE_ASSIGN(const std::optional<Value> fitted, fit_to_column(*column.schema, value, type, times_));
+  DOHLE_ASSIGN(const std::optional<Value> fitted, fit_to_column(*column.schema, value, type, options_.times));
   DOHLE_ASSIGN(Value bound, dialect_->bound(*column.schema, fitted ? *fitted : value));
   return dialect_->for_column(std::move(bound), type);
 }
@@ -257,9 +253,9 @@ std::vector<SinkTable::Column> SinkTable::missing() const {
 }
 
 SqlTarget SinkTable::target() const {
-  SqlTarget out{.table = dialect_->quoted(name_), .keys = keys_, .holds_lock = holds_lock_};
+  SqlTarget out{.table = dialect_->quoted(name_), .keys = keys_, .holds_lock = options_.holds_lock};
   for (const Column& column : columns_) out.columns.push_back(dialect_->quoted(column.name));
-  out.inserts_identity = inserts_identity_ && std::ranges::any_of(stored_, &Stored::is_identity);
+  out.inserts_identity = options_.inserts_identity && std::ranges::any_of(stored_, &Stored::is_identity);
   for (const Stored& stored : stored_) out.types.push_back(stored.type);
   return out;
 }
@@ -280,7 +276,7 @@ Result<std::string> SinkTable::definition(const Column& column, bool is_key) con
   auto type =
       column.is_epoch_time ? dialect_->microsecond_timestamp_type() : dialect_->column_type(*column.schema, is_key);
   for (const auto& [name, value] : column.schema->parameters) {
-    if (has_column_types_ && name == kColumnTypeParameter) type = value;
+    if (options_.has_column_types && name == kColumnTypeParameter) type = value;
   }
   if (!type) return fail(type.error().code, column.name + ": " + type.error().message);
   std::string out = dialect_->quoted(column.name) + " " + *type;
@@ -289,7 +285,7 @@ Result<std::string> SinkTable::definition(const Column& column, bool is_key) con
     ColumnType description = dialect_->describe("");
     if (column.is_epoch_time || column.schema->is(kTimestamp)) description.kind = ColumnType::Kind::kTimestamp;
     if (column.schema->is(kTime)) description.kind = ColumnType::Kind::kTime;
-    if (has_column_types_ && type->starts_with("DATETIME")) description.kind = ColumnType::Kind::kTimestamp;
+    if (options_.has_column_types && type->starts_with("DATETIME")) description.kind = ColumnType::Kind::kTimestamp;
     description.takes_bytes = true;
     if (dialect_->traits().describes_new_types) description = dialect_->describe(*type);
     if (!description.limits.empty_is_null || !is_empty_value(column.schema->default_value)) {

@@ -79,8 +79,8 @@ class SinkTable {
   [[nodiscard]] Result<std::string> add_column_sql(const Column& column) const;
 
  private:
-  [[nodiscard]] Result<> add_keys(const SinkRecord& record, const SinkOptions& options);
-  [[nodiscard]] Result<> add_values(const SinkRecord& record, const SinkOptions& options);
+  [[nodiscard]] Result<> add_keys(const SinkRecord& record);
+  [[nodiscard]] Result<> add_values(const SinkRecord& record);
   void add_fields(const SchemaRef& schema, Column::From from, const std::vector<std::string>& names);
   [[nodiscard]] Result<std::string> definition(const Column& column, bool is_key) const;
   [[nodiscard]] Result<Value> bind(const Column& column, const ColumnType& type, const Value& value) const;
@@ -92,13 +92,7 @@ class SinkTable {
   SchemaRef value_schema_;
   TableName name_;
   std::vector<Column> columns_;
-  TimeRules times_;
-  std::optional<bool> replaces_null_;
-  bool has_nanoseconds_ = false;
-  bool has_column_types_ = false;
-  bool holds_lock_ = true;
-  bool inserts_identity_ = false;
-  bool empty_as_null_ = false;
+  SinkOptions options_;
   struct Stored {
     std::string type;  // for casts; empty: the table lacks this column
     ColumnType description;

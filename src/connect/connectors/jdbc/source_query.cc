@@ -6,6 +6,7 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include "data/json_members.h"
 #include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
@@ -13,12 +14,6 @@ namespace {
 
 constexpr std::int64_t kNanosOfMicro = 1000;
 constexpr std::int64_t kMicrosOfMs = 1000;
-
-std::optional<std::int64_t> number_at(const Value& offset, std::string_view key) {
-  const Value* value = offset.find(key);
-  const auto* number = value == nullptr ? nullptr : value->as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
 
 bool limits_rows(std::string_view suffix) {
   const std::string text = ascii_lower(suffix);
@@ -74,10 +69,10 @@ SourceMode source_mode(std::string_view text) {
 }
 
 SourcePosition SourcePosition::from(const Value& offset) {
-  SourcePosition out{.incrementing = number_at(offset, "incrementing")};
-  if (const auto ms = number_at(offset, "timestamp")) {
+  SourcePosition out{.incrementing = json_integer(offset, "incrementing")};
+  if (const auto ms = json_integer(offset, "timestamp")) {
     // The nanoseconds are those of the whole second, as in Java's Timestamp.
-    const std::int64_t nanos = number_at(offset, "timestamp_nanos").value_or(0);
+    const std::int64_t nanos = json_integer(offset, "timestamp_nanos").value_or(0);
     out.timestamp_micros = *ms * kMicrosOfMs + nanos / kNanosOfMicro % kMicrosOfMs;
     out.timestamp_nanos = std::max<std::int64_t>(nanos, 0) % kNanosOfMicro;
   }

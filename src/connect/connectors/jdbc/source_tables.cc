@@ -56,9 +56,9 @@ Result<std::vector<SourceTable>> list_tables(Database& database, const Config& c
   if (!rows) return fail(rows.error());
   std::vector<SourceTable> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.schema = std::string(*rows->at(row, 0)),
-                   .name = std::string(*rows->at(row, 1)),
-                   .type = std::string(rows->at(row, 2).value_or("")),
+    out.push_back({.schema = rows->text(row, 0),
+                   .name = rows->text(row, 1),
+                   .type = rows->text(row, 2),
                    .is_in_other_database = rows->at(row, 3) == "1",
                    .catalog = std::string(rows->columns().size() > 4 ? rows->at(row, 4).value_or("") : "")});
   }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "api/joined_keys.h"
 #include "connectors/debezium/capture_filter.h"
 #include "connectors/debezium/name_patterns.h"
 #include "connectors/debezium/shared_settings.h"
@@ -129,13 +130,9 @@ ConfigKeys conversion_keys() {
 }
 
 ConfigKeys binlog_keys(ConfigKey ssl_mode) {
-  ConfigKeys out = shared_settings();
-  for (ConfigKeys keys : {server_keys(), history_keys(), conversion_keys()})
-    std::ranges::move(keys, std::back_inserter(out));
   ssl_mode.name = "database.ssl.mode";
   ssl_mode.about = "Whether the connection is encrypted, and how the server's certificate is checked.";
-  out.push_back(std::move(ssl_mode));
-  return out;
+  return joined_keys({shared_settings(), server_keys(), history_keys(), conversion_keys(), {std::move(ssl_mode)}});
 }
 
 }  // namespace

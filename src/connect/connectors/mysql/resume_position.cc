@@ -10,12 +10,8 @@ namespace dohle::connect::debezium::mysql {
 
 Result<GtidSources> GtidSources::of(const Config& config) {
   GtidSources out;
-  for (const auto& [key, patterns] :
-       {std::pair("gtid.source.includes", &out.included_), {"gtid.source.excludes", &out.excluded_}}) {
-    auto parsed = NamePatterns::parse(config.text(key));
-    if (!parsed) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", key, parsed.error().message));
-    *patterns = std::move(*parsed);
-  }
+  DOHLE_ASSIGN(out.included_, NamePatterns::of(config, "gtid.source.includes"));
+  DOHLE_ASSIGN(out.excluded_, NamePatterns::of(config, "gtid.source.excludes"));
   if (out.included_.is_empty() || out.excluded_.is_empty()) return out;
   return fail(Errc::kInvalidConfig, "gtid.source.includes and gtid.source.excludes cannot both be set");
 }

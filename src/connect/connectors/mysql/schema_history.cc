@@ -8,6 +8,8 @@
 
 #include <connect/json_text.h>
 
+#include "data/json_members.h"
+
 namespace dohle::connect::debezium::mysql {
 namespace {
 
@@ -101,9 +103,7 @@ Result<> HistoryReplay::take(std::string_view record) {
                       .is_binary = json->find("binary") != nullptr,
                       .is_from_snapshot = position->in_snapshot || json->find("fromCatalog") != nullptr,
                       .labels = labels_in(*json)};
-  if (const Value* mode = json->find("sqlMode"); mode != nullptr && mode->as<std::int64_t>() != nullptr) {
-    statement.sql_mode = static_cast<std::uint64_t>(*mode->as<std::int64_t>());
-  }
+  if (const auto mode = json_integer(*json, "sqlMode")) statement.sql_mode = static_cast<std::uint64_t>(*mode);
   entries_by_id_.try_emplace(std::string(json->text_at("id")), entries_.size());
   entries_.push_back({std::move(*position), std::move(statement), std::string(json->text_at("previous")),
                       json->find("base") != nullptr});

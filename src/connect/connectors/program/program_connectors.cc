@@ -12,48 +12,42 @@
 #include <runtime/live/program.h>
 
 #include "connectors/program/record_json.h"
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
 
 using enum KeyType;
 
-ConfigKeys common_keys() {
+ConfigKeys program_keys(const ConfigKey& own) {
   return {
-      {.name = "program", .about =
-          "The program's file, as an absolute path; the worker's program.path has to allow it."},
+      {.name = "program",
+       .about = "The program's file, as an absolute path; the worker's program.path has to allow it."},
       {.name = "program.arguments", .type = kList, .otherwise = "", .about = "The program's arguments."},
+      own,
   };
 }
 const ConfigKeys& source_keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out = common_keys();
-    out.push_back({.name = "poll.interval.ms",
-                   .type = kInt,
-                   .otherwise = "1000",
-                   .about = "How long to wait after a response without records.",
-                   .min = 1});
-    return out;
-  }();
+  static const ConfigKeys kKeys = program_keys({.name = "poll.interval.ms",
+                                                .type = kInt,
+                                                .otherwise = "1000",
+                                                .about = "How long to wait after a response without records.",
+                                                .min = 1});
   return kKeys;
 }
 const ConfigKeys& sink_keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out = common_keys();
-    out.push_back({.name = "program.schemas",
-                   .type = kBoolean,
-                   .otherwise = "false",
-                   .about = "Whether records come with the schemas of their keys and values."});
-    return out;
-  }();
+  static const ConfigKeys kKeys =
+      program_keys({.name = "program.schemas",
+                    .type = kBoolean,
+                    .otherwise = "false",
+                    .about = "Whether records come with the schemas of their keys and values."});
   return kKeys;
 }
 
 // "program.path=/opt/connectors,/usr/bin/reader": programs, and folders of them.
 ConfigErrors permit(const PropertyMap& worker, const Config& config) {
   const std::string& program = config.text("program");
-  const auto setting = worker.find("program.path");
-  const auto paths = setting == worker.end() ? std::vector<std::string>() : list_items(setting->second);
+  const std::vector<std::string> paths = list_items(setting_text(worker, "program.path"));
   const auto holds = [&](std::string_view path) {
     while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
     return program == path || (program.starts_with(path) && program.substr(path.size()).starts_with('/'));
@@ -104,11 +98,9 @@ class Conversation {
     }
     const Value* error = answer->find("error");
     if (error == nullptr || error->is_null()) return answer;
-    const auto says = [&](std::string_view word) {
-      const Value* value = answer->find(word);
-      return value != nullptr && *value == Value(true);
-    };
-    return fail(says("retry") ? Errc::kTimedOut : (says("record") ? Errc::kMalformed : Errc::kInternal),
+    return fail(json_member(*answer, "retry") == Value(true)
+                    ? Errc::kTimedOut
+                    : (json_member(*answer, "record") == Value(true) ? Errc::kMalformed : Errc::kInternal),
                 to_text({{}, *error}));
   }
 
@@ -129,8 +121,7 @@ class ProgramSource final : public SourceTask {
     auto answer = program_.ask(R"({"poll":{}})");
     if (!answer && answer.error().code == Errc::kCancelled) return out;
     if (!answer) return fail(answer.error());
-    const Value* records = answer->find("records");
-    const auto* list = records == nullptr ? nullptr : records->as<Value::List>();
+    const auto* list = json_member(*answer, "records").as<Value::List>();
     if (list == nullptr) return fail(Errc::kInternal, "the program's poll response has no \"records\"");
     for (const Value& record : *list) {
       auto read = read_record(record);
@@ -138,9 +129,8 @@ class ProgramSource final : public SourceTask {
       out.push_back(std::move(*read));
     }
     const TaskContext& context = program_.context();
-    const Value* lag = answer->find("lag");
     health_ = {.measure_interval = std::chrono::milliseconds(context.config.number("poll.interval.ms"))};
-    if (lag != nullptr && lag->as<std::int64_t>() != nullptr) health_.lag = *lag->as<std::int64_t>();
+    health_.lag = json_integer(*answer, "lag");
     if (!health_.lag && out.empty()) health_.backlog = Backlog::kNone;
     if (out.empty()) {
       static_cast<void>(

@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/joined_keys.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -259,14 +261,8 @@ ConfigKeys s3_path_keys() {
 }  // namespace
 
 const ConfigKeys& s3_keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out;
-    for (const ConfigKeys& part :
-         {s3_bucket_keys(), s3_upload_keys(), s3_format_keys(), s3_record_keys(), s3_rotation_keys(), s3_path_keys()}) {
-      out.insert(out.end(), part.begin(), part.end());
-    }
-    return out;
-  }();
+  static const ConfigKeys kKeys = joined_keys(
+      {s3_bucket_keys(), s3_upload_keys(), s3_format_keys(), s3_record_keys(), s3_rotation_keys(), s3_path_keys()});
   return kKeys;
 }
 

@@ -76,11 +76,11 @@ Result<std::vector<TableColumn>> columns_of(Database& database, const TableName&
   if (!rows) return fail(rows.error());
   std::vector<TableColumn> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.name = std::string(*rows->at(row, 0)),
-                   .type = std::string(rows->at(row, 1).value_or("")),
+    out.push_back({.name = rows->text(row, 0),
+                   .type = rows->text(row, 1),
                    .never_null = rows->at(row, 2) == "1",
                    .is_counted = rows->at(row, 3) == "1",
-                   .declared = std::string(rows->at(row, 4).value_or(""))});
+                   .declared = rows->text(row, 4)});
   }
   return out;
 }

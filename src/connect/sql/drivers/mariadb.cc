@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <span>
@@ -311,10 +310,8 @@ class MariaDb final : public Database {
     DOHLE_TRY(
         run_unprepared("SET autocommit = 1, sql_select_limit = 18446744073709551615, "
                        "sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')"));
-    auto limit = run("SELECT @@max_allowed_packet", {});
-    if (!limit) return fail(limit.error());
-    const std::string_view text = limit->size() == 0 ? "" : limit->at(0, 0).value_or("");
-    std::from_chars(text.data(), text.data() + text.size(), largest_packet_);
+    DOHLE_ASSIGN(const SqlRows limit, run("SELECT @@max_allowed_packet", {}));
+    largest_packet_ = parse_number<std::size_t>(limit.text(0, 0)).value_or(largest_packet_);
     return {};
   }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/ascii.h>
 #include <connect/value.h>
 
 namespace dohle::connect {
@@ -85,6 +86,14 @@ class SqlRows {
   // As text; nothing: NULL. Lives as long as the rows.
   [[nodiscard]] std::optional<std::string_view> at(std::size_t row, std::size_t column) const {
     return cells_[row * columns_.size() + column];
+  }
+  // For catalog queries: NULL and a missing row are an empty text, or 0.
+  [[nodiscard]] std::string text(std::size_t row, std::size_t column) const {
+    return std::string(row < size() ? at(row, column).value_or("") : "");
+  }
+  template <typename Integer = std::int64_t>
+  [[nodiscard]] Integer number(std::size_t row, std::size_t column) const {
+    return parse_number<Integer>(text(row, column)).value_or(0);
   }
 
  private:

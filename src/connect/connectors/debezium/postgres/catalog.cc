@@ -1,7 +1,6 @@
 #include "connectors/debezium/postgres/catalog.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -12,20 +11,6 @@
 
 namespace dohle::connect::debezium {
 namespace {
-
-template <typename T>
-T number(const std::optional<std::string_view>& text) {
-  T out = 0;
-  if (text) std::from_chars(text->data(), text->data() + text->size(), out);
-  return out;
-}
-
-std::string text(const std::optional<std::string_view>& cell) { return std::string(cell.value_or("")); }
-
-std::optional<std::int64_t> optional_number(const std::optional<std::string_view>& text) {
-  if (!text) return std::nullopt;
-  return number<std::int64_t>(text);
-}
 
 // Whether rows of partitions come as those of the table that has them: the publication decides, once there is one.
 Result<bool> come_as_root(Postgres& database, const Config& config) {
@@ -45,15 +30,15 @@ Result<TypeCatalog> read_types(Postgres& database) {
   if (!rows) return fail(rows.error());
   TypeCatalog out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out[number<std::uint32_t>(rows->at(row, 0))] = {.name = text(rows->at(row, 1)),
-                                                    .element = number<std::uint32_t>(rows->at(row, 2)),
-                                                    .base = number<std::uint32_t>(rows->at(row, 3)),
-                                                    .base_modifier = number<std::int32_t>(rows->at(row, 4))};
+    out[rows->number<std::uint32_t>(row, 0)] = {.name = rows->text(row, 1),
+                                                .element = rows->number<std::uint32_t>(row, 2),
+                                                .base = rows->number<std::uint32_t>(row, 3),
+                                                .base_modifier = rows->number<std::int32_t>(row, 4)};
   }
   auto labels = database.run("SELECT enumtypid, enumlabel FROM pg_enum ORDER BY enumtypid, enumsortorder");
   if (!labels) return fail(labels.error());
   for (std::size_t row = 0; row < labels->size(); ++row) {
-    out[number<std::uint32_t>(labels->at(row, 0))].labels.push_back(text(labels->at(row, 1)));
+    out[labels->number<std::uint32_t>(row, 0)].labels.push_back(labels->text(row, 1));
   }
   return out;
 }
@@ -71,11 +56,11 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
   if (!rows) return fail(rows.error());
   std::vector<TableId> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    TableId table{.schema = text(rows->at(row, 0)),
-                  .name = text(rows->at(row, 1)),
+    TableId table{.schema = rows->text(row, 0),
+                  .name = rows->text(row, 1),
                   .has_partitions = rows->at(row, 2) == "t",
-                  .oid = number<std::uint32_t>(rows->at(row, 3)),
-                  .replica_identity = text(rows->at(row, 5)),
+                  .oid = rows->number<std::uint32_t>(row, 3),
+                  .replica_identity = rows->text(row, 5),
                   .names_rows = rows->at(row, 4) == "t"};
     if (filter.takes(table.schema, table.name)) out.push_back(std::move(table));
   }
@@ -97,7 +82,7 @@ Result<bool> misses_partitions(Postgres& database, const Config& config, const C
       {table});
   if (!rows) return fail(rows.error());
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    if (filter.takes(text(rows->at(row, 0)), text(rows->at(row, 1)))) return false;
+    if (filter.takes(rows->text(row, 0), rows->text(row, 1))) return false;
   }
   return rows->size() > 0;
 }
@@ -114,12 +99,12 @@ Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std
   if (!rows) return fail(rows.error());
   CatalogTable out{.schema = schema, .name = name};
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.columns.push_back({.name = text(rows->at(row, 0)),
-                           .type = number<std::uint32_t>(rows->at(row, 1)),
-                           .modifier = number<std::int32_t>(rows->at(row, 2)),
+    out.columns.push_back({.name = rows->text(row, 0),
+                           .type = rows->number<std::uint32_t>(row, 1),
+                           .modifier = rows->number<std::int32_t>(row, 2),
                            .never_null = rows->at(row, 3) == "t",
                            .is_generated = rows->at(row, 4) == "t",
-                           .default_expression = text(rows->at(row, 5))});
+                           .default_expression = rows->text(row, 5)});
   }
   auto key = database.run(
       "SELECT a.attname, i.indimmediate FROM (SELECT i.indrelid, i.indkey, i.indnkeyatts, i.indimmediate FROM pg_index i "
@@ -130,7 +115,7 @@ Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std
       "ORDER BY k.place",
       table);
   if (!key) return fail(key.error());
-  for (std::size_t row = 0; row < key->size(); ++row) out.key.push_back(text(key->at(row, 0)));
+  for (std::size_t row = 0; row < key->size(); ++row) out.key.push_back(key->text(row, 0));
   out.is_key_deferrable = key->size() > 0 && key->at(0, 1) == "f";
   return out;
 }
@@ -155,15 +140,15 @@ Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string
       {name});
   if (!rows) return fail(rows.error());
   if (rows->size() == 0) return std::nullopt;
-  SlotState out{text(rows->at(0, 0)), optional_number(rows->at(0, 1)), optional_number(rows->at(0, 2))};
+  const auto lsn = [&](std::size_t column) { return parse_number<std::int64_t>(rows->text(0, column)); };
+  SlotState out{rows->text(0, 0), lsn(1), lsn(2)};
   if (rows->at(0, 3) == "t" && out.plugin == "pgoutput") return out;
   const std::string what = out.plugin.empty() ? "is not a logical slot" : "uses the plug-in " + out.plugin;
   return fail(
       Errc::kInvalidConfig,
       fmt::format("the replication slot {} {}; choose another slot.name, or remove it with "
                   "SELECT pg_drop_replication_slot('{}')",
-                  name, rows->at(0, 3) == "t" || out.plugin.empty() ? what :
-                      "belongs to database " + text(rows->at(0, 4)),
+                  name, rows->at(0, 3) == "t" || out.plugin.empty() ? what : "belongs to database " + rows->text(0, 4),
                   name));
 }
 
@@ -192,14 +177,12 @@ Result<> prepare_publication(Postgres& database, const Config& config, const std
   if (!exists && mode == "all_tables") sql += " FOR ALL TABLES";
   if (!exists && config.flag("publish.via.partition.root")) sql += " WITH (publish_via_partition_root = true)";
   const auto made = database.run(sql);
-  if (made || !is_worth_another_try(made.error())) {
-    if (made) return {};
-    return fail(Errc::kInvalidConfig,
-                fmt::format("publication {} cannot be created: {}. A user with the privilege can run {}; "
-                            "publication.autocreate.mode=filtered needs no superuser, but the owner of the tables",
-                            name, made.error().message, sql));
-  }
-  return fail(made.error());
+  if (made) return {};
+  if (is_worth_another_try(made.error())) return fail(made.error());
+  return fail(Errc::kInvalidConfig,
+              fmt::format("publication {} cannot be created: {}. A user with the privilege can run {}; "
+                          "publication.autocreate.mode=filtered needs no superuser, but the owner of the tables",
+                          name, made.error().message, sql));
 }
 
 Result<> check_replication(Postgres& database) {
@@ -213,10 +196,10 @@ Result<> check_replication(Postgres& database) {
         Errc::kInvalidConfig,
         fmt::format("the server has wal_level={}, which has to be logical: ALTER SYSTEM SET wal_level = logical, "
                     "and restart PostgreSQL",
-                    text(rows->at(0, 0))));
+                    rows->text(0, 0)));
   }
   if (rows->at(0, 1) == "t") return {};
-  const std::string user = text(rows->at(0, 2));
+  const std::string user = rows->text(0, 2);
   // Where a service has no superusers, a role may stand for the attribute.
   auto roles = database.run(
       "SELECT 1 FROM pg_roles WHERE rolname IN ('rds_replication', 'azure_pg_admin') "

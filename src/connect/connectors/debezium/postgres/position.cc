@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "data/json_members.h"
+
 namespace dohle::connect::debezium {
 namespace {
 
@@ -10,30 +12,25 @@ constexpr std::string_view kChangesOf = "transaction_data_collection_order_";
 }  // namespace
 
 Position Position::of(const Value& offset) {
-  Position out;
   const auto* entries = offset.as<Value::Map>();
-  if (entries == nullptr) return out;
+  if (entries == nullptr) return {};
+  Position out{.lsn = json_integer(offset, "lsn"),
+               .processed = json_integer(offset, "lsn_proc"),
+               .committed = json_integer(offset, "lsn_commit"),
+               .transaction = json_integer(offset, "txId"),
+               .time_us = json_integer(offset, "ts_usec"),
+               .last_change = std::string(offset.text_at("messageType")),
+               .open_transaction = std::string(offset.text_at("transaction_id"))};
+  // Debezium's older versions had true here.
+  out.in_snapshot =
+      json_member(offset, "snapshot").as<std::string>() != nullptr || json_member(offset, "snapshot") == Value(true);
+  out.is_snapshot_complete = json_member(offset, "snapshot_completed") == Value(true) ||
+                             json_member(offset, "last_snapshot_record") == Value(true);
   for (const auto& [key, value] : *entries) {
     const auto* name = key.as<std::string>();
-    if (name == nullptr) continue;
-    const auto* number = value.as<std::int64_t>();
-    const auto* text = value.as<std::string>();
-    const auto* truth = value.as<bool>();
-    if (number != nullptr) {
-      if (*name == "lsn") out.lsn = *number;
-      if (*name == "lsn_proc") out.processed = *number;
-      if (*name == "lsn_commit") out.committed = *number;
-      if (*name == "txId") out.transaction = *number;
-      if (*name == "ts_usec") out.time_us = *number;
-      if (name->starts_with(kChangesOf)) out.changes[name->substr(kChangesOf.size())] = *number;
-    }
-    if (text != nullptr && *name == "messageType") out.last_change = *text;
-    if (text != nullptr && *name == "transaction_id") out.open_transaction = *text;
-    // Debezium's older versions had true here.
-    if (*name == "snapshot") out.in_snapshot = text != nullptr || (truth != nullptr && *truth);
-    if (truth != nullptr && *truth && (*name == "snapshot_completed" || *name == "last_snapshot_record")) {
-      out.is_snapshot_complete = true;
-    }
+    const auto* count = value.as<std::int64_t>();
+    if (name == nullptr || count == nullptr || !name->starts_with(kChangesOf)) continue;
+    out.changes[name->substr(kChangesOf.size())] = *count;
   }
   return out;
 }

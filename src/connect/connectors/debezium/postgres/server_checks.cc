@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <set>
 #include <string_view>
@@ -19,17 +18,6 @@
 namespace dohle::connect::debezium {
 namespace {
 
-std::string cell_text(const SqlRows& rows, std::size_t row, std::size_t column) {
-  return row < rows.size() ? std::string(rows.at(row, column).value_or("")) : std::string();
-}
-
-std::int64_t cell_number(const SqlRows& rows, std::size_t row, std::size_t column) {
-  const std::string text = cell_text(rows, row, column);
-  std::int64_t out = 0;
-  std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
-}
-
 // Returns a warning, or an empty text.
 Result<std::string> check_published_operations(Postgres& database, const Config& config) {
   const std::string& name = config.text("publication.name");
@@ -42,12 +30,12 @@ Result<std::string> check_published_operations(Postgres& database, const Config&
       {{"c", "insert"}, {"u", "update"}, {"d", "delete"}}};
   for (std::size_t i = 0; i < kOperations.size(); ++i) {
     const auto& [letter, operation] = kOperations[i];
-    if (cell_text(flags, 0, i) != "f" || std::ranges::count(skipped, letter) > 0) continue;
+    if (flags.text(0, i) != "f" || std::ranges::count(skipped, letter) > 0) continue;
     return fail(Errc::kInvalidConfig, fmt::format("the parameter publish of publication {} lacks {}; add it there, or "
                                                   "add {} to skipped.operations",
                                                   name, operation, letter));
   }
-  if (cell_text(flags, 0, kOperations.size()) != "f" || std::ranges::count(skipped, "t") > 0) return std::string();
+  if (flags.text(0, kOperations.size()) != "f" || std::ranges::count(skipped, "t") > 0) return std::string();
   return fmt::format(
       "The parameter publish of publication {} lacks truncate; add it there, or add t to skipped.operations", name);
 }
@@ -64,8 +52,8 @@ Result<std::string> check_row_filters(Postgres& database, const Config& config, 
                                                 "pubname = $1 AND to_jsonb(t) ->> 'rowfilter' IS NOT NULL",
                                                 {config.text("publication.name")}));
   for (std::size_t row = 0; row < rows.size(); ++row) {
-    const std::string schema = cell_text(rows, row, 0);
-    const std::string table = cell_text(rows, row, 1);
+    const std::string schema = rows.text(row, 0);
+    const std::string table = rows.text(row, 1);
     if (!filter.takes(schema, table) || !has_plain_snapshot(config, filter, schema, table)) continue;
     return fmt::format(
         "The publication has a row filter for {}.{}, so the snapshot has rows whose changes do not arrive; repeat the "
@@ -106,8 +94,7 @@ Result<PublishedColumns> read_published_columns(Postgres& database, const Config
   PublishedColumns out;
   for (std::size_t row = 0; row < rows.size(); ++row) {
     const auto is_true = [&](std::size_t column) { return rows.at(row, column) == "t"; };
-    out[{cell_text(rows, row, 0), cell_text(rows, row, 1)}].push_back(
-        {cell_text(rows, row, 2), is_true(3), is_true(4), is_true(5)});
+    out[{rows.text(row, 0), rows.text(row, 1)}].push_back({rows.text(row, 2), is_true(3), is_true(4), is_true(5)});
   }
   return out;
 }
@@ -164,19 +151,19 @@ Result<> check_server_settings(Postgres& database, bool needs_slot) {
                database.run("SELECT current_setting('max_wal_senders'), current_setting('max_replication_slots'), "
                             "(SELECT count(*) FROM pg_replication_slots), pg_is_in_recovery(), "
                             "current_setting('server_version_num'), current_setting('hot_standby_feedback')"));
-  if (cell_number(rows, 0, 0) == 0) return fail(Errc::kInvalidConfig, "the server has max_wal_senders=0; raise it");
-  if (needs_slot && cell_number(rows, 0, 2) >= cell_number(rows, 0, 1)) {
+  if (rows.number(0, 0) == 0) return fail(Errc::kInvalidConfig, "the server has max_wal_senders=0; raise it");
+  if (needs_slot && rows.number(0, 2) >= rows.number(0, 1)) {
     return fail(Errc::kInvalidConfig,
-                fmt::format("the server has max_replication_slots={}, and no slot is free", cell_number(rows, 0, 1)));
+                fmt::format("the server has max_replication_slots={}, and no slot is free", rows.number(0, 1)));
   }
-  if (cell_text(rows, 0, 3) != "t") return {};
+  if (rows.text(0, 3) != "t") return {};
   constexpr std::int64_t kDecodesOnStandby = 160'000;
-  if (cell_number(rows, 0, 4) < kDecodesOnStandby) {
+  if (rows.number(0, 4) < kDecodesOnStandby) {
     return fail(
         Errc::kInvalidConfig,
         "the server is a standby, which sends changes only from PostgreSQL 16 on; snapshot.mode=initial_only works");
   }
-  if (cell_text(rows, 0, 5) == "on") return {};
+  if (rows.text(0, 5) == "on") return {};
   return fail(Errc::kInvalidConfig,
               "the server is a standby with hot_standby_feedback=off, so VACUUM on the primary would invalidate the "
               "replication slot; it must be on");
@@ -189,7 +176,7 @@ Result<std::vector<TableId>> unpublished_tables(Postgres& database, const Config
                             {config.text("publication.name")}));
   std::set<std::pair<std::string, std::string>> published;
   for (std::size_t row = 0; row < members.size(); ++row) {
-    published.emplace(cell_text(members, row, 0), cell_text(members, row, 1));
+    published.emplace(members.text(row, 0), members.text(row, 1));
   }
   std::vector<TableId> out = tables;
   std::erase_if(out, [&published](const TableId& table) { return published.contains({table.schema, table.name}); });
@@ -208,8 +195,8 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
   DOHLE_ASSIGN(const std::vector<TableId> unpublished, unpublished_tables(database, config, tables));
   std::vector<std::pair<std::string, std::string>> missing;  // each table, with the cause
   for (std::size_t row = 0; row < unlogged.size(); ++row) {
-    if (!filter.takes(cell_text(unlogged, row, 0), cell_text(unlogged, row, 1))) continue;
-    missing.emplace_back(cell_text(unlogged, row, 0) + "." + cell_text(unlogged, row, 1), "it is UNLOGGED");
+    if (!filter.takes(unlogged.text(row, 0), unlogged.text(row, 1))) continue;
+    missing.emplace_back(unlogged.text(row, 0) + "." + unlogged.text(row, 1), "it is UNLOGGED");
   }
   for (const TableId& table : unpublished) {
     missing.emplace_back(table.schema + "." + table.name,
@@ -245,8 +232,8 @@ Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter&
   DOHLE_ASSIGN(const SqlRows rows, database.run("SELECT schemaname, tablename FROM pg_tables"));
   std::vector<std::string> captured;
   for (std::size_t row = 0; row < rows.size(); ++row) {
-    if (!filter.takes(cell_text(rows, row, 0), cell_text(rows, row, 1))) continue;
-    captured.push_back(cell_text(rows, row, 0) + "." + cell_text(rows, row, 1));
+    if (!filter.takes(rows.text(row, 0), rows.text(row, 1))) continue;
+    captured.push_back(rows.text(row, 0) + "." + rows.text(row, 1));
   }
   return filter.missing_tables(std::move(captured));
 }
@@ -259,12 +246,12 @@ Result<WalState> read_wal_state(Postgres& database) {
           "CASE WHEN standby THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END - '0/0', "
           "current_setting('wal_block_size'), CASE WHEN standby THEN pg_is_wal_replay_paused() OR NOT EXISTS "
           "(SELECT 1 FROM pg_stat_wal_receiver) END FROM pg_is_in_recovery() AS standby"));
-  WalState out{.flushed = cell_number(rows, 0, 0), .inserted = cell_number(rows, 0, 1)};
+  WalState out{.flushed = rows.number(0, 0), .inserted = rows.number(0, 1)};
   // On an empty page, the insert position is after the header, but the last record ends before it.
   constexpr std::int64_t kLongPageHeader = 40;
-  const std::int64_t in_page = out.inserted % std::max<std::int64_t>(cell_number(rows, 0, 2), 1);
+  const std::int64_t in_page = out.inserted % std::max<std::int64_t>(rows.number(0, 2), 1);
   if (in_page <= kLongPageHeader) out.inserted -= in_page;
-  if (cell_text(rows, 0, 3) == "t") out.trouble = "The server is a standby that is not receiving or not replaying WAL";
+  if (rows.text(0, 3) == "t") out.trouble = "The server is a standby that is not receiving or not replaying WAL";
   return out;
 }
 
@@ -273,10 +260,9 @@ Result<bool> are_visible(Postgres& database, const std::deque<std::uint32_t>& tr
   DOHLE_ASSIGN(const SqlRows rows, database.run("SELECT txid_snapshot_xmax(s), txid_snapshot_xip(s) FROM "
                                                 "txid_current_snapshot() AS s UNION ALL SELECT txid_snapshot_xmax(s), "
                                                 "NULL FROM txid_current_snapshot() AS s"));
-  const auto too_new = static_cast<std::uint32_t>(cell_number(rows, 0, 0));
+  const auto too_new = static_cast<std::uint32_t>(rows.number(0, 0));
   std::set<std::uint32_t> running;
-  for (std::size_t row = 0; row < rows.size(); ++row)
-    running.insert(static_cast<std::uint32_t>(cell_number(rows, row, 1)));
+  for (std::size_t row = 0; row < rows.size(); ++row) running.insert(static_cast<std::uint32_t>(rows.number(row, 1)));
   // Ids wrap around.
   return std::ranges::none_of(transactions,
                               [&](std::uint32_t id) { return id - too_new <= INT32_MAX || running.contains(id); });

@@ -1,10 +1,10 @@
 #include "connectors/debezium/postgres/settings.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <utility>
 
+#include "api/joined_keys.h"
 #include "connectors/debezium/shared_settings.h"
 
 namespace dohle::connect::debezium {
@@ -104,31 +104,17 @@ ConfigKeys record_settings() {
 }  // namespace
 
 const ConfigKeys& settings() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys out;
-    for (ConfigKeys keys :
-         {shared_settings(), connection_settings(), replication_settings(), filter_settings(), record_settings()}) {
-      std::ranges::move(keys, std::back_inserter(out));
-    }
-    return out;
-  }();
+  static const ConfigKeys kKeys = joined_keys(
+      {shared_settings(), connection_settings(), replication_settings(), filter_settings(), record_settings()});
   return kKeys;
 }
 
 ConnectionSettings database_of(const Config& config) {
   ConnectionSettings out{{"connect_timeout", "10"}, {"application_name", "dohle connect"}, {"client_encoding", "UTF8"}};
-  constexpr std::array<std::pair<const char*, const char*>, 10> kNames{{{"database.hostname", "host"},
-                                                                        {"database.port", "port"},
-                                                                        {"database.user", "user"},
-                                                                        {"database.password", "password"},
-                                                                        {"database.dbname", "dbname"},
-                                                                        {"database.sslmode", "sslmode"},
-                                                                        {"database.sslrootcert", "sslrootcert"},
-                                                                        {"database.sslcert", "sslcert"},
-                                                                        {"database.sslkey", "sslkey"},
-                                                                        {"database.sslpassword", "sslpassword"}}};
-  for (const auto& [key, name] : kNames) {
-    if (!config.text(key).empty()) out.emplace_back(name, config.text(key));
+  for (const std::string name :
+       {"host", "port", "user", "password", "dbname", "sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword"}) {
+    const std::string& value = config.text(name == "host" ? "database.hostname" : "database." + name);
+    if (!value.empty()) out.emplace_back(name, value);
   }
   return out;
 }

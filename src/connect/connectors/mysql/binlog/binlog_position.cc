@@ -11,6 +11,7 @@
 
 #include "api/source_identity.h"
 #include "connectors/debezium/name_patterns.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -35,10 +36,8 @@ std::string history_suffix(const BinlogPosition& position, std::string_view gtid
 
 std::map<std::string, TransactionStart> parse_deferred(std::string_view text) {
   std::map<std::string, TransactionStart> out;
-  const auto json = parse_json(text);
-  const auto* list = json ? json->as<Value::List>() : nullptr;
-  if (list == nullptr) return out;
-  for (const Value& one : *list) {
+  const Value json = parse_json(text).value_or(Value());
+  for (const Value& one : json_items(json)) {
     out[std::string(one.text_at("xid"))] = {.file = std::string(one.text_at("file")),
                                             .pos = offset_number(one.find("pos")),
                                             .server = std::string(one.text_at("server")),
