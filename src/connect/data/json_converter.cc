@@ -66,20 +66,11 @@ class JsonConverter final : public Converter {
       if (auto value = read_payload(*start->second, payload, config_.data)) {
         return SchemaAndValue{start->second, std::move(*value)};
       }
-      if (auto json = parse_json(payload, Fractions::kExact)) {
-        DOHLE_ASSIGN(Value value, read_data(start->second.get(), std::move(*json), config_.data));
-        return SchemaAndValue{start->second, std::move(value)};
-      }
+      if (auto json = parse_json(payload, Fractions::kExact)) return typed(start->second, std::move(*json));
     }
     DOHLE_ASSIGN(Value json, parse_json(*bytes, Fractions::kExact));
-    if (!config_.schemas) {
-      DOHLE_ASSIGN(Value value, read_data(nullptr, std::move(json), config_.data));
-      return SchemaAndValue{{}, std::move(value)};
-    }
-    if (config_.schema) {
-      DOHLE_ASSIGN(Value value, read_data(config_.schema.get(), std::move(json), config_.data));
-      return SchemaAndValue{config_.schema, std::move(value)};
-    }
+    if (!config_.schemas) return typed(nullptr, std::move(json));
+    if (config_.schema) return typed(config_.schema, std::move(json));
     auto* envelope = json.as<Value::Map>();
     const Value* schema = json.find("schema");
     if (envelope == nullptr || envelope->size() != 2 || schema == nullptr || json.find("payload") == nullptr) {
@@ -92,11 +83,15 @@ class JsonConverter final : public Converter {
       keep(starts_, std::pair(std::string(bytes->substr(0, start)), known));
     }
     Value& payload = schema == &envelope->front().value ? envelope->back().value : envelope->front().value;
-    DOHLE_ASSIGN(Value value, read_data(known.get(), std::move(payload), config_.data));
-    return SchemaAndValue{std::move(known), std::move(value)};
+    return typed(std::move(known), std::move(payload));
   }
 
  private:
+  [[nodiscard]] Result<SchemaAndValue> typed(SchemaRef schema, Value&& json) const {
+    DOHLE_ASSIGN(Value value, read_data(schema.get(), std::move(json), config_.data));
+    return SchemaAndValue{std::move(schema), std::move(value)};
+  }
+
   Result<> append_known_schema(std::string& to, const SchemaRef& schema) {
     if (!schema) {
       to += "null";

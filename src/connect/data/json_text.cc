@@ -71,15 +71,12 @@ class TreeBuilder final : public JsonHandler {
     std::ranges::sort(sorted_);
     if (std::ranges::adjacent_find(sorted_) == sorted_.end()) return;
     std::map<std::string, std::size_t> places;
-    std::vector<std::size_t> doubles;
-    for (std::size_t i = 0; i < map.size(); ++i) {
-      const auto [at, is_new] = places.emplace(*map[i].key.as<std::string>(), i);
-      if (is_new) continue;
-      map[at->second].value = std::move(map[i].value);
-      doubles.push_back(i);
+    Value::Map unique;
+    for (Value::Entry& entry : map) {
+      const auto [at, is_new] = places.emplace(*entry.key.as<std::string>(), unique.size());
+      (is_new ? unique.emplace_back() : unique[at->second]) = std::move(entry);
     }
-    std::size_t index = 0;
-    std::erase_if(map, [&](const Value::Entry&) { return std::ranges::binary_search(doubles, index++); });
+    map = std::move(unique);
   }
 
   Fractions fractions_;

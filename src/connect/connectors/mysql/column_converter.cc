@@ -25,11 +25,6 @@ std::unexpected<Error> invalid_value(const ColumnDefinition& column) {
   return fail(Errc::kMalformed, fmt::format("the value is not a valid {}", column.type_name));
 }
 
-Result<Value> as_value(Result<std::string> text) {
-  if (!text) return fail(std::move(text).error());
-  return Value(std::move(*text));
-}
-
 double float_at(std::string_view bytes) {
   return std::bit_cast<float>(static_cast<std::uint32_t>(little_endian(bytes)));
 }
@@ -276,7 +271,7 @@ Result<Value> ColumnConverter::of_bytes(std::string_view bytes, std::size_t padd
     return fail(Errc::kMalformed,
                 fmt::format("type {} is not supported; column.exclude.list leaves it out", column_.type_name));
   }
-  if (column_.kind != ColumnKind::kBytes) return as_value(charset_.to_utf8(bytes));
+  if (column_.kind != ColumnKind::kBytes) return charset_.to_utf8(bytes);
   std::string padded(bytes);
   padded.resize(std::max(padded.size(), padded_size));
   return binary_value(std::move(padded), modes_.shared.binary);
@@ -399,8 +394,7 @@ Result<Value> ColumnConverter::from_binlog(const BinlogColumn& stored, std::stri
         DOHLE_ASSIGN(const std::string inflated, inflate_column(bytes));
         return of_bytes(inflated, 0);
       }
-      if (stored.type == FieldType::kJson && column_.kind == ColumnKind::kJson)
-        return as_value(binary_json_text(bytes));
+      if (stored.type == FieldType::kJson && column_.kind == ColumnKind::kJson) return binary_json_text(bytes);
       return of_bytes(bytes,
                       stored.type == FieldType::kString ? stored.size : 0);  // BINARY is logged without its padding
   }

@@ -1,7 +1,6 @@
 #include "connectors/mysql/server_state.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
@@ -9,15 +8,12 @@
 #include <fmt/format.h>
 
 #include "connectors/mysql/replication_filter.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
 
-std::int64_t integer_of(std::string_view text) {
-  std::int64_t out = 0;
-  std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
-}
+std::int64_t integer_of(std::string_view text) { return take_integer<std::int64_t>(text).value_or(0); }
 
 Result<std::map<std::string, std::string>> read_variables(ServerConnection& server) {
   DOHLE_ASSIGN(const auto rows,

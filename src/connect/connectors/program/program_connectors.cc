@@ -72,15 +72,13 @@ class Conversation {
       log::warn("connect", "Task {} of {} says: {}", task, name, line);
     };
     DOHLE_ASSIGN(program_, runtime::Program::start(std::move(options)));
-    Value::Map settings;
-    for (const auto& [key, value] : context_.config.all()) settings.push_back({key, value});
     Value::List offsets;
     for (auto& [partition, offset] : context_.stored_offsets()) {
       offsets.emplace_back(object({{"source_partition", std::move(partition)}, {"source_offset", std::move(offset)}}));
     }
     DOHLE_TRY(ask(to_json(object({{"start", object({{"task", context_.task},
                                                     {"tasks", context_.tasks},
-                                                    {"config", std::move(settings)},
+                                                    {"config", settings_to_json(context_.config.all())},
                                                     {"offsets", std::move(offsets)}})}}))));
     return {};
   }

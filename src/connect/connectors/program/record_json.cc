@@ -5,6 +5,7 @@
 #include <connect/json_text.h>
 
 #include "data/json_data.h"
+#include "data/json_members.h"
 #include "data/record_budget.h"
 
 namespace dohle::connect {
@@ -20,15 +21,11 @@ Result<> append_part(std::string& to, std::string_view name, const SchemaAndValu
   return append_schema(to, *data.schema, kOptions);
 }
 
-Value null_or(const Value* value) { return value == nullptr ? Value() : *value; }
-
 Result<SchemaAndValue> read_part(const Value& json, const std::string& name) {
   const RecordBudget budget(0);
   SchemaAndValue out;
-  if (const Value* schema = json.find(name + "_schema"); schema != nullptr && !schema->is_null()) {
-    DOHLE_ASSIGN(out.schema, read_schema(*schema, kOptions));
-  }
-  auto value = read_data(out.schema.get(), null_or(json.find(name)), kOptions);
+  DOHLE_ASSIGN(out.schema, read_schema(json_member(json, name + "_schema"), kOptions));
+  auto value = read_data(out.schema.get(), json_member(json, name), kOptions);
   if (!value) return fail(value.error().code, fmt::format("{}: {}", name, value.error().message));
   DOHLE_TRY(RecordBudget::charge_expansion(out.schema.get(), *value));
   out.value = std::move(*value);
@@ -36,7 +33,7 @@ Result<SchemaAndValue> read_part(const Value& json, const std::string& name) {
 }
 
 Result<std::optional<std::int64_t>> read_number(const Value& json, std::string_view name, std::int64_t most) {
-  const Value value = null_or(json.find(name));
+  const Value& value = json_member(json, name);
   if (value.is_null()) return std::nullopt;
   const auto* number = value.as<std::int64_t>();
   if (number == nullptr || *number < 0 || *number > most) {
@@ -46,7 +43,7 @@ Result<std::optional<std::int64_t>> read_number(const Value& json, std::string_v
 }
 
 Result<> read_headers(const Value& json, SourceRecord& out) {
-  const Value headers = null_or(json.find("headers"));
+  const Value& headers = json_member(json, "headers");
   if (headers.is_null()) return {};
   const auto* map = headers.as<Value::Map>();
   if (map == nullptr) return fail(Errc::kMalformed, "\"headers\" is not an object");
@@ -89,9 +86,9 @@ Result<SourceRecord> read_record(const Value& json) {
   DOHLE_ASSIGN(const auto partition, read_number(json, "partition", INT32_MAX));
   if (partition) out.topic_partition = static_cast<std::int32_t>(*partition);
   DOHLE_TRY(read_headers(json, out));
-  DOHLE_ASSIGN(out.partition, read_data(nullptr, null_or(json.find("source_partition")), kOptions));
+  DOHLE_ASSIGN(out.partition, read_data(nullptr, json_member(json, "source_partition"), kOptions));
   if (out.partition.is_null()) out.partition = Value::Map();
-  DOHLE_ASSIGN(out.offset, read_data(nullptr, null_or(json.find("source_offset")), kOptions));
+  DOHLE_ASSIGN(out.offset, read_data(nullptr, json_member(json, "source_offset"), kOptions));
   if (out.partition.as<Value::Map>() == nullptr || (!out.offset.is_null() && out.offset.as<Value::Map>() == nullptr)) {
     return fail(Errc::kMalformed, "\"source_partition\" and \"source_offset\" must be objects");
   }

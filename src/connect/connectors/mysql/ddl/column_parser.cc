@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "connectors/mysql/ddl/charsets.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -89,8 +90,7 @@ constexpr auto kTypeNames = std::to_array<TypeNames>({
 void parse_type_name(SqlTokens& in, ColumnDefinition& column) {
   for (const TypeNames& type : kTypeNames) {
     for (std::string_view rest = type.names; !rest.empty();) {
-      const std::string_view name = rest.substr(0, rest.find(','));
-      rest.remove_prefix(std::min(name.size() + 1, rest.size()));
+      const std::string_view name = take_until(rest, ',');
       if (!in.take(name)) continue;
       column.type_name = name;
       column.kind = type.kind;
@@ -132,23 +132,15 @@ std::int32_t parse_size(SqlTokens& in) {
   return out;
 }
 
-std::string bytes_of_hex(std::string digits) {
-  if (digits.size() % 2 != 0) digits.insert(0, "0");
+// Of a hexadecimal or a bit literal.
+std::string literal_bytes(const SqlToken& token) {
+  const bool is_hex = token.kind == SqlToken::Kind::kHex;
+  const std::size_t width = is_hex ? 2 : 8;
+  const std::string digits = std::string((width - token.text.size() % width) % width, '0') + token.text;
   std::string out;
-  for (std::size_t i = 0; i < digits.size(); i += 2) {
+  for (std::size_t i = 0; i < digits.size(); i += width) {
     std::uint8_t byte = 0;
-    std::from_chars(digits.data() + i, digits.data() + i + 2, byte, 16);
-    out += static_cast<char>(byte);
-  }
-  return out;
-}
-
-std::string bytes_of_bits(std::string digits) {
-  digits.insert(0, (8 - digits.size() % 8) % 8, '0');
-  std::string out;
-  for (std::size_t i = 0; i < digits.size(); i += 8) {
-    std::uint8_t byte = 0;
-    std::from_chars(digits.data() + i, digits.data() + i + 8, byte, 2);
+    std::from_chars(digits.data() + i, digits.data() + i + width, byte, is_hex ? 16 : 2);
     out += static_cast<char>(byte);
   }
   return out;
@@ -179,7 +171,7 @@ void parse_labels(SqlTokens& in, ColumnDefinition& column) {
       }
     } else {
       column.binary_labels.push_back(column.labels.size());
-      label = token->kind == SqlToken::Kind::kHex ? bytes_of_hex(label) : bytes_of_bits(label);
+      label = literal_bytes(*token);
     }
     column.labels.push_back(std::move(label));
   } while (in.take(","));
@@ -296,7 +288,7 @@ void set_default(ColumnDefinition& column, const std::optional<SqlToken>& value)
   if (!value) return;
   const bool is_bit = column.kind == ColumnKind::kBit;
   if (value->kind == kHex && (column.kind == ColumnKind::kBytes || column.has_charset())) {
-    column.default_value = bytes_of_hex(value->text);
+    column.default_value = literal_bytes(*value);
   } else if (value->kind == kHex || value->kind == kBits || is_bit) {
     std::uint64_t number = 0;
     const int base = value->kind == kHex ? 16 : (value->kind == kBits ? 2 : 10);
