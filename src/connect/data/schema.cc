@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include <base/base64.h>
+#include <fmt/ranges.h>
 
 #include "data/java_text.h"
 
@@ -13,22 +14,13 @@ namespace {
 
 constexpr std::int64_t kDayMs = 86'400'000;
 
-std::string joined(std::vector<std::string> parts, std::string_view between) {
-  std::string out;
-  for (const std::string& part : parts) {
-    if (!out.empty()) out += between;
-    out += part;
-  }
-  return out;
-}
-
 std::string struct_text(const Schema* schema, const Value::List& fields) {
   std::vector<std::string> parts;
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if (fields[i].is_null() || schema == nullptr || i >= schema->fields.size()) continue;
     parts.push_back(schema->fields[i].name + "=" + to_text({schema->fields[i].schema, fields[i]}));
   }
-  return "Struct{" + joined(std::move(parts), ",") + "}";
+  return fmt::format("Struct{{{}}}", fmt::join(parts, ","));
 }
 
 std::string integer_text(const Schema* schema, std::int64_t number) {
@@ -113,12 +105,12 @@ std::string to_text(const SchemaAndValue& data) {
   std::vector<std::string> parts;
   if (const auto* list = value.as<Value::List>()) {
     for (const Value& element : *list) parts.push_back(to_text({inner, element}));
-    return "[" + joined(std::move(parts), ", ") + "]";
+    return fmt::format("[{}]", fmt::join(parts, ", "));
   }
   if (const auto* map = value.as<Value::Map>()) {
     const SchemaRef keys = schema == nullptr ? SchemaRef() : schema->keys;
     for (const auto& [key, held] : *map) parts.push_back(to_text({keys, key}) + "=" + to_text({inner, held}));
-    return "{" + joined(std::move(parts), ", ") + "}";
+    return fmt::format("{{{}}}", fmt::join(parts, ", "));
   }
   return "null";
 }
