@@ -153,7 +153,7 @@ TEST(OdbcUrl, RejectsSecurityPropertiesThatWouldHaveNoEffect) {
 TEST(OdbcTypes, ColumnsGetConfluentsTypes) {
   const auto type_of = [](OdbcVendor vendor, const OdbcColumn& column,
                           NumericMapping mapping = NumericMapping::kBestFit) {
-    const SchemaRef schema = oracle_dialect().schema_of(result_column(vendor, column).value(), false, mapping, 0);
+    const SchemaRef schema = schema_of_column(result_column(vendor, column).value(), false, mapping, 0);
     return schema->name.value_or(std::string(to_string(schema->type)));
   };
   using enum OdbcVendor;
