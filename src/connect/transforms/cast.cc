@@ -1,7 +1,6 @@
 // Cast: gives fields, or a whole key or value, another type.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 
@@ -58,11 +57,9 @@ Result<Value> integer_of(const Value& value, Type to) {
   if (text == nullptr) return out_of_range(value);
   std::string_view digits = *text;
   if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  const bool is_read = error == std::errc() && end == digits.data() + digits.size();
-  if (!is_read || narrowed(number, to) != number) return out_of_range(value);
-  return number;
+  const auto number = parse_number<std::int64_t>(digits);
+  if (!number || narrowed(*number, to) != *number) return out_of_range(value);
+  return *number;
 }
 
 // "1e5", "-Infinity", "0.5f"
@@ -129,8 +126,6 @@ Result<Value> cast_value(const Schema* schema, const Value& value, Type to) {
 
 class Cast final : public PartTransform {
  public:
-  using PartTransform::PartTransform;
-
   Result<> configure(const Config& config) {
     for (const std::string& one : config.list("spec")) {
       const std::size_t colon = one.find(':');
@@ -150,7 +145,6 @@ class Cast final : public PartTransform {
     if (whole_ && !casts_.empty()) {
       return fail(Errc::kInvalidConfig, "spec cannot have both a type for the whole value and types for fields");
     }
-    with_defaults_ = config.flag(kWithDefaults);
     return {};
   }
 
@@ -223,24 +217,14 @@ class Cast final : public PartTransform {
 
   std::optional<Type> whole_;
   std::vector<std::pair<std::string, Type>> casts_;
-  bool with_defaults_ = true;
-  SchemaCache schemas_;
 };
-
-const ConfigKeys& keys() {
-  static const ConfigKeys kKeys{
-      {.name = "spec", .type = KeyType::kList, .about = "field:type, ... or one type for the whole."},
-      kWithDefaultsKey};
-  return kKeys;
-}
 
 }  // namespace
 
 TransformPlugin cast(Part part) {
-  if (part == Part::kKey) {
-    return {"org.apache.kafka.connect.transforms.Cast$Key", keys, make_part<Cast, Part::kKey>};
-  }
-  return {"org.apache.kafka.connect.transforms.Cast$Value", keys, make_part<Cast, Part::kValue>};
+  const ConfigKeys keys{{.name = "spec", .type = KeyType::kList, .about = "field:type, ... or one type for the whole."},
+                        kWithDefaultsKey};
+  return part_plugin<Cast>("Cast", part, keys);
 }
 
 }  // namespace dohle::connect

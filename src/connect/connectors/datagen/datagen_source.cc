@@ -1,17 +1,18 @@
 #include "connectors/datagen/datagen_source.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <optional>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 
 #include "connectors/datagen/quickstarts.h"
 #include "connectors/datagen/value_generator.h"
+#include "data/json_members.h"
 #include "schema_registry/avro_data.h"
 
 namespace dohle::connect {
@@ -108,9 +109,8 @@ std::expected<Blueprint, ConfigError> read_blueprint(const Config& config, runti
   if (!key_field.empty() && !out.key_field)
     return invalid_setting("schema.keyfield", "the schema has no field " + key_field);
   if (const std::string& seed = config.text("random.seed"); !seed.empty()) {
-    const auto [end, error] = std::from_chars(seed.data(), seed.data() + seed.size(), out.seed.emplace());
-    if (error != std::errc() || end != seed.data() + seed.size())
-      return invalid_setting("random.seed", "it is not an integer");
+    out.seed = parse_number<std::int64_t>(seed);
+    if (!out.seed) return invalid_setting("random.seed", "it is not an integer");
   }
   return out;
 }
@@ -123,11 +123,7 @@ struct Progress {
 };
 
 Progress read_progress(const Value& offset, std::optional<std::int64_t> seed, std::size_t task) {
-  const auto number = [&](std::string_view name) {
-    const Value* found = offset.find(name);
-    const auto* value = found == nullptr ? nullptr : found->as<std::int64_t>();
-    return value == nullptr ? 0 : *value;
-  };
+  const auto number = [&](std::string_view name) { return json_integer(offset, name).value_or(0); };
   if (!offset.is_null()) {
     return {std::clamp<std::int64_t>(number("task.generation"), 0, INT32_MAX),
             std::clamp<std::int64_t>(number("current.iteration"), 0, INT64_MAX / 2),

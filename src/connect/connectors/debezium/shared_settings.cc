@@ -5,11 +5,13 @@
 #include <iterator>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/property_lists.h>
 #include <base/trim.h>
 
+#include "api/joined_keys.h"
 #include "connectors/debezium/column_masks.h"
 
 namespace dohle::connect::debezium {
@@ -202,11 +204,10 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 18> kFixedKe
 // Debezium passes unknown database.* settings to the JDBC driver. Those about encryption must not be ignored.
 bool is_unknown_security_key(const std::string& key, const ConfigKeys& keys, const Config& config) {
   if (!key.starts_with("database.") && !key.starts_with("driver.")) return false;
-  if (std::ranges::find(keys, key, &ConfigKey::name) != keys.end() || !renamed(key, config).first.empty()) return false;
+  if (defines_key(keys, key) || !renamed(key, config).first.empty()) return false;
   if (config.text(key).empty() || config.is(key, "false")) return false;
   if (key == "database.ssl.truststore.password") return false;  // a PEM file has none
-  std::string name = key;
-  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+  const std::string name = ascii_lower(key);
   constexpr std::array<std::string_view, 6> kWords{"ssl", "tls", "certificate", "gss", "channelbinding", "requireauth"};
   return std::ranges::any_of(kWords, [&](std::string_view one) { return name.contains(one); });
 }
@@ -233,18 +234,9 @@ void check_signals(const Config& config, ConfigErrors& out) {
 
 }  // namespace
 
-ConfigKeys shared_settings() {
-  ConfigKeys out = capture_keys();
-  std::ranges::move(signal_keys(), std::back_inserter(out));
-  std::ranges::move(output_keys(), std::back_inserter(out));
-  return out;
-}
+ConfigKeys shared_settings() { return joined_keys({capture_keys(), signal_keys(), output_keys()}); }
 
-std::string word(const Config& config, std::string_view key) {
-  std::string out = config.text(key);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
-}
+std::string word(const Config& config, std::string_view key) { return ascii_lower(config.text(key)); }
 
 bool is_open_ended_key(std::string_view key) {
   return is_mask(key) || key.starts_with("signal.consumer.") ||

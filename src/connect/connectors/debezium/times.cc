@@ -1,12 +1,14 @@
 #include "connectors/debezium/times.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <optional>
 
+#include <absl/time/civil_time.h>
 #include <fmt/format.h>
+
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -17,31 +19,13 @@ class Scanner {
   explicit Scanner(std::string_view text) : rest_(text) {}
   [[nodiscard]] bool has_failed() const { return failed_; }
   [[nodiscard]] bool is_at_end() const { return !failed_ && rest_.empty(); }
-  bool take(std::string_view text) {
-    if (!rest_.starts_with(text)) return false;
-    rest_.remove_prefix(text.size());
-    return true;
-  }
+  bool take(std::string_view text) { return take_prefix(rest_, text); }
   void expect(std::string_view text) { failed_ = !take(text) || failed_; }
   std::int64_t number(std::int64_t most, std::int64_t least = 0) {
-    std::int64_t out = 0;
-    const auto [end, error] = std::from_chars(rest_.data(), rest_.data() + rest_.size(), out);
-    if (error != std::errc() || out < least || out > most) {
-      failed_ = true;
-      return 0;
-    }
-    rest_.remove_prefix(static_cast<std::size_t>(end - rest_.data()));
-    return out;
-  }
-  // ".789" as microseconds
-  std::int64_t fraction() {
-    std::int64_t out = 0;
-    if (!take(".")) return 0;
-    for (std::int64_t unit = kMicros / 10; !rest_.empty() && rest_[0] >= '0' && rest_[0] <= '9'; unit /= 10) {
-      out += (rest_[0] - '0') * unit;
-      rest_.remove_prefix(1);
-    }
-    return out;
+    const auto out = take_integer<std::int64_t>(rest_);
+    if (out && *out >= least && *out <= most) return *out;
+    failed_ = true;
+    return 0;
   }
   // "12:34:56.789"
   std::int64_t clock(std::int64_t most_hours = 24) {
@@ -50,42 +34,32 @@ class Scanner {
     const std::int64_t minutes = number(59);
     std::int64_t seconds = 0;
     if (take(":")) seconds = number(60);
-    return ((hours * 60 + minutes) * 60 + seconds) * kMicros + fraction();
+    return ((hours * 60 + minutes) * 60 + seconds) * kMicros + (take(".") ? take_fraction_micros(rest_) : 0);
   }
   // "+02:30", "-08" or nothing, as microseconds
   std::int64_t zone() {
-    const bool is_east = rest_.starts_with('+');
-    if (!is_east && !rest_.starts_with('-')) return 0;
-    rest_.remove_prefix(1);
+    const bool is_east = take("+");
+    if (!is_east && !take("-")) return 0;
     std::int64_t seconds = number(24) * 3600;
     if (take(":")) seconds += number(59) * 60;
     if (take(":")) seconds += number(59);
     return (is_east ? seconds : -seconds) * kMicros;
   }
-  std::int64_t day_without_era(std::int64_t& year) {
-    year = number(kMostYears);
+  // "2020-02-29", as days since 1970. " BC" follows at the very end of the text.
+  std::int64_t day(std::int64_t max_year) {
+    const bool is_before_christ = rest_.ends_with(" BC");
+    if (is_before_christ) rest_.remove_suffix(3);
+    const std::int64_t year = number(max_year);
     expect("-");
     const std::int64_t month = number(12, 1);
     expect("-");
-    return month * 100 + number(31, 1);
+    return absl::CivilDay(is_before_christ ? 1 - year : year, month, number(31, 1)) - absl::CivilDay(1970, 1, 1);
   }
 
  private:
-  static constexpr std::int64_t kMostYears = 5'874'897;  // of a date
   std::string_view rest_;
   bool failed_ = false;
 };
-
-std::int64_t day_of(std::int64_t year, std::int64_t month_and_day, bool is_before_christ) {
-  if (is_before_christ) year = 1 - year;
-  // Years go round every 400; std::chrono::year has only 16 bits.
-  constexpr std::int64_t kDaysIn400Years = 146'097;
-  const std::int64_t rounds = year / 400;
-  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(year % 400)),
-                                         std::chrono::month(static_cast<unsigned>(month_and_day / 100)),
-                                         std::chrono::day(static_cast<unsigned>(month_and_day % 100))};
-  return std::chrono::sys_days(date).time_since_epoch().count() + rounds * kDaysIn400Years;
-}
 
 std::unexpected<Error> no_time(std::string_view text) {
   return fail(Errc::kMalformed, fmt::format("'{}' is not a valid PostgreSQL time", text));
@@ -110,11 +84,10 @@ Result<std::int64_t> parse_day(std::string_view text) {
   // PostgreSQL's own representation. Debezium's overflows to a day long before 1970.
   if (const auto day = infinite(text, INT32_MAX, INT32_MIN)) return *day;
   Scanner in(text);
-  std::int64_t year = 0;
-  const std::int64_t month_and_day = in.day_without_era(year);
-  const bool is_before_christ = in.take(" BC");
+  constexpr std::int64_t kMaxYear = 5'874'897;
+  const std::int64_t day = in.day(kMaxYear);
   if (!in.is_at_end()) return no_time(text);
-  return day_of(year, month_and_day, is_before_christ);
+  return day;
 }
 
 Result<std::int64_t> parse_time(std::string_view text) {
@@ -128,15 +101,14 @@ Result<std::int64_t> parse_time(std::string_view text) {
 Result<std::int64_t> parse_moment(std::string_view text) {
   if (const auto moment = infinite(text, kInfiniteMicros, kMinusInfiniteMicros)) return *moment;
   Scanner in(text);
-  std::int64_t year = 0;
-  const std::int64_t month_and_day = in.day_without_era(year);
+  constexpr std::int64_t kMaxYear = 294'276;
+  const std::int64_t day = in.day(kMaxYear);
   in.expect(" ");
   const std::int64_t micros = in.clock();
   const std::int64_t zone = in.zone();
-  const bool is_before_christ = in.take(" BC");
-  if (!in.is_at_end() || year > 294'276) return no_time(text);
+  if (!in.is_at_end()) return no_time(text);
   // PostgreSQL counts from 2000, so that its last thirty years do not fit into 64 bits from 1970 on.
-  const __int128 moment = __int128{day_of(year, month_and_day, is_before_christ)} * kDayMicros + micros - zone;
+  const __int128 moment = __int128{day} * kDayMicros + micros - zone;
   return static_cast<std::int64_t>(std::clamp<__int128>(moment, kMinusInfiniteMicros, kInfiniteMicros));
 }
 

@@ -38,7 +38,7 @@ Result<> check_query_zones(Database& database, const std::string& query) {
   const std::string from = subquery(query, dialect.traits());
   DOHLE_ASSIGN(const SqlRows none, database.run("SELECT * FROM " + from + " WHERE 1 = 0"));
   for (const SqlRows::Column& column : none.columns()) {
-    if (column.type != static_cast<std::uint32_t>(SqlType::kTimestamp)) continue;
+    if (column.type != SqlType::kTimestamp) continue;
     DOHLE_ASSIGN(const bool has_zone, has_oracle_zone(database, dialect.quoted(column.name), from));
     if (!has_zone) continue;
     return fail(Errc::kInvalidConfig,
@@ -56,9 +56,9 @@ Result<std::vector<SourceTable>> list_tables(Database& database, const Config& c
   if (!rows) return fail(rows.error());
   std::vector<SourceTable> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.schema = std::string(*rows->at(row, 0)),
-                   .name = std::string(*rows->at(row, 1)),
-                   .type = std::string(rows->at(row, 2).value_or("")),
+    out.push_back({.schema = rows->text(row, 0),
+                   .name = rows->text(row, 1),
+                   .type = rows->text(row, 2),
                    .is_in_other_database = rows->at(row, 3) == "1",
                    .catalog = std::string(rows->columns().size() > 4 ? rows->at(row, 4).value_or("") : "")});
   }

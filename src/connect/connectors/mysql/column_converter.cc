@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <base/ascii.h>
@@ -14,7 +16,6 @@
 
 #include "connectors/debezium/times.h"
 #include "connectors/mysql/binlog/binary_json.h"
-#include "connectors/mysql/column_schema.h"
 #include "connectors/mysql/ddl/sql_tokens.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -22,11 +23,6 @@ namespace {
 
 std::unexpected<Error> invalid_value(const ColumnDefinition& column) {
   return fail(Errc::kMalformed, fmt::format("the value is not a valid {}", column.type_name));
-}
-
-Result<Value> as_value(Result<std::string> text) {
-  if (!text) return fail(std::move(text).error());
-  return Value(std::move(*text));
 }
 
 double float_at(std::string_view bytes) {
@@ -58,6 +54,74 @@ Value vector_value(std::string_view bytes) {
 }
 
 std::int64_t adjusted_year(std::int64_t year) { return year < 70 ? year + 2000 : (year < 100 ? year + 1900 : year); }
+
+Schema integer_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+  constexpr std::int32_t kUnsignedDigits = 20;
+  if (column.integer_bytes == 8 && column.is_unsigned && modes.has_precise_unsigned) {
+    return numeric_schema(ValueModes::Numbers::kPrecise, kUnsignedDigits, 0);
+  }
+  const int bytes = column.integer_bytes + (column.is_unsigned ? 1 : 0);
+  return {.type = bytes <= 2 ? Type::kInt16 : (bytes <= 4 ? Type::kInt32 : Type::kInt64)};
+}
+
+Schema labels_schema(const ColumnDefinition& column) {
+  Schema out = semantic_schema(Type::kString,
+                               column.kind == ColumnKind::kEnum ? "io.debezium.data.Enum" : "io.debezium.data.EnumSet");
+  std::string allowed;
+  for (const std::string& label : column.labels) {
+    if (&label != &column.labels.front()) allowed += ',';
+    for (const char c : label) allowed += c == ',' ? std::string("\\,") : std::string(1, c);
+  }
+  out.parameters = {{"allowed", allowed}};
+  return out;
+}
+
+// Neither optional nor with a default.
+Schema column_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+  Schema out;
+  switch (column.kind) {
+    case ColumnKind::kInteger:
+      return integer_schema(column, modes);
+    case ColumnKind::kBoolean:
+      return {.type = Type::kBoolean};
+    case ColumnKind::kFloat:
+      return {.type = column.scale ? Type::kFloat64 : Type::kFloat32};
+    case ColumnKind::kDouble:
+      return {.type = Type::kFloat64};
+    case ColumnKind::kDecimal:
+      return numeric_schema(modes.shared.numbers, column.length.value_or(0), column.scale.value_or(0));
+    case ColumnKind::kBit:
+      return bits_schema(column.length.value_or(0));
+    case ColumnKind::kYear:
+      return semantic_schema(Type::kInt32, "io.debezium.time.Year");
+    case ColumnKind::kDate:
+      return date_schema(modes.shared.times);
+    case ColumnKind::kTime:
+      return local_time_schema(modes.shared.times, false, 6);
+    case ColumnKind::kDateTime:
+      return local_time_schema(modes.shared.times, true, column.length.value_or(0));
+    case ColumnKind::kTimestamp:
+      return semantic_schema(Type::kString, "io.debezium.time.ZonedTimestamp");
+    case ColumnKind::kBytes:
+      return {.type = modes.shared.binary == ValueModes::Binary::kBytes ? Type::kBytes : Type::kString};
+    case ColumnKind::kEnum:
+    case ColumnKind::kSet:
+      return labels_schema(column);
+    case ColumnKind::kJson:
+      return semantic_schema(Type::kString, "io.debezium.data.Json");
+    case ColumnKind::kUuid:
+      return semantic_schema(Type::kString, "io.debezium.data.Uuid");
+    case ColumnKind::kPoint:
+    case ColumnKind::kGeometry:
+      return spatial_schema(column.kind == ColumnKind::kPoint);
+    case ColumnKind::kVector:
+      out = semantic_schema(Type::kArray, "io.debezium.data.FloatVector");
+      out.values = schema_of(Type::kFloat32);
+      return out;
+    default:
+      return out;
+  }
+}
 
 }  // namespace
 
@@ -207,7 +271,7 @@ Result<Value> ColumnConverter::of_bytes(std::string_view bytes, std::size_t padd
     return fail(Errc::kMalformed,
                 fmt::format("type {} is not supported; column.exclude.list leaves it out", column_.type_name));
   }
-  if (column_.kind != ColumnKind::kBytes) return as_value(charset_.to_utf8(bytes));
+  if (column_.kind != ColumnKind::kBytes) return charset_.to_utf8(bytes);
   std::string padded(bytes);
   padded.resize(std::max(padded.size(), padded_size));
   return binary_value(std::move(padded), modes_.shared.binary);
@@ -330,8 +394,7 @@ Result<Value> ColumnConverter::from_binlog(const BinlogColumn& stored, std::stri
         DOHLE_ASSIGN(const std::string inflated, inflate_column(bytes));
         return of_bytes(inflated, 0);
       }
-      if (stored.type == FieldType::kJson && column_.kind == ColumnKind::kJson)
-        return as_value(binary_json_text(bytes));
+      if (stored.type == FieldType::kJson && column_.kind == ColumnKind::kJson) return binary_json_text(bytes);
       return of_bytes(bytes,
                       stored.type == FieldType::kString ? stored.size : 0);  // BINARY is logged without its padding
   }

@@ -1,6 +1,7 @@
 // Dialect: what differs between databases in SQL, in their types and in how they write values. No I/O.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include <base/result.h>
 #include <connect/schema.h>
 
+#include "data/text_syntax.h"
 #include "sql/dialects/column_fit.h"
 #include "sql/types/column_types.h"
 #include "sql/types/sql_rows.h"
@@ -41,24 +43,6 @@ struct DialectTraits {
   bool describes_new_types = false;      // describe() accepts what column_type() returns
 };
 
-// Numbers of types for databases whose own ones say less: those of MariaDB do not tell bytes from text, SQLite has
-// none.
-enum class SqlType : std::uint32_t {
-  kText,
-  kBytes,
-  kBoolean,
-  kInt8,
-  kInt16,
-  kInt32,
-  kInt64,
-  kFloat32,
-  kFloat64,
-  kDecimal,
-  kDate,
-  kTime,
-  kTimestamp,
-};
-
 // A column that SQLite stores as text, for decimals with more digits than a double has.
 inline constexpr std::string_view kSqliteDecimalText = "DECIMAL_TEXT";
 
@@ -68,8 +52,8 @@ class Dialect {
 
   [[nodiscard]] virtual DialectTraits traits() const { return {}; }
   // A name, or a text where no value can be bound, whatever they hold.
-  [[nodiscard]] virtual std::string quoted(std::string_view name) const = 0;
-  [[nodiscard]] virtual std::string literal(std::string_view text) const = 0;
+  [[nodiscard]] virtual std::string quoted(std::string_view name) const { return enclosed(name, '"', '"'); }
+  [[nodiscard]] virtual std::string literal(std::string_view text) const { return enclosed(text, '\'', '\''); }
   [[nodiscard]] std::string quoted(const TableName& table) const;
   // What a name is that a statement has without quotes.
   [[nodiscard]] virtual std::string unquoted(std::string_view name) const { return std::string(name); }
@@ -98,9 +82,8 @@ class Dialect {
 
   // For a column whose zone the driver would lose: an expression for its time in UTC. `type` is that of columns().
   [[nodiscard]] virtual std::string in_utc(std::string_view /*column*/, std::string_view /*type*/) const { return {}; }
-  [[nodiscard]] virtual SchemaRef schema_of(const SqlRows::Column& column, bool optional, NumericMapping mapping,
-                                            std::int32_t scale) const;
-  // Its values may have more digits after the point than it says: `scale` above is what was seen of them.
+  // Its values may have more digits after the point than it says: the `scale` of schema_of_column() is what was seen of
+  // them.
   [[nodiscard]] virtual bool has_free_scale(const SqlRows::Column& column) const;
   [[nodiscard]] virtual Result<Value> value_of(const Schema& schema, std::string_view text) const;
   // Of a date and time, in microseconds since 1970.
@@ -145,6 +128,10 @@ class Dialect {
   }
 
  protected:
+  // The name of a scalar type in `names`, which are in the order of Type: INT8 to INT64, the floats, BOOLEAN, STRING
+  // and BYTES. kMalformed for any other type.
+  [[nodiscard]] static Result<std::string> scalar_type(const Schema& schema,
+                                                       const std::array<std::string_view, 9>& names);
   // Like place(), for a value of a column of that type.
   [[nodiscard]] virtual std::string typed_place(std::size_t number, std::string_view /*type*/) const {
     return place(number);

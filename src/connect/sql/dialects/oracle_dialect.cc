@@ -1,10 +1,10 @@
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <numeric>
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
@@ -50,15 +50,7 @@ class OracleDialect final : public OdbcDialect {
             .has_nanoseconds = true,
             .describes_new_types = true};
   }
-  using Dialect::quoted;
-  // Oracle rejects a name with a quote, doubled or not.
-  std::string quoted(std::string_view name) const override { return enclosed(name, '"', '"'); }
-  std::string literal(std::string_view text) const override { return enclosed(text, '\'', '\''); }
-  std::string unquoted(std::string_view name) const override {
-    std::string out(name);
-    for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c;
-    return out;
-  }
+  std::string unquoted(std::string_view name) const override { return ascii_upper(name); }
   bool same_name(std::string_view a, std::string_view b) const override { return a == b; }
 
   // "VARCHAR2(20) BYTE IN AL32UTF8", "NUMBER(10,2)", "TIMESTAMP(6) WITH TIME ZONE"
@@ -148,12 +140,8 @@ class OracleDialect final : public OdbcDialect {
     if (schema.is(kDecimal)) return fmt::format("NUMBER(38,{})", schema.scale());
     if (schema.is(kDate)) return "DATE";
     if (schema.is(kTime) || schema.is(kTimestamp)) return "TIMESTAMP";
-    if (schema.type == Type::kBytes) return is_key ? "RAW(2000)" : "BLOB";
-    constexpr std::array<std::string_view, 8> kTypes{"NUMBER(3,0)",  "NUMBER(5,0)",   "NUMBER(10,0)", "NUMBER(19,0)",
-                                                     "BINARY_FLOAT", "BINARY_DOUBLE", "NUMBER(1,0)",  "VARCHAR2(4000)"};
-    if (const auto index = static_cast<std::size_t>(schema.type); index < kTypes.size())
-      return std::string(kTypes[index]);
-    return no_column(schema);
+    return scalar_type(schema, {"NUMBER(3,0)", "NUMBER(5,0)", "NUMBER(10,0)", "NUMBER(19,0)", "BINARY_FLOAT",
+                                "BINARY_DOUBLE", "NUMBER(1,0)", "VARCHAR2(4000)", is_key ? "RAW(2000)" : "BLOB"});
   }
   Result<Value> for_column(Value value, const ColumnType& column) const override {
     DOHLE_ASSIGN(Value out, strict_value(std::move(value), column));

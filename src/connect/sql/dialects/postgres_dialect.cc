@@ -3,6 +3,7 @@
 #include <span>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/hash_map.h>
 #include <fmt/format.h>
 
@@ -22,29 +23,15 @@ std::string array_of(std::span<const SqlParameters> rows, std::size_t column) {
       out += "NULL";
       continue;
     }
-    out += '"';
-    std::string_view left = *text;
-    for (auto at = left.find_first_of("\"\\"); at != std::string_view::npos; at = left.find_first_of("\"\\")) {
-      out.append(left.substr(0, at)) += '\\';
-      out += left[at];
-      left.remove_prefix(at + 1);
-    }
-    out.append(left) += '"';
+    append_backslash_quoted(out, *text);
   }
   return out + "}";
 }
 
 class PostgresDialect final : public Dialect {
  public:
-  using Dialect::quoted;
-  std::string quoted(std::string_view name) const override { return quoted_name(name); }
   std::string literal(std::string_view text) const override { return quoted_text(text); }
-  std::string unquoted(std::string_view name) const override {
-    std::string out(name);
-    std::ranges::transform(out, out.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    return out;
-  }
+  std::string unquoted(std::string_view name) const override { return ascii_lower(name); }
   std::string place(std::size_t number) const override { return fmt::format("${}", number); }
   bool same_name(std::string_view a, std::string_view b) const override { return a == b; }
 
@@ -118,11 +105,9 @@ class PostgresDialect final : public Dialect {
         {quoted(table)}};
   }
 
-  SchemaRef schema_of(const SqlRows::Column& column, bool optional, NumericMapping mapping,
-                      std::int32_t scale) const override {
-    return schema_of_column(column, optional, mapping, scale);
+  bool has_free_scale(const SqlRows::Column& column) const override {
+    return column.type == SqlType::kDecimal && column.modifier < numeric_modifier(0, 0);
   }
-  bool has_free_scale(const SqlRows::Column& column) const override { return connect::has_free_scale(column); }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
     return value_of_column(schema, text);
   }
@@ -134,8 +119,17 @@ class PostgresDialect final : public Dialect {
     return fmt::format("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL {}", level);
   }
 
-  Result<std::string> column_type(const Schema& schema, bool /*is_key*/) const override {
-    return connect::column_type(schema);
+  Result<std::string> column_type(const Schema& schema, bool is_key) const override {
+    if (schema.is(kDecimal)) return "DECIMAL";
+    if (schema.is(kDate)) return "DATE";
+    if (schema.is(kTime)) return "TIME";
+    if (schema.is(kTimestamp)) return "TIMESTAMP";
+    if (schema.type == Type::kArray && schema.values) {
+      DOHLE_ASSIGN(const std::string element, column_type(*schema.values, is_key));
+      return element + "[]";
+    }
+    return scalar_type(
+        schema, {"SMALLINT", "SMALLINT", "INT", "BIGINT", "REAL", "DOUBLE PRECISION", "BOOLEAN", "TEXT", "BYTEA"});
   }
   Result<Value> bound(const Schema& schema, const Value& value) const override {
     DOHLE_ASSIGN(std::optional<std::string> text, column_text(schema, value));

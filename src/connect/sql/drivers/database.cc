@@ -39,10 +39,10 @@ Result<SqlRows> Database::fetch(std::size_t most) {
 
 Result<std::unique_ptr<Database>> connect_database(const Config& config, CallLimits limits) {
   DOHLE_ASSIGN(const JdbcUrl url, JdbcUrl::of(config));
-  if (url.kind == "sqlite") return Sqlite::open(url, config.flag("auto.create"), limits);
+  if (url.kind == "sqlite") return open_sqlite(url, config.flag("auto.create"), limits);
   if (url.kind == "mariadb") {
     DOHLE_ASSIGN(const MariaDbOptions options, MariaDbOptions::of(url));
-    return MariaDb::connect(options, limits);
+    return connect_mariadb_database(options, limits);
   }
   if (url.uses_odbc()) {
     DOHLE_ASSIGN(const OdbcOptions options, OdbcOptions::of(url, config.text("dialect.name")));
@@ -76,11 +76,11 @@ Result<std::vector<TableColumn>> columns_of(Database& database, const TableName&
   if (!rows) return fail(rows.error());
   std::vector<TableColumn> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.name = std::string(*rows->at(row, 0)),
-                   .type = std::string(rows->at(row, 1).value_or("")),
+    out.push_back({.name = rows->text(row, 0),
+                   .type = rows->text(row, 1),
                    .never_null = rows->at(row, 2) == "1",
                    .is_counted = rows->at(row, 3) == "1",
-                   .declared = std::string(rows->at(row, 4).value_or(""))});
+                   .declared = rows->text(row, 4)});
   }
   return out;
 }

@@ -10,26 +10,10 @@
 #include <fmt/format.h>
 
 #include "data/java_text.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect {
 namespace {
-
-// Numbers of types, as in PostgreSQL's pg_type.
-enum Oid : std::uint32_t {
-  kBool = 16,
-  kBytea = 17,
-  kInt8Column = 20,
-  kInt2Column = 21,
-  kInt4Column = 23,
-  kOidColumn = 26,
-  kFloat4Column = 700,
-  kFloat8Column = 701,
-  kDateColumn = 1082,
-  kTimeColumn = 1083,
-  kTimestampColumn = 1114,
-  kTimestampTzColumn = 1184,
-  kNumeric = 1700,
-};
 
 constexpr std::int64_t kMicros = 1'000'000;
 
@@ -65,9 +49,7 @@ Result<std::string> array_text(const Schema& schema, const Value::List& list) {
       out += "NULL";
       continue;
     }
-    out += '"';
-    for (const char c : *text) out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
-    out += '"';
+    append_backslash_quoted(out, *text);
   }
   return out + "}";
 }
@@ -80,19 +62,6 @@ Result<Value> number_value(std::string_view text) {
   const bool is_too_large = error == std::errc::result_out_of_range;
   return fail(Errc::kMalformed,
               fmt::format("{} {}", text, is_too_large ? "does not fit into 64 bits" : "is not a number"));
-}
-
-// What stands at the front, which is gone then.
-template <typename Number>
-bool take(std::string_view& text, Number& into) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), into);
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return error == std::errc();
-}
-bool take(std::string_view& text, char sign) {
-  const bool is_there = text.starts_with(sign);
-  text.remove_prefix(is_there ? 1 : 0);
-  return is_there;
 }
 
 }  // namespace
@@ -150,37 +119,17 @@ NumericMapping numeric_mapping(std::string_view text) {
   return text == "best_fit_eager_double" ? NumericMapping::kBestFitEagerDouble : NumericMapping::kNone;
 }
 
-bool has_free_scale(const SqlRows::Column& column) { return column.type == kNumeric && column.modifier < 4; }
-
 SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, NumericMapping mapping, std::int32_t scale) {
-  switch (column.type) {
-    case kBool:
-      return schema_of(Type::kBoolean, optional);
-    case kBytea:
-      return schema_of(Type::kBytes, optional);
-    case kInt2Column:
-      return schema_of(Type::kInt16, optional);
-    case kInt4Column:
-      return schema_of(Type::kInt32, optional);
-    case kInt8Column:
-    case kOidColumn:
-      return schema_of(Type::kInt64, optional);
-    case kFloat4Column:
-      return schema_of(Type::kFloat32, optional);
-    case kFloat8Column:
-      return schema_of(Type::kFloat64, optional);
-    case kDateColumn:
-      return logical_schema(kDate, optional);
-    case kTimeColumn:
-      return logical_schema(kTime, optional);
-    case kTimestampColumn:
-    case kTimestampTzColumn:
-      return logical_schema(kTimestamp, optional);
-    case kNumeric:
-      return schema_of_numeric(column.modifier, optional, mapping, scale);
-    default:
-      return schema_of(Type::kString, optional);  // what the server writes: UUIDs, JSON, enumerations, arrays ...
+  if (column.type == SqlType::kDecimal) {
+    return schema_of_numeric(column.modifier, optional, column.stays_decimal ? NumericMapping::kNone : mapping, scale);
   }
+  if (column.type == SqlType::kDate) return logical_schema(kDate, optional);
+  if (column.type == SqlType::kTime) return logical_schema(kTime, optional);
+  if (column.type == SqlType::kTimestamp) return logical_schema(kTimestamp, optional);
+  // In the order of SqlType.
+  constexpr std::array kTypes{Type::kString, Type::kBytes, Type::kBoolean, Type::kInt8,   Type::kInt16,
+                              Type::kInt32,  Type::kInt64, Type::kFloat32, Type::kFloat64};
+  return schema_of(kTypes.at(static_cast<std::size_t>(column.type)), optional);
 }
 
 Result<Value> value_of_column(const Schema& schema, std::string_view text) {
@@ -203,20 +152,6 @@ Result<Value> plain_value(const Schema& schema, std::string_view text) {
   if (schema.type == Type::kString) return text;
   const bool is_fraction = schema.type == Type::kFloat32 || schema.type == Type::kFloat64;
   return is_fraction ? number_value<double>(text) : number_value<std::int64_t>(text);
-}
-
-Result<std::string> column_type(const Schema& schema) {
-  if (schema.is(kDecimal)) return "DECIMAL";
-  if (schema.is(kDate)) return "DATE";
-  if (schema.is(kTime)) return "TIME";
-  if (schema.is(kTimestamp)) return "TIMESTAMP";
-  constexpr std::array<std::string_view, 9> kTypes{"SMALLINT",         "SMALLINT", "INT",  "BIGINT", "REAL",
-                                                   "DOUBLE PRECISION", "BOOLEAN",  "TEXT", "BYTEA"};
-  if (const auto index = static_cast<std::size_t>(schema.type); index < kTypes.size())
-    return std::string(kTypes[index]);
-  if (schema.type != Type::kArray || !schema.values) return no_column(schema);
-  DOHLE_ASSIGN(const std::string element, column_type(*schema.values));
-  return element + "[]";
 }
 
 Result<std::optional<std::string>> column_text(const Schema& schema, const Value& value) {
@@ -256,31 +191,24 @@ Result<std::int64_t> parse_timestamp(std::string_view text) {
   std::string_view left = text;
   const bool is_before_christ = left.ends_with(" BC");
   if (is_before_christ) left.remove_suffix(3);
-  int year = 0;
-  unsigned month = 0;
-  unsigned day = 0;
-  int hour = 0;
-  int minute = 0;
-  int second = 0;
-  bool is_time = take(left, year) && take(left, '-') && take(left, month) && take(left, '-') && take(left, day);
-  if (is_time && !left.empty()) {
-    is_time = take(left, ' ') && take(left, hour) && take(left, ':') && take(left, minute) && take(left, ':') &&
-              take(left, second);
-  }
-  // std::chrono would wrap larger numbers around.
-  is_time = is_time && year > -30'000 && year < 30'000 && month <= 12 && day <= 31 && hour >= 0 && hour <= 24 &&
-            minute >= 0 && minute < 60 && second >= 0 && second <= 60;
+  bool is_time = true;
+  const auto field = [&]<typename Integer>(std::string_view separator, Integer min, Integer max) {
+    const auto number = take_prefix(left, separator) ? take_integer<Integer>(left) : std::nullopt;
+    is_time = is_time && number && *number >= min && *number <= max;
+    return is_time ? *number : min;
+  };
+  const int year = field("", -29'999, 29'999);  // std::chrono would wrap larger numbers around
+  const unsigned month = field("-", 1U, 12U);
+  const unsigned day = field("-", 1U, 31U);
+  const bool has_clock = !left.empty();
+  const int hour = has_clock ? field(" ", 0, 24) : 0;
+  const int minute = has_clock ? field(":", 0, 59) : 0;
+  const int second = has_clock ? field(":", 0, 60) : 0;
   const auto date =
       std::chrono::year(is_before_christ ? 1 - year : year) / std::chrono::month(month) / std::chrono::day(day);
   if (!is_time || !date.ok())
     return fail(Errc::kMalformed, fmt::format("'{}' is not a time that Connect can represent", text));
-  std::int64_t micros = 0;
-  if (take(left, '.')) {
-    std::int64_t unit = kMicros / 10;
-    for (; !left.empty() && left.front() >= '0' && left.front() <= '9'; left.remove_prefix(1), unit /= 10) {
-      micros += (left.front() - '0') * unit;
-    }
-  }
+  const std::int64_t micros = take_prefix(left, ".") ? take_fraction_micros(left) : 0;
   const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
   return (days * 86'400 + hour * 3600 + minute * 60 + second) * kMicros + micros;
 }

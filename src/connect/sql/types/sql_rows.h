@@ -8,12 +8,20 @@
 #include <string_view>
 #include <vector>
 
+#include <base/ascii.h>
 #include <connect/value.h>
 
 namespace dohle::connect {
 
 // Bound values: null, text, bytes, and numbers.
 using SqlParameters = Value::List;
+
+// The bytes of a text or a binary value; 0 for any other.
+[[nodiscard]] inline std::size_t variable_size(const Value& parameter) {
+  if (const auto* text = parameter.as<std::string>()) return text->size();
+  const auto* octets = parameter.as<Value::Octets>();
+  return octets != nullptr ? octets->bytes.size() : 0;
+}
 
 struct SqlStatement {
   std::string sql;
@@ -32,12 +40,30 @@ struct SqlBatch {
   std::string if_unmatched = {};      // runs with the same parameters when `sql` has changed no row
 };
 
+// The type of a column in a result. Each driver maps the types of its database to these.
+enum class SqlType : std::uint8_t {
+  kText,
+  kBytes,
+  kBoolean,
+  kInt8,
+  kInt16,
+  kInt32,
+  kInt64,
+  kFloat32,
+  kFloat64,
+  kDecimal,
+  kDate,
+  kTime,
+  kTimestamp,
+  kUndeclared,  // within the SQLite driver, until it has seen a value
+};
+
 // The rows of an answer.
 class SqlRows {
  public:
   struct Column {
     std::string name;
-    std::uint32_t type = 0;           // the database's own number of it
+    SqlType type = SqlType::kText;
     std::int32_t modifier = -1;       // of a NUMERIC: how many digits it has, as PostgreSQL says it
     bool is_local = false;            // a time without a zone
     bool is_in_session_zone = false;  // an instant, written without an offset in the session's time zone
@@ -60,6 +86,14 @@ class SqlRows {
   // As text; nothing: NULL. Lives as long as the rows.
   [[nodiscard]] std::optional<std::string_view> at(std::size_t row, std::size_t column) const {
     return cells_[row * columns_.size() + column];
+  }
+  // For catalog queries: NULL and a missing row are an empty text, or 0.
+  [[nodiscard]] std::string text(std::size_t row, std::size_t column) const {
+    return std::string(row < size() ? at(row, column).value_or("") : "");
+  }
+  template <typename Integer = std::int64_t>
+  [[nodiscard]] Integer number(std::size_t row, std::size_t column) const {
+    return parse_number<Integer>(text(row, column)).value_or(0);
   }
 
  private:

@@ -1,9 +1,9 @@
-#include "connectors/debezium/transforms/outbox_router.h"
-
+// Debezium's outbox EventRouter: turns each row that is inserted into an outbox table into the event that it describes.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/java_regex.h>
@@ -11,6 +11,7 @@
 #include <base/trim.h>
 
 #include "connectors/debezium/name_patterns.h"
+#include "connectors/debezium/transforms/debezium_transforms.h"
 #include "connectors/debezium/transforms/outbox_payload.h"
 #include "transforms/fields.h"
 
@@ -211,8 +212,7 @@ Result<std::unique_ptr<Transform>> make_outbox_router(const Config& config) {
   std::vector<OutboxField> fields;
   for (const std::string& entry : config.list("table.fields.additional.placement")) {
     const std::vector<std::string> parts = debezium::split_escaped(entry, ':');
-    std::string place = parts.size() == 2 || parts.size() == 3 ? parts[1] : "";
-    for (char& c : place) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+    std::string place = parts.size() == 2 || parts.size() == 3 ? ascii_lower(parts[1]) : "";
     if (place != "header" && place != "envelope" && place != "partition") {
       return fail(
           Errc::kInvalidConfig,
