@@ -7,6 +7,7 @@
 
 #include <base/base64.h>
 #include <base/log_text.h>
+#include <mirror/log_bounds.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
 
@@ -132,6 +133,9 @@ class Restorer {
         co_return client::failure(ErrorCode::kUnknownTopicOrPartition);
       if (links.at(name).mirror_source != plan_.at(name).link)
         co_return client::failure(ErrorCode::kTopicAlreadyExists, conflict_text(name, links.at(name)));
+      // Only now is it certain that the topic is this restore's own.
+      const std::int64_t partitions = std::ssize(mirror::partitions_of(cluster_, {name}));
+      DOHLE_CO_TRY(co_await mirror::add_partitions(admin_, name, partitions, std::ssize(plan_.at(name).stored->logs)));
       const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
       SettingSteps planned = plan_settings(point_.manifest, plan_.at(name), options_, present.at(name), now_ms);
       changes[name] = std::exchange(planned.before_writing, {});

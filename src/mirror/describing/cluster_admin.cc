@@ -6,6 +6,8 @@
 #include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
+#include <protocol/messages/create_partitions_request.h>
+#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_acls_request.h>
@@ -21,6 +23,12 @@ namespace {
 using client::Answer;
 using protocol::ErrorCode;
 using runtime::Task;
+
+// The error of a response, or of one of its items.
+Answer<> error_in(const auto& item) {
+  if (item.error_code == 0) return {};
+  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
+}
 
 Answer<> first_error_in(const auto& items) {
   for (const auto& item : items) DOHLE_TRY(error_in(item));
@@ -95,13 +103,27 @@ Task<Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic, bo
   request.validate_only = validate_only;
   auto& asked = request.topics.emplace_back();
   asked.name = topic.name;
-  asked.num_partitions = topic.partitions;
+  asked.num_partitions = std::min(topic.partitions, kMaxPartitionsPerRequest);
   asked.replication_factor = static_cast<std::int16_t>(topic.replicas);
   for (const auto& [key, value] : topic.settings) asked.configs.push_back({key, value});
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
   DOHLE_CO_TRY(first_error_in(reply->topics));
   if (reply->topics.empty() || !reply->topics.front().configs) co_return CreatedTopic{};
   co_return CreatedTopic{reply->topics.front().replication_factor, settings_in(*reply->topics.front().configs)};
+}
+
+Task<Answer<>> add_partitions(client::Admin& admin, std::string topic, std::int64_t present, std::int64_t wanted) {
+  while (present < wanted) {
+    present = std::min(present + kMaxPartitionsPerRequest, wanted);
+    protocol::CreatePartitionsRequest request;
+    request.timeout_ms = 10'000;
+    request.topics.push_back({topic, static_cast<std::int32_t>(present), std::nullopt});
+    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+    // Another client, or an attempt whose response was lost, may have added them.
+    Answer<> added = first_error_in(reply->results);
+    if (!added && added.error().code != ErrorCode::kInvalidPartitions) co_return added;
+  }
+  co_return Answer<>{};
 }
 
 Task<Answer<ReplicationFactors>> describe_replication_factors(client::Admin& admin, std::vector<std::string> topics) {

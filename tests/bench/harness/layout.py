@@ -200,7 +200,7 @@ PERFORMANCE = [
         Row('50 ms of round trip to the target: time per GiB', 'mirror', '* to the target: s/GiB', 's'),
     ]),
     Block('backup', [*backup('8 partitions', '8 partitions'), *backup('Ten times the data', 'ten times the data'),
-                     *backup('9,900 partitions', '*00 partitions')], against='Mirror'),
+                     *backup('10,000 partitions', '*00 partitions')], against='Mirror'),
     Block('console', [
         Row('Start', 'console', 'start, ms', 'ms'),
         Row('First list after the start, which waits for the first sample of the cluster', 'console', 'first list*', 'ms'),

@@ -8,8 +8,6 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 
 #include "connectors/mirror/copy_evidence.h"
 #include "connectors/mirror/mirror_clients.h"
@@ -125,26 +123,18 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
   co_return plan;
 }
 
-Task<Result<>> TopicSync::create(const std::string& name, const Topic& topic) {
-  DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, topic.partitions));
-  DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
-  log::info("mirror", "Created the topic {} on {} with {} partitions", plan.request.name, policy_.target(),
-            topic.partitions);
-  co_return Result<>{};
-}
-
-Task<Result<>> TopicSync::add_partitions(const std::string& name, const Topic& topic) {
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = 10'000;
-  request.topics.push_back({policy_.remote_topic(name), topic.partitions, std::nullopt});
-  const std::string action = "add partitions to " + policy_.remote_topic(name);
-  const auto reply = co_await target_.call(std::move(request));
-  if (!reply) co_return failed_to(action, reply.error());
-  for (const auto& result : reply->body.results) {
-    // Another task may have been faster.
-    if (const auto added = mirror::error_in(result); !added && added.error().code != ErrorCode::kInvalidPartitions)
-      co_return failed_to(action, added.error());
+Task<Result<>> TopicSync::create_or_grow(const std::string& name, std::int32_t partitions) {
+  const std::string remote = policy_.remote_topic(name);
+  const client::TopicInfo* copy = target_.cluster().metadata().topic(remote);
+  std::int64_t present = copy == nullptr ? 0 : std::ssize(copy->partitions);
+  if (present == 0) {
+    DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, partitions));
+    DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
+    present = std::min(partitions, mirror::kMaxPartitionsPerRequest);
+    log::info("mirror", "Created the topic {} on {} with {} partitions", remote, policy_.target(), present);
   }
+  const auto added = co_await mirror::add_partitions(target_, remote, present, partitions);
+  if (!added) co_return failed_to("add partitions to " + remote, added.error());
   co_return Result<>{};
 }
 
@@ -156,11 +146,7 @@ Task<Result<>> TopicSync::create_missing(Topics& topics) {
   Result<> outcome;
   for (auto entry = topics.begin(); entry != topics.end();) {
     auto& [name, topic] = *entry;
-    const client::TopicInfo* remote = target_.cluster().metadata().topic(policy_.remote_topic(name));
-    const std::int64_t partitions = remote == nullptr ? 0 : std::ssize(remote->partitions);
-    Result<> made;
-    if (partitions < topic.partitions)
-      made = co_await (partitions == 0 ? create(name, topic) : add_partitions(name, topic));
+    Result<> made = co_await create_or_grow(name, topic.partitions);
     if (made) {
       const std::string remote_name = policy_.remote_topic(name);
       const auto copy = co_await target_.cluster().topic(remote_name, 5'000);

@@ -86,8 +86,7 @@ class TopicSync {
   // MirrorMaker's: literal topic ACLs, without the right to write. Prefixed and wildcard ACLs that deny are copied with
   // them, so that the copy allows nothing that its origin denies.
   [[nodiscard]] mirror::Acls read_only_acls(const mirror::Acls& originals, const Topics& topics) const;
-  [[nodiscard]] runtime::Task<Result<>> create(const std::string& name, const Topic& topic);
-  [[nodiscard]] runtime::Task<Result<>> add_partitions(const std::string& name, const Topic& topic);
+  [[nodiscard]] runtime::Task<Result<>> create_or_grow(const std::string& name, std::int32_t partitions);
 
   const Config& config_;
   const ReplicationPolicy& policy_;

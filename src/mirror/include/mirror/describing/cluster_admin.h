@@ -59,8 +59,14 @@ struct CreatedTopic {
   std::int32_t replicas = -1;
   EffectiveSettings settings = {};
 };
+// A controller writes at most 10,000 metadata records for a request: one for each topic, partition and setting.
+inline constexpr std::int32_t kMaxPartitionsPerRequest = 9'000;
+// Creates at most kMaxPartitionsPerRequest partitions. The caller adds the others.
 [[nodiscard]] runtime::Task<client::Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic,
                                                                        bool validate_only = false);
+// Grows a topic that has at least `present` partitions to at least `wanted`, in as many requests as that takes.
+[[nodiscard]] runtime::Task<client::Answer<>> add_partitions(client::Admin& admin, std::string topic,
+                                                             std::int64_t present, std::int64_t wanted);
 
 // The fewest replicas that a partition of each topic has, without those that a running reassignment adds or removes.
 // `admin` has the metadata of these topics. Needs Describe on the cluster if a partition has several replicas.
@@ -91,11 +97,5 @@ using Quotas = std::map<std::pair<QuotaEntity, std::string>, double>;   // by en
 
 using ScramUsers = std::set<std::pair<std::string, std::string>>;  // each name with a mechanism, such as SCRAM-SHA-256
 [[nodiscard]] runtime::Task<client::Answer<ScramUsers>> list_scram_users(client::Admin& admin);
-
-// The error of a response, or of one of its items.
-[[nodiscard]] client::Answer<> error_in(const auto& item) {
-  if (item.error_code == 0) return {};
-  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
-}
 
 }  // namespace dohle::mirror
