@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/base64.h>
+
 namespace dohle::mirror {
 
 void ForeignRange::add(const ForeignRange& more) {
@@ -63,6 +65,16 @@ std::optional<std::int64_t> OffsetMap::translate(std::int64_t committed) const {
   if (next == runs.begin()) return std::nullopt;
   const OffsetRun& run = *std::prev(next);
   return run.first_downstream() + std::min(committed - run.first_upstream(), run.length);
+}
+
+std::string translate_metadata(const std::string& metadata, const Uuid& original_id, const Uuid& copy_id) {
+  const auto decoded = base64_decode(metadata);
+  if (!decoded || original_id.is_zero()) return metadata;
+  std::string bytes(as_text(*decoded));
+  const auto id = original_id.bytes();
+  const std::size_t at = bytes.find(as_text(id));
+  if (at == std::string::npos) return metadata;
+  return base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(copy_id.bytes()))));
 }
 
 }  // namespace dohle::mirror

@@ -20,7 +20,7 @@ struct BackupRun {
   Manifest manifest = {};
 
   [[nodiscard]] bool copies_topic(std::string_view name) const {
-    return !is_broker_topic(name) && (name == options.schemas_topic || options.names.copies_topic(name));
+    return !mirror::is_broker_topic(name) && (name == options.schemas_topic || options.names.copies_topic(name));
   }
   [[nodiscard]] std::int64_t wall_ms() const { return cluster.shard().clock().wall_ms(); }
   // Null for a partition that is not copied.

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include <fmt/ranges.h>
+#include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/topic_links.h>
 
-#include "cluster/group_offsets.h"
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 
@@ -18,15 +18,18 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 Task<Result<>> read_group(BackupRun& run, std::string name, bool is_share_group, std::vector<std::string>& doubts) {
-  auto offsets = co_await read_group_offsets(run.admin, name, is_share_group);
+  const auto offsets = mirror::offsets_in(co_await mirror::list_group_offsets(run.admin, name, is_share_group));
   if (!offsets) {
     Error error = error_of(offsets.error(), "read the offsets of the group " + name);
     if (error.code == kClusterChanged) co_return fail(std::move(error));
     add_sentence(doubts, error.message);
     co_return Result<>{};
   }
-  std::erase_if(*offsets, [&run](const auto& entry) { return run.log_of(entry.first) == nullptr; });
-  if (!offsets->empty()) run.manifest.groups[name] = {.is_share_group = is_share_group, .offsets = std::move(*offsets)};
+  Group group{is_share_group};
+  for (const auto& [partition, committed] : *offsets) {
+    if (run.log_of(partition) != nullptr) group.offsets[partition] = {committed.offset, committed.metadata};
+  }
+  if (!group.offsets.empty()) run.manifest.groups[name] = std::move(group);
   co_return Result<>{};
 }
 
@@ -56,7 +59,7 @@ Task<Result<>> read_group_settings(BackupRun& run) {
 std::vector<std::string> excluded_topics(const BackupRun& run) {
   std::vector<std::string> names;
   for (const auto& [name, info] : run.cluster.metadata().topics) {
-    if (!is_broker_topic(name) && !run.copies_topic(name)) names.push_back(name);
+    if (!mirror::is_broker_topic(name) && !run.copies_topic(name)) names.push_back(name);
   }
   return names;
 }
@@ -96,27 +99,22 @@ Task<Result<>> find_blind_spots(BackupRun& run) {
 
 Result<> check_selection(const BackupRun& run) {
   for (const auto& [name, info] : run.cluster.metadata().topics) {
-    if (!is_broker_topic(name) && run.options.names.copies_topic(name)) return {};
+    if (!mirror::is_broker_topic(name) && run.options.names.copies_topic(name)) return {};
   }
   if (excluded_topics(run).empty()) return {};
   return fail(Errc::kNotFound, "--topics and --exclude-topics select none of the topics that the backup may describe");
 }
 
 Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
-  std::map<std::string, bool> is_share_group;
-  for (const auto& [broker, reply] : co_await run.admin.list_groups({})) {
-    if (!reply) co_return fail(error_of(reply.error(), "list the groups"));
-    if (reply->body.error_code != 0)
-      co_return fail(error_of(client::failure(reply->body.error_code).error(), "list the groups"));
-    for (const auto& group : reply->body.groups) {
-      if (run.options.names.copies_group(group.group_id.get()))
-        is_share_group[group.group_id.str()] = group.protocol_type.get() == "share";
-    }
-  }
+  mirror::GroupList listed = co_await mirror::list_groups(run.admin);
+  if (!listed.errors.empty()) co_return fail(error_of(listed.errors.begin()->second, "list the groups"));
+  std::erase_if(listed.groups, [&run](const auto& entry) { return !run.options.names.copies_group(entry.first); });
   run.manifest.groups.clear();
   std::vector<std::string> doubts;
-  const auto read = [&](const std::string& name) { return read_group(run, name, is_share_group.at(name), doubts); };
-  DOHLE_CO_TRY(co_await for_each_group(names_in(is_share_group), read));
+  const auto read = [&](const std::string& name) {
+    return read_group(run, name, listed.groups.at(name).is_share_group, doubts);
+  };
+  DOHLE_CO_TRY(co_await for_each_group(names_in(listed.groups), read));
   co_return doubts;
 }
 

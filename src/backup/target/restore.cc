@@ -5,13 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include <base/base64.h>
 #include <base/log_text.h>
 #include <mirror/log_bounds.h>
+#include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
 
-#include "cluster/group_offsets.h"
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 #include "target/record_writer.h"
@@ -23,15 +22,19 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
-// Dohle's Streams commits its input's topic id in Base64, and reads a topic with another id from its beginning.
-void replace_topic_id(std::string& metadata, const Uuid& original, const Uuid& restored) {
-  const auto decoded = base64_decode(metadata);
-  if (!decoded || original.is_zero()) return;
-  std::string bytes(as_text(*decoded));
-  const auto id = original.bytes();
-  const std::size_t at = bytes.find(as_text(id));
-  if (at == std::string::npos) return;
-  metadata = base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(restored.bytes()))));
+// Succeeds only if they are read back.
+Task<client::Answer<>> write_group_offsets(client::Admin& admin, std::string name, const Group& group) {
+  // Without leader epochs: those of the source mean nothing on the target.
+  client::Offsets commits;
+  for (const auto& [partition, commit] : group.offsets) commits[partition] = {commit.offset, -1, commit.metadata};
+  DOHLE_CO_TRY(co_await mirror::alter_group_offsets(admin, name, group.is_share_group, std::move(commits)));
+  DOHLE_CO_ASSIGN(auto stored,
+                  mirror::offsets_in(co_await mirror::list_group_offsets(admin, name, group.is_share_group)));
+  for (const auto& [partition, wanted] : group.offsets) {
+    if (stored[partition].offset != wanted.offset || stored[partition].metadata != wanted.metadata)
+      co_return client::failure(ErrorCode::kRequestTimedOut, "The target returns other offsets");
+  }
+  co_return client::Answer<>{};
 }
 
 class Restorer {
@@ -182,7 +185,8 @@ class Restorer {
       for (auto& [partition, committed] : group.offsets) {
         const client::TopicInfo* topic = cluster_.metadata().topic(partition.topic);
         if (topic == nullptr) co_return fail(Errc::kNotFound, "The target has lost the topic " + partition.topic);
-        replace_topic_id(committed.metadata, plan_.at(partition.topic).stored->id, topic->id);
+        committed.metadata =
+            mirror::translate_metadata(committed.metadata, plan_.at(partition.topic).stored->id, topic->id);
       }
     }
     restored_.groups = std::ssize(groups);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <client/share_admin.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/create_acls_request.h>
@@ -192,6 +193,41 @@ Task<GroupList> list_groups(client::Admin& admin) {
     }
   }
   co_return list;
+}
+
+Task<ListedGroupOffsets> list_group_offsets(client::Admin& admin, std::string group, bool is_share_group,
+                                            bool require_stable) {
+  if (!is_share_group) co_return co_await admin.list_group_offsets(std::move(group), std::nullopt, require_stable);
+  client::PerPartition<client::CommittedOffset> offsets;
+  const auto listed = co_await client::list_share_group_offsets(admin, std::move(group));
+  if (!listed && listed.error().code == ErrorCode::kGroupIdNotFound) co_return offsets;
+  DOHLE_CO_TRY(listed);
+  for (const auto& [partition, share] : *listed) {
+    if (share) offsets[partition]->offset = share->start_offset;
+    if (!share) offsets[partition] = std::unexpected(share.error());
+  }
+  co_return offsets;
+}
+
+Answer<client::Offsets> offsets_in(const ListedGroupOffsets& listed) {
+  if (!listed) return std::unexpected(listed.error());
+  client::Offsets offsets;
+  for (const auto& [partition, committed] : *listed) {
+    DOHLE_TRY(committed);
+    if (committed->offset >= 0) offsets[partition] = *committed;
+  }
+  return offsets;
+}
+
+Task<Answer<>> alter_group_offsets(client::Admin& admin, std::string group, bool is_share_group,
+                                   client::Offsets offsets) {
+  std::map<TopicPartition, std::int64_t> starts;
+  for (const auto& [partition, start] : offsets) starts[partition] = start.offset;
+  auto alteration = is_share_group ? client::alter_share_group_offsets(admin, group, std::move(starts))
+                                   : admin.alter_group_offsets(group, std::move(offsets));
+  DOHLE_CO_ASSIGN(const auto outcomes, co_await std::move(alteration));
+  for (const auto& [partition, outcome] : outcomes) DOHLE_CO_TRY(outcome);
+  co_return Answer<>{};
 }
 
 Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {

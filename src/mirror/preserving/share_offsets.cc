@@ -15,12 +15,10 @@ namespace {
 runtime::Task<client::Answer<>> copy_share_group(client::Admin& source, client::Admin& target, std::string group,
                                                  const NameFilter& copies_topic) {
   DOHLE_CO_ASSIGN(const auto originals, co_await client::list_share_group_offsets(source, group));
-  auto copies = co_await client::list_share_group_offsets(target, group);
-  if (!copies && copies.error().code == protocol::ErrorCode::kGroupIdNotFound) copies.emplace();
-  DOHLE_CO_TRY(copies);
+  DOHLE_CO_ASSIGN(const auto copies, co_await list_group_offsets(target, group, true));
   const auto copied_offset = [&copies](const TopicPartition& partition) {
-    const auto copy = copies->find(partition);
-    return copy == copies->end() || !copy->second ? -1 : copy->second->start_offset;
+    const auto copy = copies.find(partition);
+    return copy == copies.end() || !copy->second ? -1 : copy->second->offset;
   };
   std::map<TopicPartition, std::int64_t> outdated;
   for (const auto& [partition, original] : originals) {
@@ -30,16 +28,14 @@ runtime::Task<client::Answer<>> copy_share_group(client::Admin& source, client::
     outdated[partition] = client::kLatestTimestamp;
   }
   if (outdated.empty()) co_return client::Answer<>{};
-  std::map<TopicPartition, std::int64_t> starts;
+  client::Offsets starts;
   for (const auto& [partition, end] : co_await target.list_offsets(std::move(outdated))) {
     DOHLE_CO_TRY(end);
     const std::int64_t start = std::min(originals.at(partition)->start_offset, end->offset);
-    if (start != copied_offset(partition)) starts[partition] = start;
+    if (start != copied_offset(partition)) starts[partition].offset = start;
   }
   if (starts.empty()) co_return client::Answer<>{};
-  DOHLE_CO_ASSIGN(const auto altered, co_await client::alter_share_group_offsets(target, group, std::move(starts)));
-  for (const auto& [partition, outcome] : altered) DOHLE_CO_TRY(outcome);
-  co_return client::Answer<>{};
+  co_return co_await alter_group_offsets(target, group, true, std::move(starts));
 }
 
 }  // namespace

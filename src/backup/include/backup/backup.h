@@ -7,16 +7,10 @@
 
 #include <backup/stored/archive.h>
 #include <backup/stored/meter.h>
-#include <base/topic_name.h>
 #include <client/cluster.h>
 #include <mirror/preserving/acl_probes.h>
 
 namespace dohle::backup {
-
-// These are never copied.
-[[nodiscard]] constexpr bool is_broker_topic(std::string_view name) {
-  return is_internal_topic(name) || name == kClusterMetadataTopic || name == "__remote_log_metadata";
-}
 
 struct BackupOptions {
   mirror::NameFilters names;

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include <client/share_admin.h>
+#include <base/topic_name.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/acl_probes.h>
@@ -18,8 +18,6 @@
 
 namespace dohle::connect::mm2 {
 namespace {
-
-constexpr std::string_view kGroupOffsetsTopic = "__consumer_offsets";
 
 // Kafka's choice, by String.hashCode(). For a name that is not ASCII it differs, which costs only the isolation.
 std::size_t offsets_partition_of(std::string_view group, std::size_t partitions) {
@@ -40,33 +38,13 @@ runtime::Task<runtime::Unit> visit_in_turn(
   co_return runtime::Unit{};
 }
 
-runtime::Task<client::Answer<client::Offsets>> read_share_group(client::Admin& admin, std::string name) {
-  client::Offsets starts;
-  DOHLE_CO_ASSIGN(const auto listed, co_await client::list_share_group_offsets(admin, std::move(name)));
-  for (const auto& [key, offset] : listed) {
-    if (!offset) co_return std::unexpected(offset.error());
-    if (offset->start_offset >= 0) starts[key].offset = offset->start_offset;
-  }
-  co_return starts;
-}
-
-runtime::Task<client::Answer<client::Offsets>> read_consumer_group(client::Admin& admin, std::string name,
-                                                                   bool require_stable) {
-  client::Offsets commits;
-  DOHLE_CO_ASSIGN(const auto listed, co_await admin.list_group_offsets(std::move(name), std::nullopt, require_stable));
-  for (const auto& [key, offset] : listed) {
-    if (offset && offset->offset >= 0) commits[key] = *offset;
-    if (offset) continue;
-    // Not retriable, since it says nothing about the coordinator's other groups.
-    co_return client::failure(protocol::ErrorCode::kUnknownServerError, offset.error().message);
-  }
-  co_return commits;
-}
-
 runtime::Task<client::Answer<>> read_group_into(client::Admin& admin, std::string name, GroupKind kind,
                                                 bool require_stable, GroupOffsets& result) {
-  auto offsets = co_await (kind == GroupKind::kShare ? read_share_group(admin, name)
-                                                     : read_consumer_group(admin, name, require_stable));
+  const auto listed = co_await mirror::list_group_offsets(admin, name, kind == GroupKind::kShare, require_stable);
+  auto offsets = mirror::offsets_in(listed);
+  // A partition's error is not retriable, since it says nothing about the coordinator's other groups.
+  if (listed && !offsets && kind == GroupKind::kConsumer)
+    co_return client::failure(protocol::ErrorCode::kUnknownServerError, offsets.error().message);
   if (!offsets && offsets.error().code != protocol::ErrorCode::kGroupIdNotFound) {
     co_return std::unexpected(offsets.error());
   }
@@ -115,7 +93,7 @@ runtime::Task<Coordinators> probe_coordinators(client::Admin& admin, const Repli
     for (const std::string& prefix : matches.prefixes) stems.insert(mirror::probe_name(prefix));
   }
   if (names.empty() && stems.empty()) co_return Coordinators::kAvailable;
-  std::vector<std::string> topics{std::string(kGroupOffsetsTopic)};
+  std::vector<std::string> topics{std::string(kConsumerOffsetsTopic)};
   const auto hidden = co_await mirror::find_hidden_topics(admin, std::move(topics));
   if (hidden && hidden->empty()) co_return Coordinators::kAvailable;
   // One name at first, since a broker logs each denial.
@@ -139,7 +117,7 @@ runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const Rep
                                                  std::string cluster) {
   GroupListing listing;
   // No broker lists the groups of a partition that has no leader.
-  const client::TopicInfo* topic = admin.cluster().metadata().topic(kGroupOffsetsTopic);
+  const client::TopicInfo* topic = admin.cluster().metadata().topic(kConsumerOffsetsTopic);
   Coordinators coordinators = Coordinators::kAvailable;
   if (topic == nullptr) {
     coordinators = co_await probe_coordinators(admin, policy);
@@ -149,8 +127,9 @@ runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const Rep
   if (coordinators == Coordinators::kMissing) {
     listing.problems.push_back(fmt::format("A group coordinator of {} is not available", cluster));
   } else if (coordinators != Coordinators::kAvailable) {
-    listing.problems.push_back(fmt::format(
-        "A group coordinator of {} may be down; the mirror needs Describe on {} to tell", cluster, kGroupOffsetsTopic));
+    listing.problems.push_back(
+        fmt::format("A group coordinator of {} may be down; the mirror needs Describe on {} to tell", cluster,
+                    kConsumerOffsetsTopic));
   }
   const mirror::GroupList listed = co_await mirror::list_groups(admin);
   for (const auto& [broker, error] : listed.errors)
@@ -168,7 +147,7 @@ runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const Rep
 runtime::Task<GroupErrors> for_each_group(client::Admin& admin, std::vector<std::string> groups,
                                           std::function<runtime::Task<client::Answer<>>(const std::string&)> visit) {
   constexpr std::size_t kDefaultPartitions = 50;
-  const client::TopicInfo* topic = admin.cluster().metadata().topic(kGroupOffsetsTopic);
+  const client::TopicInfo* topic = admin.cluster().metadata().topic(kConsumerOffsetsTopic);
   const bool is_visible = topic != nullptr && !topic->partitions.empty();
   const std::size_t partitions = is_visible ? topic->partitions.size() : kDefaultPartitions;
   std::map<std::size_t, std::vector<std::string>> by_partition;

@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/base64.h>
 #include <base/bytes.h>
 #include <base/log.h>
 #include <base/prometheus.h>
@@ -38,17 +37,6 @@ using Checkpoints = std::map<TopicPartition, Checkpoint>;  // of one group, by t
 
 std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
   return bytes ? as_text(*bytes) : std::string_view();
-}
-
-// Dohle's Streams commits its input's topic ID in Base64, and reads a topic with another ID from its beginning.
-std::string translate_metadata(const std::string& metadata, const client::TopicInfo* original, const Uuid& copy_id) {
-  const auto decoded = base64_decode(metadata);
-  if (!decoded || original == nullptr || original->id.is_zero()) return metadata;
-  std::string bytes(as_text(*decoded));
-  const auto id = original->id.bytes();
-  const std::size_t at = bytes.find(as_text(id));
-  if (at == std::string::npos) return metadata;
-  return base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(copy_id.bytes()))));
 }
 
 // The state of one partition according to its offset syncs.
@@ -330,8 +318,9 @@ Checkpoints MirrorCheckpointTask::translate_group(const std::string& group, cons
     }
     origins_[remote] = partition;
     const client::TopicInfo* original = source_->cluster().metadata().topic(partition.topic);
-    checkpoints[remote] = {group, remote, commit.offset, translate(group, partition, *copy, position),
-                           translate_metadata(commit.metadata, original, copy->id)};
+    checkpoints[remote] = {
+        group, remote, commit.offset, translate(group, partition, *copy, position),
+        mirror::translate_metadata(commit.metadata, original == nullptr ? Uuid{} : original->id, copy->id)};
   }
   return checkpoints;
 }

@@ -1,10 +1,11 @@
 #include "connectors/mirror/replication_policy.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include <mirror/describing/cluster_admin.h>
 
 namespace dohle::connect::mm2 {
 namespace {
@@ -25,13 +26,6 @@ Result<bool> passes_filters(const std::vector<JavaRegex>& included, const std::v
   if (is_excluded && (*is_excluded || is_included)) return !*is_excluded;
   return fail(Errc::kMalformed, fmt::format("The {} {} is not copied, because a filter fails on its name: {}", kind,
                                             name, (is_included ? is_excluded : is_included).error().message));
-}
-
-bool is_kafka_topic(std::string_view topic) {
-  constexpr std::array<std::string_view, 5> kKafkaTopics{"__consumer_offsets", "__transaction_state",
-                                                         "__share_group_state", "__remote_log_metadata",
-                                                         "__cluster_metadata"};
-  return std::ranges::count(kKafkaTopics, topic) > 0;
 }
 
 std::optional<std::string> first_unmatched(const std::vector<JavaRegex>& patterns,
@@ -99,7 +93,7 @@ bool ReplicationPolicy::is_mirror_maker_topic(std::string_view topic) const {
 // Applications keep state in topics such as __debezium_history, which MirrorMaker leaves out.
 bool ReplicationPolicy::is_internal(std::string_view topic) const {
   return is_mirror_maker_topic(topic) ||
-         (is_migration_ ? is_kafka_topic(topic) : topic.starts_with("__") || topic.starts_with('.'));
+         (is_migration_ ? mirror::is_broker_topic(topic) : topic.starts_with("__") || topic.starts_with('.'));
 }
 
 std::pair<std::string_view, std::string_view> ReplicationPolicy::find_loop(std::string_view topic) const {
@@ -125,7 +119,7 @@ std::optional<ReplicationPolicy::Omission> ReplicationPolicy::omission(
     return topic.starts_with(alias + internal_separator_) || topic.ends_with(alias + internal_separator_ + "internal");
   };
   const bool is_own = is_mirror_maker_topic(topic) && (belongs_to(source_) || belongs_to(target_));
-  if (is_own || is_kafka_topic(topic)) return std::nullopt;
+  if (is_own || mirror::is_broker_topic(topic)) return std::nullopt;
   const Result<bool> is_selected = passes_filters(topics_, excluded_topics_, "topic", topic);
   if (!is_selected) return Omission{is_selected.error().message};
   if (!*is_selected) return std::nullopt;

@@ -8,7 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
+
+#include <base/uuid.h>
 
 namespace dohle::mirror {
 
@@ -69,5 +72,9 @@ class OffsetMap {
   // the rest of the first if the source failed now.
   std::vector<OffsetRun> complete_runs_;
 };
+
+// The metadata of a committed offset, for the copy. Dohle's Streams commits its input's topic ID in Base64, and reads a
+// topic with another ID from its beginning.
+[[nodiscard]] std::string translate_metadata(const std::string& metadata, const Uuid& original_id, const Uuid& copy_id);
 
 }  // namespace dohle::mirror

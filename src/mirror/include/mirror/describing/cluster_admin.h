@@ -1,4 +1,4 @@
-// Reads and writes a cluster's topics, settings, ACLs, quotas and SCRAM users through the admin client.
+// Reads and writes a cluster's topics, settings, groups, ACLs, quotas and SCRAM users through the admin client.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,16 @@
 #include <vector>
 
 #include <base/properties.h>
+#include <base/topic_name.h>
 #include <client/admin.h>
 #include <security/acl.h>
 
 namespace dohle::mirror {
+
+// The brokers' own topics, which are never copied.
+[[nodiscard]] constexpr bool is_broker_topic(std::string_view name) {
+  return is_internal_topic(name) || name == kClusterMetadataTopic || name == "__remote_log_metadata";
+}
 
 enum class ConfigResource : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
 // kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
@@ -85,6 +91,16 @@ struct GroupList {
   std::map<std::int32_t, client::KafkaError> errors;  // of the brokers whose groups are missing
 };
 [[nodiscard]] runtime::Task<GroupList> list_groups(client::Admin& admin);
+
+// The committed offsets of a consumer group, or the start offsets of a share group; one that does not exist has none.
+using ListedGroupOffsets = client::Answer<client::PerPartition<client::CommittedOffset>>;
+[[nodiscard]] runtime::Task<ListedGroupOffsets> list_group_offsets(client::Admin& admin, std::string group,
+                                                                   bool is_share_group, bool require_stable = false);
+// The partitions that have an offset, or the first error.
+[[nodiscard]] client::Answer<client::Offsets> offsets_in(const ListedGroupOffsets& listed);
+// For a group without members. The error is that of the group, or of the first partition that fails.
+[[nodiscard]] runtime::Task<client::Answer<>> alter_group_offsets(client::Admin& admin, std::string group,
+                                                                  bool is_share_group, client::Offsets offsets);
 
 // Fails with kSecurityDisabled if the cluster has no authorizer.
 [[nodiscard]] runtime::Task<client::Answer<std::set<security::Acl>>> list_acls(client::Admin& admin);
