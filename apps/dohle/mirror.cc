@@ -111,9 +111,12 @@ runtime::Task<Result<>> reject_second_mirror(runtime::Shard& shard, PropertyMap 
   co_return outcome;
 }
 
-// The second check, after this mirror has created its own offsets topic. Of two opposite mirrors that start together,
-// at least one finds the other's topic here.
-runtime::Task<Result<>> reject_reverse_mirror(runtime::Shard& shard, PropertyMap source, std::string target_id) {
+// Runs after this mirror has created its own offsets topic. Of two opposite mirrors that start together,
+// at least one finds the other's topic here. `source` is empty with --allow-reverse.
+runtime::Task<Result<>> reject_other_mirrors(runtime::Shard& shard, PropertyMap worker, PropertyMap source,
+                                             std::string target_id) {
+  DOHLE_CO_TRY(co_await reject_second_mirror(shard, std::move(worker)));
+  if (source.empty()) co_return Result<>{};
   DOHLE_CO_ASSIGN(client::ClientConfig config, client::ClientConfig::from(with_short_timeout(std::move(source))));
   client::Cluster cluster(shard, std::move(config));
   client::Admin admin(cluster);
@@ -124,14 +127,6 @@ runtime::Task<Result<>> reject_reverse_mirror(runtime::Shard& shard, PropertyMap
   co_return fail(Errc::kInvalidConfig,
                  "A mirror in the other direction was started at the same time, so records would be copied in a "
                  "circle. This one has copied nothing. Add --allow-reverse to the one that is to run.");
-}
-
-// `source` is empty with --allow-reverse.
-runtime::Task<Result<>> reject_other_mirrors(runtime::Shard& shard, PropertyMap worker, PropertyMap source,
-                                             std::string target_id) {
-  DOHLE_CO_TRY(co_await reject_second_mirror(shard, std::move(worker)));
-  if (source.empty()) co_return Result<>{};
-  co_return co_await reject_reverse_mirror(shard, std::move(source), std::move(target_id));
 }
 
 // Whether a setting of a client file affects only how a cluster is reached, and how fast. Any other one could change

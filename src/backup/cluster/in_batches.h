@@ -25,14 +25,6 @@ inline constexpr std::size_t kConcurrentGroups = 32;
   return batches;
 }
 
-template <typename Map>
-[[nodiscard]] std::vector<std::string> names_in(const Map& map) {
-  std::vector<std::string> names;
-  names.reserve(map.size());
-  for (const auto& [name, value] : map) names.push_back(name);
-  return names;
-}
-
 // Runs `work(name)`, a task, for several groups at a time, until one fails.
 template <typename Work>
 [[nodiscard]] runtime::Task<Result<>> for_each_group(std::vector<std::string> names, Work work) {

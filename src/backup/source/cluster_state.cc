@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <base/map_keys.h>
 #include <fmt/ranges.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/topic_links.h>
@@ -43,7 +44,7 @@ Result<T> optional_part(client::Answer<T> answer, std::string_view what, Summary
 }
 
 Task<Result<>> read_group_settings(BackupRun& run) {
-  for (auto& batch : in_batches(names_in(run.manifest.groups))) {
+  for (auto& batch : in_batches(map_keys(run.manifest.groups))) {
     auto answer = co_await mirror::describe_settings(run.admin, mirror::ConfigResource::kGroup, std::move(batch));
     DOHLE_CO_ASSIGN(const auto described,
                     optional_part(std::move(answer), "the settings of groups", run.manifest.summary));
@@ -84,7 +85,7 @@ Task<Result<>> find_blind_spots(BackupRun& run) {
                                                  ? "the offsets of transactions may not agree with their output"
                                                  : "the schemas of records may be missing"));
   }
-  for (auto& batch : in_batches(names_in(run.manifest.topics))) {
+  for (auto& batch : in_batches(map_keys(run.manifest.topics))) {
     DOHLE_CO_ASSIGN(const auto links,
                     result_of(co_await mirror::describe_links(run.admin, std::move(batch)), "look for mirror topics"));
     for (const auto& [name, link] : links) {
@@ -114,7 +115,7 @@ Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
   const auto read = [&](const std::string& name) {
     return read_group(run, name, listed.groups.at(name).is_share_group, doubts);
   };
-  DOHLE_CO_TRY(co_await for_each_group(names_in(listed.groups), read));
+  DOHLE_CO_TRY(co_await for_each_group(map_keys(listed.groups), read));
   co_return doubts;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/map_keys.h>
 #include <mirror/log_bounds.h>
 
 #include "cluster/in_batches.h"
@@ -44,7 +45,7 @@ Task<Result<>> StableCopier::describe_topics() {
   if (run_.cluster.now().ms() - described_ms_ > kMaxAgeMs) described_.clear();
   if (described_.empty()) described_ms_ = run_.cluster.now().ms();
   Manifest& manifest = run_.manifest;
-  std::vector<std::string> names = names_in(manifest.topics);
+  std::vector<std::string> names = map_keys(manifest.topics);
   std::erase_if(names, [this](const std::string& name) { return described_.contains(name); });
   for (const auto& batch : in_batches(names)) {
     DOHLE_CO_ASSIGN(const auto described,

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include <base/crc32c.h>
+#include <base/map_keys.h>
 #include <mirror/forwarding/batch_forwarder.h>
 
-#include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 #include "cluster/log_ranges.h"
 #include "stored/chunk_reader.h"
@@ -59,7 +59,7 @@ class RecordWriter {
  public:
   RecordWriter(client::Cluster& target, Archive& archive, Meter& meter, const Manifest& manifest,
                const RestorePlan& plan)
-      : cluster_(target), archive_(archive), meter_(meter), manifest_(manifest), names_(names_in(plan)) {
+      : cluster_(target), archive_(archive), meter_(meter), manifest_(manifest), names_(map_keys(plan)) {
     for (const auto& [name, topic] : plan) {
       for (std::int32_t index = 0; const Log& log : topic.stored->logs) {
         by_log_[log.id] = partitions_.size();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <base/log_text.h>
+#include <base/map_keys.h>
 #include <mirror/log_bounds.h>
 #include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>
@@ -49,7 +50,7 @@ class Restorer {
     DOHLE_CO_TRY(co_await check_existing_topics());
     meter.begin("Creating topics", 0);
     DOHLE_CO_TRY(co_await create_topics());
-    const auto batches = in_batches(names_in(plan_));
+    const auto batches = in_batches(map_keys(plan_));
     for (const auto& names : batches) {
       DOHLE_CO_TRY(result_of(co_await retry([&] { return prepare_topics(names); }), "prepare the topics"));
     }
@@ -73,7 +74,7 @@ class Restorer {
 
   // Removes the topics that need no work from the plan.
   Task<Result<>> check_existing_topics() {
-    std::vector<std::string> existing = names_in(plan_);
+    std::vector<std::string> existing = map_keys(plan_);
     std::erase_if(existing, [this](const std::string& name) { return cluster_.metadata().topic(name) == nullptr; });
     for (auto& names : in_batches(existing)) {
       DOHLE_CO_ASSIGN(const auto links, result_of(co_await mirror::describe_links(admin_, std::move(names)),
@@ -191,8 +192,8 @@ class Restorer {
     }
     restored_.groups = std::ssize(groups);
     DOHLE_CO_TRY(co_await for_each_group(
-        names_in(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
-    std::vector<std::string> configured = names_in(groups);
+        map_keys(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
+    std::vector<std::string> configured = map_keys(groups);
     std::erase_if(configured, [&groups](const std::string& name) { return groups.at(name).settings.empty(); });
     for (auto& names : in_batches(configured)) {
       constexpr auto kGroup = mirror::ConfigResource::kGroup;

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <base/map_keys.h>
+
 #include "api/source_identity.h"
 
 namespace dohle::connect {
@@ -50,14 +52,12 @@ Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
 }
 
 Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
-  std::vector<kafka::TopicPartition> names;
   std::map<std::string, TopicIdentity> topics;
   for (const auto& [partition, first] : partitions) {
-    names.push_back(partition);
     if (topics.contains(partition.topic)) continue;
     DOHLE_ASSIGN(topics[partition.topic], consumer_.identify(partition.topic, interruption_));
   }
-  DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(std::move(names), interruption_));
+  DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(map_keys(partitions), interruption_));
   // Another worker may have written the entries. An open transaction can delay this, which must not stop a sink.
   if (states_.empty()) static_cast<void>(services_.catch_up_offsets(std::chrono::seconds(2)));
   for (const auto& [partition, first] : partitions) {

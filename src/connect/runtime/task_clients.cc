@@ -8,6 +8,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <runtime/live/monitor.h>
 
@@ -99,9 +100,7 @@ class DeletedRecords {
     }
     if (starts_ || gaps_.empty()) return;
     asked_ = std::exchange(gaps_, {});
-    std::vector<kafka::TopicPartition> partitions;
-    for (const auto& entry : asked_) partitions.push_back(entry.first);
-    starts_ = consumer.beginning_offsets(std::move(partitions));
+    starts_ = consumer.beginning_offsets(map_keys(asked_));
   }
 
   std::map<kafka::TopicPartition, std::int64_t> positions_;

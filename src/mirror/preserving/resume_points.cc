@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <mirror/log_bounds.h>
 #include <mirror/record_reader.h>
@@ -73,9 +74,7 @@ runtime::Task<client::Answer<ResumePoint>> find_resume_point(client::Cluster& so
 runtime::Task<client::PerPartition<ResumePoint>> find_resume_points(client::Admin& source, client::Admin& target,
                                                                     std::map<TopicPartition, bool> partitions) {
   constexpr std::size_t kConcurrentPartitions = 64;
-  std::vector<TopicPartition> keys;
-  keys.reserve(partitions.size());
-  for (const auto& [key, is_compacted] : partitions) keys.push_back(key);
+  const std::vector<TopicPartition> keys = map_keys(partitions);
   const auto copies = co_await list_log_bounds(target, keys, client::IsolationLevel::kReadCommitted);
   const auto originals = co_await list_log_bounds(source, keys, client::IsolationLevel::kReadCommitted);
   client::PerPartition<ResumePoint> points;

@@ -78,8 +78,7 @@ client::Answer<std::vector<std::int32_t>> partitions_with_records(const client::
 }  // namespace
 
 Task<Result<DuplicateCheck::Verdict>> DuplicateCheck::filter(TopicSync::Topics& topics) {
-  if (const auto listed = co_await options_.target.admin.refresh_metadata(); !listed)
-    co_return failed_to("reach the cluster " + policy_.target(), listed.error());
+  DOHLE_CO_TRY(result_of(co_await options_.target.admin.refresh_metadata(), "reach the cluster " + policy_.target()));
   DOHLE_CO_TRY(co_await refresh_flows());
   Verdict verdict = remove_looping(topics);
   co_await remove_duplicated(topics, verdict);

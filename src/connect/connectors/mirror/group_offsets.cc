@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include <base/map_keys.h>
 #include <base/topic_name.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
@@ -165,23 +166,17 @@ runtime::Task<GroupErrors> for_each_group(client::Admin& admin, std::vector<std:
 
 runtime::Task<GroupOffsets> read_group_offsets(client::Admin& admin, Groups groups, bool require_stable) {
   GroupOffsets result;
-  std::vector<std::string> names;
-  names.reserve(groups.size());
-  for (const auto& [name, kind] : groups) names.push_back(name);
   const auto read = [&](const std::string& name) {
     return read_group_into(admin, name, groups.at(name), require_stable, result);
   };
-  result.errors = co_await for_each_group(admin, std::move(names), read);
+  result.errors = co_await for_each_group(admin, map_keys(groups), read);
   co_return result;
 }
 
 std::string describe_group_errors(std::string_view action, std::string_view cluster, const GroupErrors& errors) {
   if (errors.empty()) return "";
-  std::vector<std::string> names;
-  names.reserve(errors.size());
-  for (const auto& [name, error] : errors) names.push_back(name);
-  return fmt::format("Failed to {} of the group{} {} on {}: {}", action, names.size() > 1 ? "s" : "",
-                     abbreviated_list(names), cluster, errors.begin()->second.message);
+  return fmt::format("Failed to {} of the group{} {} on {}: {}", action, errors.size() > 1 ? "s" : "",
+                     abbreviated_list(map_keys(errors)), cluster, errors.begin()->second.message);
 }
 
 }  // namespace dohle::connect::mm2

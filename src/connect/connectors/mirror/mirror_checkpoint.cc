@@ -12,6 +12,7 @@
 
 #include <base/bytes.h>
 #include <base/log.h>
+#include <base/map_keys.h>
 #include <base/prometheus.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>
@@ -146,23 +147,17 @@ class MirrorCheckpointTask final : public SourceTask {
 };
 
 Result<> MirrorCheckpointTask::connect() {
-  DOHLE_ASSIGN(client::Cluster* const source, clients_.connect("source", "admin"));
-  DOHLE_ASSIGN(client::Cluster* const target, clients_.connect("target", "admin"));
-  DOHLE_ASSIGN(client::Cluster* const of_syncs,
-               clients_.connect(has_syncs_on_target_ ? "target" : "source", "consumer"));
-  DOHLE_ASSIGN(client::Cluster* const of_checkpoints, clients_.connect("target", "consumer"));
-  source_.emplace(*source);
-  target_.emplace(*target);
-  syncs_cluster_.emplace(*of_syncs);
-  earlier_checkpoints_cluster_.emplace(*of_checkpoints);
+  DOHLE_ASSIGN(source_, clients_.connect("source", "admin"));
+  DOHLE_ASSIGN(target_, clients_.connect("target", "admin"));
+  DOHLE_ASSIGN(syncs_cluster_, clients_.connect(has_syncs_on_target_ ? "target" : "source", "consumer"));
+  DOHLE_ASSIGN(earlier_checkpoints_cluster_, clients_.connect("target", "consumer"));
   return {};
 }
 
 // Of an internal topic, which has one partition.
 Task<Result<>> MirrorCheckpointTask::read_new(client::Admin& admin, std::string topic, mirror::RecordVisitor visit) {
   const auto read = co_await follower_.read_new(admin, std::vector{TopicPartition{topic, 0}}, std::move(visit));
-  if (!read) co_return failed_to("read " + topic, read.error());
-  co_return Result<>{};
+  co_return result_of(read, "read " + topic);
 }
 
 // They may be better than what the offset syncs that survive compaction give.
@@ -185,16 +180,14 @@ Task<void> MirrorCheckpointTask::list_groups() {
   if (listing.problems.empty()) group_refresh_.done(clients_.now_ms());
   listing_problems_ = std::move(listing.problems);
   groups_.clear();
-  std::vector<std::string> names;
   for (const auto& [name, kind] : listing.groups) {
-    names.push_back(name);
     if (kind == GroupKind::kConsumer) {
       groups_[name] = kind;
     } else if (!context_.config.flag("offsets.preserved")) {
       listing_problems_.push_back(fmt::format("The offsets of the share group {} are not copied", name));
     }
   }
-  if (const auto pattern = policy_.unmatched_group_pattern(names))
+  if (const auto pattern = policy_.unmatched_group_pattern(map_keys(listing.groups)))
     listing_problems_.push_back(
         fmt::format("{} matches no group that can be copied from {}", *pattern, policy_.source()));
   std::erase_if(latest_, [this](const auto& entry) { return !groups_.contains(entry.first); });
@@ -353,17 +346,14 @@ Task<void> MirrorCheckpointTask::start_at_log_starts(std::map<std::string, Check
 
 Task<Result<>> MirrorCheckpointTask::translate_all() {
   if (earlier_checkpoints_cluster_) DOHLE_CO_TRY(co_await load_checkpoints());
-  if (const auto listed = co_await source_->refresh_metadata(); !listed)
-    co_return failed_to("reach the cluster " + policy_.source(), listed.error());
+  DOHLE_CO_TRY(result_of(co_await source_->refresh_metadata(), "reach the cluster " + policy_.source()));
   if (group_refresh_.is_due(clients_.now_ms())) co_await list_groups();
   GroupOffsets source = co_await read_group_offsets(*source_, groups_, false);
   const auto take = [this](const client::ConsumerRecord& record) { take_sync(record); };
   DOHLE_CO_TRY(co_await read_new(*syncs_cluster_, policy_.offset_syncs_topic(has_syncs_on_target_), take));
-  if (const auto listed = co_await target_->refresh_metadata(); !listed)
-    co_return failed_to("reach the cluster " + policy_.target(), listed.error());
+  DOHLE_CO_TRY(result_of(co_await target_->refresh_metadata(), "reach the cluster " + policy_.target()));
   // After the syncs, so that its leader epochs show every truncation that they follow.
-  if (const auto listed = co_await source_->refresh_metadata(); !listed)
-    co_return failed_to("reach the cluster " + policy_.source(), listed.error());
+  DOHLE_CO_TRY(result_of(co_await source_->refresh_metadata(), "reach the cluster " + policy_.source()));
   read_problems_.clear();
   if (!source.errors.empty())
     read_problems_.push_back(describe_group_errors("read the offsets", policy_.source(), source.errors));
@@ -499,13 +489,10 @@ Task<void> MirrorCheckpointTask::commit_on_target() {
   GroupOffsets present = co_await read_group_offsets(*target_, std::move(groups), false);
   is_inspecting_ = false;
   if (changes_) co_await inspect_inherited_records(present);
-  std::vector<std::string> names;
-  names.reserve(present.offsets.size());
-  for (const auto& [group, offsets] : present.offsets) names.push_back(group);
   const auto commit = [&](const std::string& group) {
     return commit_group(group, plan_commit(group, present.offsets.at(group)));
   };
-  present.errors.merge(co_await for_each_group(*target_, std::move(names), commit));
+  present.errors.merge(co_await for_each_group(*target_, map_keys(present.offsets), commit));
   std::ranges::sort(commit_problems_);
   if (present.errors.empty()) co_return;
   commit_problems_.insert(commit_problems_.begin(),
@@ -573,13 +560,6 @@ Task<Result<std::vector<SourceRecord>>> MirrorCheckpointTask::work() {
   co_return records;
 }
 
-Result<std::unique_ptr<SourceTask>> make_checkpoint_task(TaskContext context) {
-  DOHLE_ASSIGN(ReplicationPolicy policy, ReplicationPolicy::from(context.config));
-  auto task = std::make_unique<MirrorCheckpointTask>(std::move(context), std::move(policy));
-  DOHLE_TRY(task->open());
-  return task;
-}
-
 // One task, because each would hold the mapping of all partitions.
 std::size_t checkpoint_tasks(const Config& config, std::size_t /*max*/) {
   const bool has_work = interval_ms(config, "emit.checkpoints") >= 0 || interval_ms(config, "sync.group.offsets") >= 0;
@@ -595,6 +575,6 @@ dohle::connect::Plugin dohle::connect::mirror_checkpoint() {
           .keys = mm2::mirror_keys,
           .check = mm2::check_mirror,
           .tasks = mm2::checkpoint_tasks,
-          .make_source = mm2::make_checkpoint_task,
+          .make_source = mm2::make_task<mm2::MirrorCheckpointTask>,
           .takes_key = mm2::is_mirror_key};
 }

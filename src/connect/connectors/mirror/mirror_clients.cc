@@ -19,8 +19,9 @@ runtime::Task<runtime::Unit> MirrorClients::close() {
   co_return runtime::Unit{};
 }
 
-Result<client::Cluster*> MirrorClients::connect(std::string_view side, std::string_view kind) {
-  return connect(side, client_properties(config_, side, kind));
+Result<client::Admin> MirrorClients::connect(std::string_view side, std::string_view kind) {
+  DOHLE_ASSIGN(client::Cluster* const cluster, connect(side, client_properties(config_, side, kind)));
+  return client::Admin(*cluster);
 }
 
 Result<client::Cluster*> MirrorClients::connect(std::string_view side, PropertyMap properties) {
@@ -45,6 +46,10 @@ void MirrorClients::work_until(const std::function<bool()>& is_done) {
 
 std::unexpected<Error> failed_to(std::string_view action, const client::KafkaError& cause) {
   return fail(Errc::kWouldBlock, fmt::format("Failed to {}: {}", action, cause.message));
+}
+
+Result<> result_of(const client::Answer<>& outcome, std::string_view action) {
+  return outcome ? Result<>() : failed_to(action, outcome.error());
 }
 
 std::size_t task_of(std::string_view name, std::int32_t partition, std::size_t tasks) {

@@ -16,6 +16,8 @@
 #include <connect/connector.h>
 #include <runtime/live/guest_shard.h>
 
+#include "connectors/mirror/replication_policy.h"
+
 namespace dohle::connect::mm2 {
 
 // When periodic work is due next.
@@ -43,7 +45,7 @@ class MirrorClients {
   MirrorClients& operator=(const MirrorClients&) = delete;
 
   // With the settings of client_properties(). It connects when it is first used. Called on the shard.
-  [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, std::string_view kind);
+  [[nodiscard]] Result<client::Admin> connect(std::string_view side, std::string_view kind);
   // With these settings; `side` is for messages.
   [[nodiscard]] Result<client::Cluster*> connect(std::string_view side, PropertyMap properties);
   // Lets everything that waits for a broker fail. Called on the shard.
@@ -80,6 +82,16 @@ class MirrorClients {
 // "Failed to ACTION: cause". It is worth another try, since all that a cluster rejects can be put right while the
 // mirror runs; the task's status shows it meanwhile.
 [[nodiscard]] std::unexpected<Error> failed_to(std::string_view action, const client::KafkaError& cause);
+[[nodiscard]] Result<> result_of(const client::Answer<>& outcome, std::string_view action);
+
+// For a task whose `Result<> open()` connects it.
+template <typename MirrorTask>
+[[nodiscard]] Result<std::unique_ptr<SourceTask>> make_task(TaskContext context) {
+  DOHLE_ASSIGN(ReplicationPolicy policy, ReplicationPolicy::from(context.config));
+  auto task = std::make_unique<MirrorTask>(std::move(context), std::move(policy));
+  DOHLE_TRY(task->open());
+  return task;
+}
 
 // Which of `tasks` tasks works on a partition. It does not change as topics come and go.
 [[nodiscard]] std::size_t task_of(std::string_view name, std::int32_t partition, std::size_t tasks);

@@ -42,8 +42,7 @@ class MirrorHeartbeatTask final : public SourceTask {
 
  private:
   runtime::Task<Result<>> create_topic(MirrorClients& clients) {
-    DOHLE_CO_ASSIGN(client::Cluster* const target, clients.connect("target", "admin"));
-    client::Admin admin(*target);
+    DOHLE_CO_ASSIGN(client::Admin admin, clients.connect("target", "admin"));
     co_return co_await create_internal_topic(admin, std::string(kHeartbeatsTopic),
                                              context_.config.number("heartbeats.topic.replication.factor"));
   }

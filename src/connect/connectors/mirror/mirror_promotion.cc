@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/forwarding/batch_forwarder.h>
@@ -62,10 +63,9 @@ runtime::Task<client::Answer<>> promote_link(client::Admin& admin, std::string n
 }
 
 runtime::Task<client::Answer<>> check_settings(client::Admin& admin, const DeferredSettings& settings) {
-  std::vector<std::string> topics;
+  const std::vector<std::string> topics = map_keys(settings);
   std::vector<Text> keys;
   for (const auto& [topic, changes] : settings) {
-    topics.push_back(topic);
     for (const auto& [key, value] : changes) {
       if (std::ranges::count(keys, key, &Text::get) == 0) keys.emplace_back(key);
     }
@@ -88,15 +88,14 @@ runtime::Task<client::Answer<>> check_settings(client::Admin& admin, const Defer
 runtime::Task<Result<>> await_settings(client::Admin& target, DeferredSettings settings) {
   const auto seen = co_await target.cluster().retry(target.cluster().config().default_api_timeout_ms,
                                                     [&] { return check_settings(target, settings); });
-  if (!seen) co_return mm2::failed_to("confirm the promotion", seen.error());
-  co_return Result<>{};
+  co_return mm2::result_of(seen, "confirm the promotion");
 }
 
 }  // namespace
 
 runtime::Task<Result<>> apply_deferred_settings(client::Admin& target, DeferredSettings settings) {
-  if (const auto altered = co_await mirror::alter_settings(target, mirror::ConfigResource::kTopic, settings); !altered)
-    co_return mm2::failed_to("change the settings of the copies", altered.error());
+  DOHLE_CO_TRY(mm2::result_of(co_await mirror::alter_settings(target, mirror::ConfigResource::kTopic, settings),
+                              "change the settings of the copies"));
   co_return co_await await_settings(target, std::move(settings));
 }
 
@@ -123,8 +122,7 @@ runtime::Task<Result<MirrorTopics>> list_mirror_topics(client::Admin& target, Mi
 
 runtime::Task<Result<>> promote_mirror_topic(client::Admin& target, std::string topic, std::int64_t gap) {
   const auto promoted = co_await promote_link(target, topic, gap);
-  if (!promoted) co_return mm2::failed_to("promote " + topic, promoted.error());
-  co_return Result<>{};
+  co_return mm2::result_of(promoted, "promote " + topic);
 }
 
 runtime::Task<Result<>> await_promotion(client::Admin& target, const std::vector<std::string>& topics) {

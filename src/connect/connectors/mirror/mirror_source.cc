@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <base/map_keys.h>
 #include <fmt/format.h>
 
 #include "connectors/mirror/mirror_connectors.h"
@@ -41,9 +42,9 @@ MirrorSourceTask::MirrorSourceTask(TaskContext context, ReplicationPolicy policy
 Result<> MirrorSourceTask::connect() {
   const Config& config = context_.config;
   context_.sensors->watch(ClientRole::kConsumer, client_properties(config, "source", "consumer")["client.id"]);
-  DOHLE_ASSIGN(client::Cluster* const source, clients_.connect("source", "admin"));
-  DOHLE_ASSIGN(client::Cluster* const target, clients_.connect("target", "admin"));
-  DOHLE_ASSIGN(client::Cluster* const reading, clients_.connect("source", "consumer"));
+  DOHLE_ASSIGN(source_, clients_.connect("source", "admin"));
+  DOHLE_ASSIGN(target_, clients_.connect("target", "admin"));
+  DOHLE_ASSIGN(client::Admin reading, clients_.connect("source", "consumer"));
   PropertyMap properties = client_properties(config, "source", "consumer");
   properties.erase("group.id");
   properties["enable.auto.commit"] = properties["allow.auto.create.topics"] = "false";
@@ -58,9 +59,9 @@ Result<> MirrorSourceTask::connect() {
                                             .source = policy_.source(),
                                             .target = policy_.target(),
                                             .on_loss = std::bind_front(&MirrorSourceTask::warn, this)},
-                                  .source = source_.emplace(*source),
-                                  .target = target_.emplace(*target),
-                                  .reading = *reading,
+                                  .source = *source_,
+                                  .target = *target_,
+                                  .reading = reading.cluster(),
                                   .consumer = configured_,
                                   .stored_position =
                                       [this](const TopicPartition& key) {
@@ -73,11 +74,10 @@ Result<> MirrorSourceTask::connect() {
   if (config.flag("emit.offset-syncs.enabled")) {
     const bool is_on_target = config.is("offset-syncs.topic.location", "target");
     const std::string_view side = is_on_target ? "target" : "source";
-    DOHLE_ASSIGN(client::Cluster* const cluster, clients_.connect(side, "producer"));
+    DOHLE_ASSIGN(syncs_cluster_, clients_.connect(side, "producer"));
     DOHLE_ASSIGN(client::ProducerConfig producer_config,
                  client::ProducerConfig::from(client_properties(config, side, "producer")));
-    syncs_cluster_.emplace(*cluster);
-    syncs_.emplace(*cluster, std::move(producer_config), policy_.offset_syncs_topic(is_on_target));
+    syncs_.emplace(syncs_cluster_->cluster(), std::move(producer_config), policy_.offset_syncs_topic(is_on_target));
     options.rules.on_sync = std::bind_front(&SyncWriter::write, &*syncs_);
     options.rules.tracks_foreign_records = !keeps_offsets_ && !has_router_;
   }
@@ -92,14 +92,13 @@ Result<> MirrorSourceTask::connect() {
 }
 
 Result<> MirrorSourceTask::connect_duplicate_check() {
-  DOHLE_ASSIGN(client::Cluster* const source, clients_.connect("source", "consumer"));
-  DOHLE_ASSIGN(client::Cluster* const target, clients_.connect("target", "consumer"));
-  const auto history = [this](const std::string& name, const TopicSync::Topic& topic) {
-    return history_of(name, topic);
-  };
+  DOHLE_ASSIGN(client::Admin source, clients_.connect("source", "consumer"));
+  DOHLE_ASSIGN(client::Admin target, clients_.connect("target", "consumer"));
+  const auto history = std::bind_front(&MirrorSourceTask::history_of, this);
   const bool starts_at_earliest = configured_.auto_offset_reset == client::OffsetReset::kEarliest;
   duplicate_check_.emplace(
-      policy_, DuplicateCheck::Options{{*source_, *source}, {*target_, *target}, history, starts_at_earliest});
+      policy_,
+      DuplicateCheck::Options{{*source_, source.cluster()}, {*target_, target.cluster()}, history, starts_at_earliest});
   return {};
 }
 
@@ -266,8 +265,7 @@ Task<Result<>> MirrorSourceTask::discover() {
         admin, syncs_->topic(), context_.config.number("offset-syncs.topic.replication.factor"), configs));
     static_cast<void>(co_await syncs_cluster_->cluster().topic(syncs_->topic(), 5'000));
   }
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : topics) names.push_back(name);
+  const std::vector<std::string> names = map_keys(topics);
   DuplicateCheck::Verdict verdict;
   if (duplicate_check_) {
     DOHLE_CO_ASSIGN(verdict, co_await duplicate_check_->filter(topics));
@@ -305,12 +303,9 @@ Task<Result<>> MirrorSourceTask::discover() {
 }
 
 void MirrorSourceTask::note_omitted_topics() {
-  const auto is_on_target = [this](std::string_view name) {
-    return target_->cluster().metadata().topic(name) != nullptr;
-  };
   std::vector<std::string> omissions;
   for (const auto& [name, topic] : source_->cluster().metadata().topics) {
-    const auto omission = topics_.contains(name) ? std::nullopt : policy_.omission(name, is_on_target);
+    const auto omission = topics_.contains(name) ? std::nullopt : policy_.omission(name, topics_of(*target_));
     if (!omission) continue;
     if (logged_omissions_.insert(name).second) log::warn("mirror", "{}", omission->text);
     if (!omission->is_internal) omissions.push_back(omission->text);
@@ -455,16 +450,6 @@ SourceHealth MirrorSourceTask::health() const {
   return health;
 }
 
-namespace {
-
-Result<std::unique_ptr<SourceTask>> make_source_task(TaskContext context) {
-  DOHLE_ASSIGN(ReplicationPolicy policy, ReplicationPolicy::from(context.config));
-  auto task = std::make_unique<MirrorSourceTask>(std::move(context), std::move(policy));
-  DOHLE_TRY(task->open());
-  return task;
-}
-
-}  // namespace
 }  // namespace dohle::connect::mm2
 
 dohle::connect::Plugin dohle::connect::mirror_source() {
@@ -473,6 +458,6 @@ dohle::connect::Plugin dohle::connect::mirror_source() {
           .keys = mm2::mirror_keys,
           .check = mm2::check_mirror,
           .tasks = [](const Config& config, std::size_t max) { return config.flag("enabled") ? max : 0; },
-          .make_source = mm2::make_source_task,
+          .make_source = mm2::make_task<mm2::MirrorSourceTask>,
           .takes_key = mm2::is_mirror_key};
 }

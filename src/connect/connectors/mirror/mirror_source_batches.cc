@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/map_keys.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/preserving/share_offsets.h>
@@ -98,10 +99,8 @@ void MirrorSourceTask::on_forwarded(mirror::PartitionCopy& copy, const mirror::O
 
 // Removes the topics that are not mirror topics of their originals, and cannot be made so.
 runtime::Task<Result<>> MirrorSourceTask::link(TopicSync::Topics& topics) {
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : topics) names.push_back(name);
   auto links =
-      co_await mirror::link_topics(*source_, *target_, std::move(names), context_.config.flag("failback.enabled"));
+      co_await mirror::link_topics(*source_, *target_, map_keys(topics), context_.config.flag("failback.enabled"));
   if (links) links_ = std::move(links->copied);
   std::erase_if(topics, [this](const auto& entry) {
     const auto link = links_.find(entry.first);

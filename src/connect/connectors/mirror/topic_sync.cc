@@ -36,8 +36,7 @@ mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::
 Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std::int64_t replication_factor,
                                      PropertyMap configs) {
   // A principal may use a topic that it may not create.
-  if (const auto known = co_await admin.refresh_metadata(std::vector{name}); !known)
-    co_return failed_to("look up the topic " + name, known.error());
+  DOHLE_CO_TRY(result_of(co_await admin.refresh_metadata(std::vector{name}), "look up the topic " + name));
   if (admin.cluster().metadata().partition(name, 0) != nullptr) co_return Result<>{};
   configs["cleanup.policy"] = "compact";
   mirror::NewTopic topic{name, 1, static_cast<std::int32_t>(replication_factor), configs};
@@ -46,8 +45,7 @@ Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std
 
 Task<Result<std::vector<std::string>>> list_selected_topics(client::Admin& admin, const ReplicationPolicy& policy,
                                                             std::string cluster) {
-  if (const auto listed = co_await admin.refresh_metadata(); !listed)
-    co_return failed_to("reach " + cluster, listed.error());
+  DOHLE_CO_TRY(result_of(co_await admin.refresh_metadata(), "reach " + cluster));
   std::vector<std::string> names;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (policy.copies_topic(name)) names.push_back(name);
@@ -134,8 +132,7 @@ Task<Result<>> TopicSync::create_or_grow(const std::string& name, std::int32_t p
     log::info("mirror", "Created the topic {} on {} with {} partitions", remote, policy_.target(), present);
   }
   const auto added = co_await mirror::add_partitions(target_, remote, present, partitions);
-  if (!added) co_return failed_to("add partitions to " + remote, added.error());
-  co_return Result<>{};
+  co_return result_of(added, "add partitions to " + remote);
 }
 
 Task<Result<>> TopicSync::create_missing(Topics& topics) {
@@ -316,8 +313,7 @@ Task<Result<>> TopicSync::copy_access(const Topics& topics) {
   mirror::MigrationState state{migration_scope(policy_, std::move(names))};
   mirror::AccessChanges changes;
   if (is_migration_ || config_.flag("offsets.preserved")) {
-    if (const auto read = co_await mirror::read_access(source_, target_, state, is_migration_); !read)
-      co_return failed_to(action, read.error());
+    DOHLE_CO_TRY(result_of(co_await mirror::read_access(source_, target_, state, is_migration_), action));
     // Creating the ACLs reports why the target does not list its own.
     if (!is_migration_ && !state.target.acls) state.target.acls = mirror::Acls{};
     changes = mirror::access_to_copy(state.source, state.target, state.scope);

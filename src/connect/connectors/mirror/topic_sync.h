@@ -29,6 +29,11 @@ namespace dohle::connect::mm2 {
                                                                                    const ReplicationPolicy& policy,
                                                                                    std::string cluster);
 
+// Tests whether the admin's metadata has a topic.
+[[nodiscard]] inline std::function<bool(std::string_view)> topics_of(client::Admin& admin) {
+  return [&admin](std::string_view name) { return admin.cluster().metadata().topic(name) != nullptr; };
+}
+
 // The filters, and these topics as the copied ones.
 [[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics);
 

@@ -36,12 +36,9 @@ std::vector<mirror::Difference> omitted_topics(const MigrationReport& report, co
             fmt::format("it is not selected, but the group {} reads it and selected topics", group);
     }
   }
-  const auto is_on_target = [&report](std::string_view name) {
-    return report.target.cluster().metadata().topic(name) != nullptr;
-  };
   std::vector<mirror::Difference> differences;
   for (const auto& [name, topic] : report.source.cluster().metadata().topics) {
-    if (const auto omission = report.policy.omission(name, is_on_target)) texts[name] = omission->text;
+    if (const auto omission = report.policy.omission(name, topics_of(report.target))) texts[name] = omission->text;
     if (texts.contains(name)) differences.push_back({"topic:" + name, texts.at(name)});
   }
   return differences;
@@ -112,8 +109,7 @@ Task<Result<MigrationPlan>> MigrationReport::plan() const {
   TopicSync sync(config, policy, source, target);
   MigrationPlan plan;
   DOHLE_CO_ASSIGN(const TopicSync::Topics topics, co_await sync.list_source_topics());
-  if (const auto listed = co_await target.refresh_metadata(); !listed)
-    co_return failed_to("reach the target", listed.error());
+  DOHLE_CO_TRY(result_of(co_await target.refresh_metadata(), "reach the target"));
   const auto sizes = co_await mirror::describe_partition_sizes(source);
   plan.bytes = 0;
   for (const auto& [name, topic] : topics) {

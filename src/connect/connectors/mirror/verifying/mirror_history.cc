@@ -103,8 +103,7 @@ runtime::Task<Result<>> MirrorHistory::store_verified(std::map<std::string, std:
   const PropertyMap configs{{"segment.ms", "600000"}};
   DOHLE_CO_TRY(co_await create_internal_topic(target_, topic, replication_factor, configs));
   stored_verified_.clear();
-  if (const auto written = co_await write_state(target_.cluster(), std::move(changes)); !written)
-    co_return failed_to("write to " + topic, written.error());
+  DOHLE_CO_TRY(result_of(co_await write_state(target_.cluster(), std::move(changes)), "write to " + topic));
   stored_verified_ = std::move(checkpoints);
   co_return Result<>{};
 }

@@ -9,6 +9,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <mirror/log_bounds.h>
 #include <mirror/partition_comparison.h>
@@ -116,9 +117,8 @@ class ClusterVerifier final : public MirrorVerifier {
 };
 
 void ClusterVerifier::note_omitted_topics() {
-  const auto is_on_target = [this](std::string_view name) { return target_cluster_.metadata().topic(name) != nullptr; };
   for (const auto& [name, topic] : source_cluster_.metadata().topics) {
-    const auto omission = policy_.omission(name, is_on_target);
+    const auto omission = policy_.omission(name, topics_of(target_admin_));
     if (omission) (omission->is_internal ? result_.notes : result_.unknowns).push_back(omission->text);
   }
 }
@@ -152,21 +152,18 @@ Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& stat
   state.unknowns = listing.problems;
   if (!read.errors.empty())
     state.unknowns.push_back(describe_group_errors("read the offsets", side_of(admin), read.errors));
-  std::vector<std::string> names;
   for (const auto& [name, offsets] : read.offsets) {
-    names.push_back(name);
     GroupState group{listing.groups.at(name), {}};
     for (const auto& [key, commit] : offsets) {
       if (!is_source || policy_.copies_topic(key.topic)) group.offsets[key] = {commit.offset, commit.leader_epoch};
     }
     if (!group.offsets.empty()) state.groups[name] = std::move(group);
   }
-  if (const auto pattern = policy_.unmatched_group_pattern(names); pattern && is_source)
+  if (const auto pattern = policy_.unmatched_group_pattern(map_keys(read.offsets)); pattern && is_source)
     state.unknowns.push_back(*pattern + " matches no group of the source");
 }
 
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
-  std::vector<TopicPartition> keys;
   std::erase_if(topics,
                 [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
   if (topics.empty()) co_return Result<>{};
@@ -183,7 +180,6 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
       return values["cleanup.policy"].contains("delete") ? parse_number<std::int64_t>(values[key]).value_or(-1) : -1;
     };
     for (const client::PartitionInfo& partition : topic->partitions) {
-      keys.push_back({name, partition.index});
       state.logs[{name, partition.index}] = {.topic_id = topic->id,
                                              .leader_epoch = partition.leader_epoch,
                                              .is_compacted = values["cleanup.policy"].contains("compact"),
@@ -192,7 +188,7 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
     }
   }
   for (const auto& [key, bounds] :
-       co_await mirror::list_log_bounds(admin, std::move(keys), client::IsolationLevel::kReadCommitted)) {
+       co_await mirror::list_log_bounds(admin, map_keys(state.logs), client::IsolationLevel::kReadCommitted)) {
     if (!bounds) co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), bounds.error());
     mirror::LogState& log = state.logs.at(key);
     log.start = bounds->start;
@@ -345,9 +341,7 @@ Task<void> ClusterVerifier::compare_logs(std::vector<TopicPartition> partitions)
   std::vector<Task<runtime::Unit>> workers;
   while (workers.size() < kConcurrentComparisons) workers.push_back(compare_partitions(partitions));
   static_cast<void>(co_await runtime::start_all(std::exchange(workers, {})));
-  std::vector<std::string> groups;
-  groups.reserve(source_.groups.size());
-  for (const auto& [name, group] : source_.groups) groups.push_back(name);
+  std::vector<std::string> groups = map_keys(source_.groups);
   while (workers.size() < kConcurrentComparisons) workers.push_back(compare_positions(groups));
   static_cast<void>(co_await runtime::start_all(std::move(workers)));
 }
@@ -455,8 +449,7 @@ Task<Result<>> ClusterVerifier::look_for_changes_on_target(std::vector<std::stri
     result_.unknowns.push_back(what + " changed on the target during the comparison");
   };
   ClusterState target;
-  if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
-    co_return failed_to("reach the target", listed.error());
+  DOHLE_CO_TRY(result_of(co_await target_admin_.refresh_metadata(), "reach the target"));
   co_await read_groups(target_admin_, target);
   DOHLE_CO_TRY(co_await read_logs(target_admin_, std::move(copies), target));
   std::vector<TopicPartition> shortened;
@@ -510,8 +503,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
                   co_await list_selected_topics(source_admin_, policy_, "the source"));
   if (const auto pattern = policy_.unmatched_topic_pattern(topics); pattern || topics.empty())
     result_.unknowns.push_back(pattern.value_or("The empty filter") + " matches no topic of the source");
-  if (const auto listed = co_await target_admin_.refresh_metadata(); !listed)
-    co_return failed_to("reach the target", listed.error());
+  DOHLE_CO_TRY(result_of(co_await target_admin_.refresh_metadata(), "reach the target"));
   if (!is_migration_) note_omitted_topics();
   result_.topics.insert(topics.begin(), topics.end());
   std::vector<std::string> copies;
@@ -525,19 +517,14 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   compare_partition_counts();
 
   co_await prepare_comparisons();
-  std::vector<TopicPartition> partitions;
-  partitions.reserve(source_.logs.size());
-  for (const auto& [key, log] : source_.logs) partitions.push_back(key);
-  co_await compare_logs(std::move(partitions));
+  co_await compare_logs(map_keys(source_.logs));
   if (!is_migration_) compare_settings();
   if (options_.checkpoints == VerifierOptions::Checkpoints::kStore) co_await store_checkpoints();
 
-  if (const auto read = co_await history_.catch_up(); !read)
-    co_return failed_to("read the mirror's topics on the target", read.error());
+  DOHLE_CO_TRY(result_of(co_await history_.catch_up(), "read the mirror's topics on the target"));
   if (source_.unknowns.empty()) find_extra_offsets();
   find_past_losses();
-  if (const auto probed = co_await look_for_hidden_names(); !probed)
-    co_return failed_to("check the mirror's permissions on the source", probed.error());
+  DOHLE_CO_TRY(result_of(co_await look_for_hidden_names(), "check the mirror's permissions on the source"));
   const std::int64_t wait_ms = quiet_until_ms - clock_.now().ms();
   if (wait_ms > 0 && result_.differences.empty()) co_await runtime::sleep_for(std::chrono::milliseconds(wait_ms));
   DOHLE_CO_TRY(co_await look_for_changes_on_target(std::move(copies)));
