@@ -170,33 +170,11 @@ Result<Record> RecordCodec::decode_record(const Value& json) const {
   return out;
 }
 
-const Value& json_member(const Value& json, std::string_view name) {
-  static const Value kNull;
-  const Value* member = json.find(name);
-  return member == nullptr ? kNull : *member;
-}
-
-std::optional<std::int64_t> json_integer(const Value& json, std::string_view name) {
-  const auto* number = json_member(json, name).as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
-
-const Value::List& json_items(const Value& json) {
-  static const Value::List kEmpty;
-  return json.as<Value::List>() == nullptr ? kEmpty : *json.as<Value::List>();
-}
-
 PropertyMap settings_from_json(const Value& json) {
   PropertyMap out;
   if (const auto* members = json.as<Value::Map>()) {
     for (const auto& [key, value] : *members) out.emplace(to_text({{}, key}), to_text({{}, value}));
   }
-  return out;
-}
-
-Value settings_to_json(const PropertyMap& settings) {
-  Value::Map out;
-  for (const auto& [key, value] : settings) out.push_back({key, value});
   return out;
 }
 

@@ -16,6 +16,8 @@
 
 #include <connect/transform.h>
 
+#include "data/json_members.h"
+
 namespace dohle::connect {
 
 // For one thread at a time. All errors are kMalformed.
@@ -38,12 +40,7 @@ class RecordCodec {
   std::vector<Result<SchemaRef>> received_;
 };
 
-// Accessors for messages. A member that is absent or has another type is null or empty.
-[[nodiscard]] const Value& json_member(const Value& json, std::string_view name);
-[[nodiscard]] std::optional<std::int64_t> json_integer(const Value& json, std::string_view name);
-[[nodiscard]] const Value::List& json_items(const Value& json);
 [[nodiscard]] PropertyMap settings_from_json(const Value& json);
-[[nodiscard]] Value settings_to_json(const PropertyMap& settings);
 // Bytes are in base64.
 [[nodiscard]] Result<std::optional<std::string>> bytes_from_json(const Value& json);
 [[nodiscard]] Value bytes_to_json(std::optional<std::string_view> bytes);

@@ -10,6 +10,7 @@
 #include <connect/plugins.h>
 #include <http/url.h>
 
+#include "data/json_members.h"
 #include "plugins/validation.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
@@ -24,9 +25,7 @@ const ConfigKeys& keys_of(const PropertyMap& config) {
 
 // `config` is that of `connector`, or of one of its tasks.
 Value config_json(const ConnectorState& connector, const PropertyMap& config) {
-  Value::Map out;
-  for (const auto& [key, value] : shown(keys_of(connector.config), config)) out.push_back({key, value});
-  return out;
+  return settings_to_json(shown(keys_of(connector.config), config));
 }
 
 Value info(const std::string& name, const ConnectorState& connector) {
@@ -179,8 +178,7 @@ Result<ConnectorCreation> read_creation(const std::string& body) {
   std::string name(json->text_at("name"));
   name.erase(0, name.find_first_not_of(' '));
   name.erase(name.find_last_not_of(' ') + 1);
-  const Value* settings = json->find("config");
-  auto config = properties_of(settings == nullptr ? Value() : *settings);
+  auto config = properties_of(json_member(*json, "config"));
   if (!config) return fail(Errc::kMalformed, "\"config\" cannot be read: " + config.error().message);
   std::optional<TargetState> target;
   if (const std::string_view initial = json->text_at("initial_state"); !initial.empty()) {

@@ -7,6 +7,7 @@
 #include <base/text_encoding.h>
 
 #include "api/source_identity.h"
+#include "data/json_members.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
 #include "rest/source_offsets.h"
@@ -17,16 +18,10 @@ namespace {
 
 using OffsetList = std::vector<std::pair<Value, Value>>;
 
-std::optional<std::int64_t> number_at(const Value& json, std::string_view key) {
-  const Value* value = json.find(key);
-  const auto* number = value == nullptr ? nullptr : value->as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
-
 // Of a sink's, which may be texts too.
 std::optional<std::int64_t> number_or_text_at(const Value& json, std::string_view key) {
   const auto number = parse_number<std::int64_t>(json.text_at(key));
-  return number ? number : number_at(json, key);
+  return number ? number : json_integer(json, key);
 }
 
 std::string group_of(const std::string& connector) { return "connect-" + connector; }
@@ -82,21 +77,18 @@ Reply change_java_offsets(Herder& herder, const std::string& connector, const Pr
 
 Result<OffsetList> read_offsets(const std::string& body) {
   DOHLE_ASSIGN(const Value json, parse_json(plain_text(body)));
-  const Value* offsets = json.find("offsets");
-  const auto* list = offsets == nullptr ? nullptr : offsets->as<Value::List>();
-  if (list == nullptr || list->empty())
-    return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
+  const Value::List& list = json_items(json_member(json, "offsets"));
+  if (list.empty()) return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
   OffsetList out;
-  for (const Value& one : *list) {
-    const Value* partition = one.find("partition");
-    const Value* offset = one.find("offset");
+  for (const Value& one : list) {
+    const Value& partition = json_member(one, "partition");
+    const Value& offset = json_member(one, "offset");
     // As with Kafka's workers, one without an offset is forgotten.
-    const bool is_offset = offset == nullptr || offset->is_null() || offset->as<Value::Map>() != nullptr;
-    if (partition == nullptr || partition->as<Value::Map>() == nullptr || !is_offset) {
+    if (partition.as<Value::Map>() == nullptr || (!offset.is_null() && offset.as<Value::Map>() == nullptr)) {
       return fail(Errc::kMalformed,
                   "each of \"offsets\" must have an object \"partition\", and an object or null as \"offset\"");
     }
-    out.emplace_back(*partition, offset == nullptr ? Value() : *offset);
+    out.emplace_back(partition, offset);
     // The operator declares that this position is valid in the source as it is now.
     if (auto* members = out.back().second.as<Value::Map>()) {
       std::erase_if(*members, [](const Value::Entry& member) { return member.key == Value(kSourceIdentity); });

@@ -8,14 +8,12 @@
 #include <base/map_keys.h>
 
 #include "api/source_identity.h"
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
 
-std::int64_t since_ms_of(const Value& entry) {
-  const Value* since = entry.find("since_ms");
-  return since == nullptr || since->as<std::int64_t>() == nullptr ? 0 : *since->as<std::int64_t>();
-}
+std::int64_t since_ms_of(const Value& entry) { return json_integer(entry, "since_ms").value_or(0); }
 
 // An entry has at most one note: "gap", "truncation" or "acknowledged".
 Value with_note(const Value& entry, std::string_view name, Value note) {

@@ -8,19 +8,14 @@
 
 #include <base/prometheus.h>
 
+#include "data/json_members.h"
 #include "runtime/task_run.h"
 
 namespace dohle::connect {
 namespace {
 
-std::optional<std::int64_t> progress_number(const Value& progress, std::string_view key) {
-  const Value* entry = progress.find(key);
-  const std::int64_t* number = entry == nullptr ? nullptr : entry->as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
-
 std::optional<double> sample_of(const Status& task, std::string_view key, double unit = 1) {
-  const auto number = progress_number(task.progress, key);
+  const auto number = json_integer(task.progress, key);
   return number ? std::optional(static_cast<double>(*number) / unit) : std::nullopt;
 }
 
@@ -61,7 +56,7 @@ constexpr auto kProgressMetrics = std::to_array<ProgressMetric>({
      [](const Status& task) { return sample_of(task, "lag_ms", 1000); }},
     {"dohle_connect_task_stalled_seconds", "How long it has had work without progress; 0 below task.stall.timeout.ms.",
      [](const Status& task) -> std::optional<double> {
-       const std::int64_t since_ms = progress_number(task.progress, "stalled_since_ms").value_or(task.reported_ms);
+       const std::int64_t since_ms = json_integer(task.progress, "stalled_since_ms").value_or(task.reported_ms);
        return static_cast<double>(task.reported_ms - since_ms) / 1000;
      }},
 });
@@ -76,9 +71,9 @@ std::vector<TaskReport> task_reports(const Herder& herder) {
       const Status status = run->status();
       const Value& progress = status.progress;
       const bool has_failed = status.state == "FAILED";
-      reports.push_back({id.connector, id.task, has_failed, progress_number(progress, "records").value_or(0),
-                         progress_number(progress, "errors").value_or(0), progress_number(progress, "lag"),
-                         progress_number(progress, "lag_ms"),
+      reports.push_back({id.connector, id.task, has_failed, json_integer(progress, "records").value_or(0),
+                         json_integer(progress, "errors").value_or(0), json_integer(progress, "lag"),
+                         json_integer(progress, "lag_ms"),
                          has_failed ? status.trace : std::string(progress.text_at("waits_for")),
                          std::string(progress.text_at("warning")), polls});
     }

@@ -1,10 +1,11 @@
 #include "state/config_state.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include <base/ascii.h>
 #include <connect/json_text.h>
+
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
@@ -16,46 +17,17 @@ constexpr std::string_view kCommit = "commit-";
 constexpr std::string_view kRestart = "restart-connector-";
 constexpr std::string_view kLogger = "logger-cluster-";
 
-std::optional<PropertyMap> properties_of(const Value& value) {
-  const Value* properties = value.find("properties");
-  const auto* map = properties == nullptr ? nullptr : properties->as<Value::Map>();
-  if (map == nullptr) return std::nullopt;
-  PropertyMap out;
-  for (const auto& [key, held] : *map) {
-    if (const auto* text = held.as<std::string>()) out.emplace(*key.as<std::string>(), *text);
-  }
-  return out;
-}
-
 std::string properties_text(const PropertyMap& properties) {
-  Value::Map map;
-  for (const auto& [key, value] : properties) map.push_back({key, value});
-  return to_json(object({{"properties", std::move(map)}}));
-}
-
-// "NAME-3"
-std::optional<TaskId> task_id(std::string_view text) {
-  const auto dash = text.rfind('-');
-  if (dash == std::string_view::npos) return std::nullopt;
-  TaskId out{std::string(text.substr(0, dash)), 0};
-  const char* end = text.data() + text.size();
-  const auto [at, error] = std::from_chars(text.data() + dash + 1, end, out.task);
-  if (error != std::errc() || at != end || out.task < 0) return std::nullopt;
-  return out;
-}
-
-bool flag_of(const Value& value, std::string_view key) {
-  const Value* flag = value.find(key);
-  return flag != nullptr && flag->as<bool>() != nullptr && *flag->as<bool>();
-}
-
-std::int64_t number_of(const Value& value, std::string_view key, std::int64_t otherwise) {
-  const Value* number = value.find(key);
-  const auto* found = number == nullptr ? nullptr : number->as<std::int64_t>();
-  return found == nullptr ? otherwise : *found;
+  return to_json(object({{"properties", settings_to_json(properties)}}));
 }
 
 }  // namespace
+
+std::optional<TaskId> TaskId::parse(std::string_view text) {
+  const auto dash = text.rfind('-');
+  const auto task = dash == std::string_view::npos ? std::nullopt : parse_number<std::int32_t>(text.substr(dash + 1));
+  return task ? std::optional(TaskId{std::string(text.substr(0, dash)), *task}) : std::nullopt;
+}
 
 std::string_view to_string(TargetState state) {
   if (state == TargetState::kStopped) return "STOPPED";
@@ -78,23 +50,23 @@ std::optional<RestartRequest> ConfigState::apply(const StateRecord& record) {
     const std::string name = record.key.substr(kConnector.size());
     if (value.is_null()) {
       connectors_.erase(name);
-    } else if (auto config = properties_of(value)) {
+    } else if (auto config = json_strings(json_member(value, "properties"))) {
       ConnectorState& connector = connectors_[name];
       connector.config = std::move(*config);
       if (const auto target = targets_.find(name); target != targets_.end()) connector.target = target->second;
     }
   } else if (key.starts_with(kTask)) {
-    const auto id = task_id(key.substr(kTask.size()));
-    auto config = properties_of(value);
+    const auto id = TaskId::parse(key.substr(kTask.size()));
+    auto config = json_strings(json_member(value, "properties"));
     if (id && config) written_tasks_[*id] = std::move(*config);
   } else if (key.starts_with(kCommit)) {
-    commit_tasks(record.key.substr(kCommit.size()), number_of(value, "tasks", 0));
+    commit_tasks(record.key.substr(kCommit.size()), json_integer(value, "tasks").value_or(0));
   } else if (key.starts_with(kRestart) && !value.is_null()) {
-    const std::int64_t task = number_of(value, "task", -1);
+    const std::int64_t task = json_integer(value, "task").value_or(-1);
     return RestartRequest{.connector = record.key.substr(kRestart.size()),
                           .task = task < 0 ? std::nullopt : std::optional(static_cast<std::int32_t>(task)),
-                          .include_tasks = flag_of(value, "include-tasks"),
-                          .only_failed = flag_of(value, "only-failed")};
+                          .include_tasks = json_member(value, "include-tasks") == Value(true),
+                          .only_failed = json_member(value, "only-failed") == Value(true)};
   }
   return std::nullopt;
 }

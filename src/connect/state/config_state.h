@@ -20,6 +20,7 @@ namespace dohle::connect {
 struct TaskId {
   std::string connector;
   std::int32_t task = 0;
+  [[nodiscard]] static std::optional<TaskId> parse(std::string_view text);  // "NAME-3"
   friend auto operator<=>(const TaskId&, const TaskId&) = default;
 };
 

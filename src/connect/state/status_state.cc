@@ -1,10 +1,10 @@
 #include "state/status_state.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include <connect/json_text.h>
+
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
@@ -16,12 +16,7 @@ constexpr std::string_view kOfConnector = ":connector-";
 
 std::optional<TaskId> id_of(std::string_view key) {
   if (key.starts_with(kConnector)) return TaskId{std::string(key.substr(kConnector.size())), StatusState::kConnector};
-  const auto dash = key.rfind('-');
-  if (!key.starts_with(kTask) || dash < kTask.size()) return std::nullopt;
-  TaskId out{std::string(key.substr(kTask.size(), dash - kTask.size())), 0};
-  const char* end = key.data() + key.size();
-  if (std::from_chars(key.data() + dash + 1, end, out.task).ptr != end || out.task < 0) return std::nullopt;
-  return out;
+  return key.starts_with(kTask) ? TaskId::parse(key.substr(kTask.size())) : std::nullopt;
 }
 
 std::string topic_key(const std::string& connector, const std::string& topic) {
@@ -49,12 +44,9 @@ void StatusState::apply(const StateRecord& record) {
   if (!record.value) {
     statuses_.erase(*id);
   } else if (const auto value = parse_json(*record.value)) {
-    const Value* progress = value->find("progress");
-    const Value* reported = value->find("reported_ms");
-    const auto* reported_ms = reported == nullptr ? nullptr : reported->as<std::int64_t>();
     statuses_[*id] = {std::string(value->text_at("state")), std::string(value->text_at("trace")),
-                      std::string(value->text_at("worker_id")), progress == nullptr ? Value() : *progress,
- reported_ms == nullptr ? 0 : *reported_ms};
+                      std::string(value->text_at("worker_id")), json_member(*value, "progress"),
+                      json_integer(*value, "reported_ms").value_or(0)};
   }
 }
 
@@ -64,12 +56,7 @@ const Status* StatusState::find(const TaskId& id) const {
 }
 
 std::map<TaskId, Status> StatusState::all(const std::string& connector) const {
-  std::map<TaskId, Status> out;
-  for (auto at = statuses_.lower_bound({connector, kConnector}); at != statuses_.end(); ++at) {
-    if (at->first.connector != connector) break;
-    out.insert(*at);
-  }
-  return out;
+  return {statuses_.lower_bound({connector, kConnector}), statuses_.upper_bound({connector, INT32_MAX})};
 }
 
 const std::set<std::string>& StatusState::topics(const std::string& connector) const {

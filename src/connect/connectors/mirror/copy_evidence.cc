@@ -1,19 +1,20 @@
 #include "connectors/mirror/copy_evidence.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include <base/ascii.h>
 #include <client/client_config.h>
 #include <connect/json_text.h>
 #include <fmt/format.h>
 
 #include "connectors/mirror/mirror_settings.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::mm2 {
 namespace {
 
 runtime::Endpoint canonical_address(runtime::Endpoint address) {
-  for (char& c : address.host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  address.host = ascii_lower(address.host);
   if (address.host == "127.0.0.1" || address.host == "::1") address.host = "localhost";
   return address;
 }
@@ -21,15 +22,9 @@ runtime::Endpoint canonical_address(runtime::Endpoint address) {
 }  // namespace
 
 std::optional<StoredFlow> StoredFlow::parse(std::string_view value) {
-  const auto parsed = parse_json(value);
-  const Value* properties = parsed ? parsed->find("properties") : nullptr;
-  const auto* entries = properties == nullptr ? nullptr : properties->as<Value::Map>();
-  if (entries == nullptr) return std::nullopt;
-  PropertyMap settings;
-  for (const auto& [key, setting] : *entries) {
-    if (const auto* text = setting.as<std::string>()) settings.emplace(*key.as<std::string>(), *text);
-  }
-  const Config config(mirror_keys(), std::move(settings));
+  auto settings = json_strings(json_member(parse_json(value).value_or(Value()), "properties"));
+  if (!settings) return std::nullopt;
+  const Config config(mirror_keys(), std::move(*settings));
   auto policy = ReplicationPolicy::from(config);
   if (!policy || !config.flag("enabled")) return std::nullopt;
   StoredFlow flow(std::move(*policy));

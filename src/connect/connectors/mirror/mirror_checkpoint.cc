@@ -28,6 +28,7 @@
 #include "connectors/mirror/mirror_records.h"
 #include "connectors/mirror/mirror_settings.h"
 #include "connectors/mirror/topic_sync.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::mm2 {
 namespace {
@@ -387,7 +388,7 @@ bool MirrorCheckpointTask::is_own_commit(const std::string& group, const TopicPa
                                          std::int64_t offset) {
   const client::Offsets& own = committed_[group];
   if (const auto found = own.find(partition); found != own.end()) return found->second.offset == offset;
-  return integer_at(context_.stored_offset(commit_key(group, partition)), "committed") == offset;
+  return json_integer(context_.stored_offset(commit_key(group, partition)), "committed") == offset;
 }
 
 std::int64_t MirrorCheckpointTask::first_unread(const TopicPartition& partition, const client::Offsets& present) const {

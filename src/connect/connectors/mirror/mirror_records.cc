@@ -7,6 +7,8 @@
 #include <base/ascii.h>
 #include <base/bytes.h>
 
+#include "data/json_members.h"
+
 namespace dohle::connect::mm2 {
 namespace {
 
@@ -109,15 +111,9 @@ Value encode(const SourcePosition& position) {
   return object(std::move(fields));
 }
 
-std::optional<std::int64_t> integer_at(const Value& offset, std::string_view key) {
-  const Value* entry = offset.find(key);
-  const std::int64_t* number = entry == nullptr ? nullptr : entry->as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
-
 SourcePosition decode_source_position(const Value& offset) {
-  const std::int64_t last = integer_at(offset, "offset").value_or(-1);
-  const std::int64_t epoch = integer_at(offset, "leader_epoch").value_or(-1);
+  const std::int64_t last = json_integer(offset, "offset").value_or(-1);
+  const std::int64_t epoch = json_integer(offset, "leader_epoch").value_or(-1);
   // For Java, -1 means that there is no offset. With a topic ID it is the position before offset 0.
   if (last < (offset.find("topic_id") == nullptr ? 0 : -1) || last > kMaxOffset) return {};
   return {last + 1,
@@ -125,9 +121,9 @@ SourcePosition decode_source_position(const Value& offset) {
           Uuid::parse(offset.text_at("topic_id")).value_or(Uuid{}),
           Uuid::parse(offset.text_at("target_topic_id")).value_or(Uuid{}),
           offset.find("replaces") != nullptr,
-          std::min(integer_at(offset, "target_end").value_or(-1), kMaxOffset),
+          std::min(json_integer(offset, "target_end").value_or(-1), kMaxOffset),
           decode_foreign_range(offset.text_at("foreign_offsets")),
-          std::min(integer_at(offset, "acknowledged").value_or(-1), kMaxOffset),
+          std::min(json_integer(offset, "acknowledged").value_or(-1), kMaxOffset),
           decode_foreign_range(offset.text_at("inherited_offsets")),
           decode_foreign_range(offset.text_at("unchecked_gap"))};
 }

@@ -59,8 +59,6 @@ struct Checkpoint {
 using mirror::SourcePosition;
 [[nodiscard]] Value encode(const SourcePosition& position);
 [[nodiscard]] SourcePosition decode_source_position(const Value& offset);
-// An integer field of a stored offset.
-[[nodiscard]] std::optional<std::int64_t> integer_at(const Value& offset, std::string_view key);
 
 // A warning about lost records. It is stored as a source offset, until a tombstone acknowledges it.
 struct StoredWarning {

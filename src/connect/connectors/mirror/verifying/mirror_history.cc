@@ -10,6 +10,7 @@
 #include "connectors/mirror/mirror_clients.h"
 #include "connectors/mirror/mirror_settings.h"
 #include "connectors/mirror/topic_sync.h"
+#include "data/json_members.h"
 
 namespace dohle::connect::mm2 {
 namespace {
@@ -51,7 +52,7 @@ void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
     warnings_[*warning] = {{std::string(record.topic), record.partition}, std::string(key_text)};
     return;
   }
-  const auto partition = integer_at(source, "partition");
+  const auto partition = json_integer(source, "partition");
   if (!partition || source.find("cluster") == nullptr) return;
   const auto offset = parse_json(as_text(record.value.value_or(Bytes{})));
   positions_[{std::string(source.text_at("topic")), static_cast<std::int32_t>(*partition)}] =
