@@ -1,13 +1,18 @@
-#include <connect/plugins.h>
+#include "plugins/converter_plugins.h"
 
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
+
+#include "data/converter_rows.h"
 #include "data/json_converter.h"
+#include "data/text_values.h"
 #include "java/java_stage.h"
 #include "schema_registry/converters.h"
 
@@ -26,6 +31,17 @@ class StringConverter final : public Converter {
 
  private:
   SchemaRef schema_ = schema_of(Type::kString, true);
+};
+
+class SimpleHeaderConverter final : public Converter {
+ public:
+  Result<std::optional<std::string>> from_connect(const SchemaAndValue& data, std::string_view /*topic*/) override {
+    if (data.value.is_null()) return std::nullopt;
+    return text_value(data);
+  }
+  Result<SchemaAndValue> to_connect(std::optional<std::string_view> bytes, std::string_view /*topic*/) override {
+    return bytes ? parse_text_value(*bytes) : SchemaAndValue{};
+  }
 };
 
 class ByteArrayConverter final : public Converter {
@@ -116,13 +132,87 @@ Result<std::unique_ptr<Converter>> number(const PropertyMap& /*settings*/, bool 
   return std::make_unique<NumberConverter>(kType, kSize);
 }
 
+using enum KeyType;
+
+ConfigKey flag(std::string_view name, std::string_view otherwise, std::string_view about) {
+  return {.name = name, .type = kBoolean, .otherwise = otherwise, .about = about};
+}
+
+// Which the worker knows by itself.
+ConfigKey converter_type() {
+  return {.name = "converter.type",
+          .otherwise = "",
+          .about = "What the converter is used for; the worker sets this.",
+          .allowed = {"key", "value", "header"}};
+}
+
+const ConfigKeys& json_keys() {
+  static const ConfigKeys kKeys{
+      converter_type(),
+      flag("schemas.enable", "true", "Whether each record has its schema beside its value."),
+      {.name = "schemas.cache.size", .type = kInt, .otherwise = "1000", .about = "How many schemas are cached."},
+      {.name = "schema.content", .otherwise = "", .about = "The schema of records that have none with them."},
+      decimal_format_key(),
+      flag("replace.null.with.default", "true", "Whether a field's default replaces null."),
+  };
+  return kKeys;
+}
+
+// What the converters with a Schema Registry have in common, and their own.
+ConfigKeys registry_keys(ConfigKeys own) {
+  constexpr std::string_view kByTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+  ConfigKeys out{
+      {.name = "schema.registry.url", .type = kList, .about = "http://host:port, or a comma-separated list."},
+      flag("auto.register.schemas", "true", "Whether missing schemas are registered."),
+      flag("use.latest.version", "false", "Whether records are written with the latest schema."),
+      {.name = "use.schema.id", .type = kInt, .otherwise = "-1", .about = "Records are written with this schema."},
+      flag("latest.compatibility.strict", "true", "Whether the latest schema must be compatible with a record's."),
+      flag("id.compatibility.strict", "true", "The same for the schema that use.schema.id names."),
+      flag("normalize.schemas", "false", "Whether schemas are normalized, so that insignificant ordering is ignored."),
+      {.name = "key.subject.name.strategy", .type = kClass, .otherwise = kByTopic, .about = "Subjects of keys."},
+      {.name = "value.subject.name.strategy", .type = kClass, .otherwise = kByTopic, .about = "Subjects of values."},
+      {.name = "basic.auth.credentials.source", .otherwise = "", .about = "USER_INFO for a registry with a login."},
+      {.name = "basic.auth.user.info", .type = kPassword, .otherwise = "", .about = "user:password"},
+      flag("flatten.singleton.unions", "true", "Whether a union of one type is that type."),
+      flag("ignore.default.for.nullables", "false", "Whether null stays null where there is a default."),
+  };
+  std::ranges::move(own, std::back_inserter(out));
+  return out;
+}
+
+const ConfigKeys& avro_keys() {
+  static const ConfigKeys kKeys = registry_keys({
+      flag("enhanced.avro.schema.support", "false", "Whether enums stay enums."),
+      flag("scrub.invalid.names", "false", "Whether names that Avro does not allow are changed."),
+      flag("connect.meta.data", "true", "Whether schemas keep Connect metadata that Avro cannot express."),
+      flag("allow.optional.map.keys", "false", "Whether keys of maps may be null."),
+  });
+  return kKeys;
+}
+
+const ConfigKeys& json_schema_keys() {
+  static const ConfigKeys kKeys = registry_keys({
+      decimal_format_key(),
+      flag("json.fail.invalid.schema", "false", "Whether each value is validated against its schema."),
+      flag("object.additional.properties", "true", "Whether schemas allow more properties than they name."),
+      flag("use.optional.for.nonrequired", "false", "Whether a property that is not required is optional."),
+  });
+  return kKeys;
+}
+
+const ConfigKeys& plain_converter_keys() {
+  static const ConfigKeys kKeys{converter_type()};
+  return kKeys;
+}
+
 struct Known {
   std::string_view class_name;
   Result<std::unique_ptr<Converter>> (*make)(const PropertyMap& settings, bool is_key);
+  const ConfigKeys& (*keys)() = plain_converter_keys;
 };
 constexpr std::array kConverters{
-    Known{"io.confluent.connect.avro.AvroConverter", make_avro_converter},
-    Known{"io.confluent.connect.json.JsonSchemaConverter", make_json_schema_converter},
+    Known{"io.confluent.connect.avro.AvroConverter", make_avro_converter, avro_keys},
+    Known{"io.confluent.connect.json.JsonSchemaConverter", make_json_schema_converter, json_schema_keys},
     Known{"io.confluent.connect.protobuf.ProtobufConverter", make_protobuf_converter},
     Known{"org.apache.kafka.connect.converters.BooleanConverter", number<Type::kBoolean, 1>},
     Known{"org.apache.kafka.connect.converters.ByteArrayConverter", plain<ByteArrayConverter>},
@@ -131,18 +221,27 @@ constexpr std::array kConverters{
     Known{"org.apache.kafka.connect.converters.IntegerConverter", number<Type::kInt32, 4>},
     Known{"org.apache.kafka.connect.converters.LongConverter", number<Type::kInt64, 8>},
     Known{"org.apache.kafka.connect.converters.ShortConverter", number<Type::kInt16, 2>},
-    Known{"org.apache.kafka.connect.json.JsonConverter", make_json_converter},
+    Known{"org.apache.kafka.connect.json.JsonConverter", make_json_converter, json_keys},
     Known{"org.apache.kafka.connect.storage.StringConverter", plain<StringConverter>},
 };
+
+// Null for a Java class.
+const Known* find_converter(std::string_view class_name) {
+  const auto at = std::ranges::find_if(kConverters, [&](const Known& known) {
+    return known.class_name == class_name || known.class_name.substr(known.class_name.rfind('.') + 1) == class_name;
+  });
+  return at == kConverters.end() ? nullptr : &*at;
+}
+
+bool is_simple_header_converter(std::string_view name) {
+  return name == kSimpleHeaderConverter || name == "SimpleHeaderConverter";
+}
 
 }  // namespace
 
 Result<std::unique_ptr<Converter>> make_converter(std::string_view class_name, const PropertyMap& settings,
                                                   bool is_key) {
-  const auto at = std::ranges::find_if(kConverters, [&](const Known& known) {
-    return known.class_name == class_name || known.class_name.substr(known.class_name.rfind('.') + 1) == class_name;
-  });
-  if (at != kConverters.end()) return at->make(settings, is_key);
+  if (const Known* known = find_converter(class_name)) return known->make(settings, is_key);
   auto java = JavaStage::open("converter", class_name, settings, is_key);
   if (java || java.error().code != Errc::kNotFound) return java;
   std::string names;
@@ -160,6 +259,29 @@ const std::vector<std::string_view>& converter_classes() {
     return out;
   }();
   return kClasses;
+}
+
+Result<std::unique_ptr<Converter>> make_header_converter(std::string_view class_name, const PropertyMap& settings) {
+  if (is_simple_header_converter(class_name)) return std::make_unique<SimpleHeaderConverter>();
+  if (find_converter(class_name) == nullptr) {
+    auto java = JavaStage::open("header_converter", class_name, settings);
+    if (java || java.error().code != Errc::kNotFound) return java;
+  }
+  return make_converter(class_name, settings);
+}
+
+Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, std::string_view class_name,
+                                                      const PropertyMap& config) {
+  const PropertyMap settings = settings_under(config, key + ".");
+  auto out = key == "header.converter" ? make_header_converter(class_name, settings)
+                                       : make_converter(class_name, settings, key == "key.converter");
+  if (!out) out.error().message = key + ": " + out.error().message;
+  return out;
+}
+
+const ConfigKeys* converter_keys(std::string_view class_name) {
+  if (const Known* known = find_converter(class_name)) return &known->keys();
+  return is_simple_header_converter(class_name) ? &plain_converter_keys() : nullptr;
 }
 
 }  // namespace dohle::connect

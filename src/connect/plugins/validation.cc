@@ -10,20 +10,11 @@
 #include <connect/plugins.h>
 
 #include "config/topic_creation.h"
-#include "plugins/header_converter.h"
+#include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
 
 namespace dohle::connect {
 namespace {
-
-void check_converter(const PropertyMap& config, const std::string& key, ConfigErrors& out) {
-  const auto name = config.find(key);
-  if (name == config.end() || name->second.empty()) return;
-  const PropertyMap settings = settings_under(config, key + ".");
-  const auto converter = key == "header.converter" ? make_header_converter(name->second, settings)
-                                                   : make_converter(name->second, settings, key == "key.converter");
-  if (!converter) out.push_back({key, key + ": " + converter.error().message});
-}
 
 void check_topics(const Config& config, ConfigErrors& out) {
   const std::string& expression = config.text("topics.regex");
@@ -76,7 +67,12 @@ void check_overrides(const PropertyMap& config, const PropertyMap& worker, Confi
 
 ConfigErrors check_converters(const PropertyMap& config) {
   ConfigErrors out;
-  for (const char* key : {"key.converter", "value.converter", "header.converter"}) check_converter(config, key, out);
+  for (const char* key : {"key.converter", "value.converter", "header.converter"}) {
+    const auto name = config.find(key);
+    if (name == config.end() || name->second.empty()) continue;
+    if (const auto made = make_converter_for(key, name->second, config); !made)
+      out.push_back({key, made.error().message});
+  }
   return out;
 }
 
@@ -115,7 +111,7 @@ std::vector<std::string> without_effect(const Plugin& plugin, const PropertyMap&
   const std::vector<TransformKey> transforms = transform_keys(config);
   std::vector<std::string> out;
   for (const auto& [key, value] : config) {
-    const bool is_known = std::ranges::find(all_keys(plugin), key, &ConfigKey::name) != all_keys(plugin).end() ||
+    const bool is_known = defines_key(all_keys(plugin), key) ||
                           std::ranges::find(transforms, key, &TransformKey::name) != transforms.end();
     const bool is_passed_on =
         plugin.takes_any_key || (plugin.takes_key != nullptr && plugin.takes_key(key)) ||

@@ -6,8 +6,7 @@
 #include <base/log.h>
 #include <connect/plugins.h>
 
-#include "plugins/converter_keys.h"
-#include "plugins/header_converter.h"
+#include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"

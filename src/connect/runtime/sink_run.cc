@@ -34,18 +34,11 @@ void measure_sink_commit(Sensors& sensors, runtime::MonotonicTime start, bool ha
 }  // namespace
 
 Result<> SinkRun::open() {
-  DOHLE_ASSIGN(keys_, run_.converter("key"));
-  DOHLE_ASSIGN(values_, run_.converter("value"));
-  DOHLE_ASSIGN(headers_, run_.header_converter());
-  classes_ = run_.converter_classes();
-  DOHLE_ASSIGN(transforms_, TransformChain::make(run_.resolved_.values()));
-  DOHLE_ASSIGN(dead_letters_, DeadLetters::open(run_.id_, run_.settings_, run_.services_.worker, run_.services_.clients,
-                                                run_.interruption_));
-  if (dead_letters_) {
-    DOHLE_ASSIGN(letters_, run_.services_.clients.open_producer(
-                               client_settings(run_.services_.worker, "producer", run_.resolved_.values())));
+  DOHLE_ASSIGN(pipeline_, run_.open_pipeline());
+  if (pipeline_.dead_letters) {
+    DOHLE_ASSIGN(letters_, run_.services_.clients.open_producer(run_.settings_for("producer")));
   }
-  kafka::Settings settings = client_settings(run_.services_.worker, "consumer", run_.resolved_.values());
+  kafka::Settings settings = run_.settings_for("consumer");
   settings.try_emplace("group.id", "connect-" + run_.id_.connector);
   settings.try_emplace("auto.offset.reset", "earliest");
   settings.try_emplace("max.poll.records", "3000");  // one batch for a database
@@ -110,14 +103,14 @@ void SinkRun::close_clients(std::chrono::milliseconds timeout) {
 }
 
 Result<> SinkRun::poll_until_stopped() {
-  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
+  TaskRun::Retries retries;
   while (!run_.interruption_.is_cancelled()) {
     Result<> delivered = poll_and_deliver();
     if (!delivered && !is_worth_another_try(delivered.error())) return delivered;
     if (run_.services_.clock.now() - last_commit_ >= kBetweenCommits) commit();
     if (delivered) {
-      retries.reset();
-    } else if (!retries.wait()) {
+      retries = {};
+    } else if (!run_.wait_to_retry(retries)) {
       return delivered;
     }
   }
@@ -317,19 +310,20 @@ Result<Record> SinkRun::read(const kafka::ConsumerRecord& record, Stage& stage) 
   Record out{.topic = std::string(record.topic), .partition = record.partition, .offset = record.offset};
   if (record.timestamp_ms >= 0) out.timestamp_ms = record.timestamp_ms;
   const auto id_header = [&record](serde::RecordPart part) { return record.header(serde::header_name(part)).text(); };
-  for (Converter* converter : {keys_.get(), values_.get()}) {
+  for (Converter* converter : {pipeline_.key.converter.get(), pipeline_.value.converter.get()}) {
     if (auto* java = dynamic_cast<JavaStage*>(converter)) java->set_headers(record.headers);
   }
-  stage = {.name = "KEY_CONVERTER", .class_name = classes_.key};
-  DOHLE_ASSIGN(out.key, keys_->read_field(view_of(record.key), record.topic, id_header(serde::RecordPart::kKey)));
+  stage = {.name = "KEY_CONVERTER", .class_name = pipeline_.key.class_name};
+  DOHLE_ASSIGN(out.key, pipeline_.key.converter->read_field(view_of(record.key), record.topic,
+                                                            id_header(serde::RecordPart::kKey)));
   DOHLE_TRY(RecordBudget::charge_expansion(out.key.schema.get(), out.key.value));
-  stage = {.name = "VALUE_CONVERTER", .class_name = classes_.value};
-  DOHLE_ASSIGN(out.value,
-               values_->read_field(view_of(record.value), record.topic, id_header(serde::RecordPart::kValue)));
+  stage = {.name = "VALUE_CONVERTER", .class_name = pipeline_.value.class_name};
+  DOHLE_ASSIGN(out.value, pipeline_.value.converter->read_field(view_of(record.value), record.topic,
+                                                                id_header(serde::RecordPart::kValue)));
   DOHLE_TRY(RecordBudget::charge_expansion(out.value.schema.get(), out.value.value));
-  stage = {.name = "HEADER_CONVERTER", .class_name = classes_.header};
+  stage = {.name = "HEADER_CONVERTER", .class_name = pipeline_.header.class_name};
   for (const kafka::Header& header : record.headers) {
-    DOHLE_ASSIGN(SchemaAndValue value, headers_->to_connect(view_of(header.value)));
+    DOHLE_ASSIGN(SchemaAndValue value, pipeline_.header.converter->to_connect(view_of(header.value)));
     DOHLE_TRY(RecordBudget::charge_expansion(value.schema.get(), value.value));
     out.headers.push_back({std::string(header.key), std::move(value)});
   }
@@ -338,9 +332,9 @@ Result<Record> SinkRun::read(const kafka::ConsumerRecord& record, Stage& stage) 
 
 Result<std::optional<SinkRecord>> SinkRun::convert(const kafka::ConsumerRecord& record, Stage& stage) {
   DOHLE_ASSIGN(std::optional<Record> out, read(record, stage));
-  if (!transforms_.empty()) {
+  if (!pipeline_.transforms.empty()) {
     std::string_view at;
-    auto changed = transforms_.apply(std::move(*out), at);
+    auto changed = pipeline_.transforms.apply(std::move(*out), at);
     stage = {.name = "TRANSFORMATION", .class_name = at};
     DOHLE_ASSIGN(out, std::move(changed));
   }
@@ -362,7 +356,7 @@ Result<> SinkRun::give_up(const kafka::ConsumerRecord& record, const Stage& stag
   // The others of its poll may have to wait for the other side, and then it comes with them once more.
   if (!given_up_.emplace(std::string(record.topic), record.partition, record.offset).second) return {};
   run_.pass_over(what, why);
-  if (!dead_letters_) return {};
+  if (!pipeline_.dead_letters) return {};
   const auto text_of = [](const kafka::Bytes& bytes) {
     return bytes.is_null() ? std::nullopt : std::optional(bytes.str());
   };
@@ -370,9 +364,9 @@ Result<> SinkRun::give_up(const kafka::ConsumerRecord& record, const Stage& stag
       .topic = std::string(record.topic), .key = text_of(record.key), .value = text_of(record.value)};
   if (record.timestamp_ms >= 0) as_it_was.timestamp_ms = record.timestamp_ms;
   for (const auto& header : record.headers) as_it_was.headers.emplace_back(header.key, text_of(header.value));
-  const kafka::OutgoingRecord letter =
-      dead_letters_->letter(std::move(as_it_was), {std::to_string(record.partition), std::to_string(record.offset)},
-                            stage, {why.code, run_.resolved_.concealed(why.message)});
+  const kafka::OutgoingRecord letter = pipeline_.dead_letters->letter(
+      std::move(as_it_was), {std::to_string(record.partition), std::to_string(record.offset)}, stage,
+      {why.code, run_.resolved_.concealed(why.message)});
   const auto stored = send_dead_letter(letter);
   run_.sensors_.record(Sensor::kLetters, 1);
   run_.sensors_.record(Sensor::kFailedLetters, !stored);

@@ -13,9 +13,6 @@
 
 #include "api/clients.h"
 #include "api/resuming_sink.h"
-#include "plugins/transform_chain.h"
-#include "runtime/dead_letters.h"
-#include "runtime/retries.h"
 #include "runtime/sink_offsets.h"
 #include "runtime/sink_positions.h"
 #include "runtime/task_run.h"
@@ -67,13 +64,8 @@ class SinkRun {
   TaskRun& run_;
   std::unique_ptr<SinkTask> task_;
   ResumingSink* resuming_ = nullptr;  // the same, if it is one
-  std::unique_ptr<Converter> keys_;
-  std::unique_ptr<Converter> values_;
-  std::unique_ptr<Converter> headers_;
-  ConverterClasses classes_;
-  TransformChain transforms_;
-  std::optional<DeadLetters> dead_letters_;
-  std::unique_ptr<TaskProducer> letters_;  // of them
+  Pipeline pipeline_;
+  std::unique_ptr<TaskProducer> letters_;  // for dead letters
   std::unique_ptr<TaskConsumer> consumer_;
   SinkOffsets offsets_;
   std::optional<SinkPositions> positions_;

@@ -57,15 +57,9 @@ Result<> try_until_done(const Call& call, runtime::Cancellation& interruption) {
 }  // namespace
 
 Result<> SourceRun::open() {
-  DOHLE_ASSIGN(keys_, run_.converter("key"));
-  DOHLE_ASSIGN(values_, run_.converter("value"));
-  DOHLE_ASSIGN(headers_, run_.header_converter());
-  classes_ = run_.converter_classes();
-  DOHLE_ASSIGN(transforms_, TransformChain::make(run_.resolved_.values()));
-  DOHLE_ASSIGN(dead_letters_, DeadLetters::open(run_.id_, run_.settings_, run_.services_.worker, run_.services_.clients,
-                                                run_.interruption_));
+  DOHLE_ASSIGN(pipeline_, run_.open_pipeline());
   DOHLE_ASSIGN(json_, make_converter("org.apache.kafka.connect.json.JsonConverter", {}));
-  kafka::Settings settings = client_settings(run_.services_.worker, "producer", run_.resolved_.values());
+  kafka::Settings settings = run_.settings_for("producer");
   // Brokers may be away for as long as they like.
   settings.try_emplace("delivery.timeout.ms", "2147483647");
   // Many records come at a time, and each batch is one write to a disk.
@@ -128,7 +122,7 @@ void SourceRun::close() {
 }
 
 Result<> SourceRun::poll_until_stopped() {
-  Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
+  TaskRun::Retries retries;
   while (!run_.interruption_.is_cancelled()) {
     const runtime::MonotonicTime start = run_.services_.clock.now();
     auto records = run_.gate_.call([&] { return task_->poll(); });
@@ -136,10 +130,10 @@ Result<> SourceRun::poll_until_stopped() {
     if (!records) {
       DOHLE_TRY(settle(0));
       report_health(records.error().message);
-      if (!retries.wait()) return fail(records.error());
+      if (!run_.wait_to_retry(retries)) return fail(records.error());
       continue;
     }
-    retries.reset();
+    retries = {};
     if (!records->empty()) run_.sensors_.record_time(Sensor::kPollTime, start);
     DOHLE_TRY(records->empty() ? settle(in_flight_.size()) : store(std::move(*records)));
     report_health("");
@@ -169,7 +163,7 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
     if (stopped_partitions_ > 0 && skip_if_stopped(record)) continue;
     ++poll.records;
     Original& original = poll.sources[sending_].original;
-    if (dead_letters_) original = std::make_shared<const SourceRecord>(record);
+    if (pipeline_.dead_letters) original = std::make_shared<const SourceRecord>(record);
     Stage stage;
     const auto sent = catching(Errc::kMalformed, [&] { return send(record, stage); });
     if (!sent && rewinding_ != nullptr && sent.error().code == Errc::kMalformed) {
@@ -246,7 +240,7 @@ Result<> SourceRun::settle(std::size_t max_polls) {
 Result<> SourceRun::finish_oldest_poll() {
   const std::size_t before = passed_over_;
   DOHLE_TRY(give_up_refused());
-  if (passed_over_ > before || (passed_over_ > 0 && dead_letters_ && task_->max_polls_in_flight() > 1)) {
+  if (passed_over_ > before || (passed_over_ > 0 && pipeline_.dead_letters && task_->max_polls_in_flight() > 1)) {
     DOHLE_TRY(wait_for(producer_->flush(), run_.interruption_));
   }
   DOHLE_TRY(fates_->result());
@@ -360,12 +354,13 @@ void SourceRun::send_letter(const Refused& refused) {
     out.key = json_->from_connect(record.key).value_or(std::nullopt);
     out.value = json_->from_connect(record.value).value_or(std::nullopt);
     for (const Header& header : record.headers) {
-      out.headers.emplace_back(header.name, headers_->from_connect(header.value).value_or(std::nullopt));
+      out.headers.emplace_back(header.name,
+                               pipeline_.header.converter->from_connect(header.value).value_or(std::nullopt));
     }
   }
   const Error why{refused.why.code, run_.resolved_.concealed(refused.why.message)};
-  const auto letter =
-      dead_letters_->letter(std::move(out), {to_json(record.partition), to_json(record.offset)}, refused.stage, why);
+  const auto letter = pipeline_.dead_letters->letter(
+      std::move(out), {to_json(record.partition), to_json(record.offset)}, refused.stage, why);
   run_.sensors_.record(Sensor::kLetters, 1);
   const auto note = [fates = fates_, &sensors = run_.sensors_](const kafka::Error& error) {
     sensors.record(Sensor::kFailedLetters, 1);
@@ -415,7 +410,7 @@ Result<> SourceRun::send(SourceRecord& record, Stage& stage) {
     stage.name = "TASK_POLL";
     return fail(*record.error);
   }
-  if (transforms_.empty()) {
+  if (pipeline_.transforms.empty()) {
     return convert_and_send(
         {record.topic, record.topic_partition, record.timestamp_ms, record.key, record.value, record.headers}, stage);
   }
@@ -427,7 +422,7 @@ Result<> SourceRun::send(SourceRecord& record, Stage& stage) {
                  .value = std::move(record.value),
                  .headers = std::move(record.headers)};
   stage.name = "TRANSFORMATION";
-  DOHLE_ASSIGN(const std::optional<Record> out, transforms_.apply(std::move(changed), stage.class_name));
+  DOHLE_ASSIGN(const std::optional<Record> out, pipeline_.transforms.apply(std::move(changed), stage.class_name));
   if (!out) return {};
   return convert_and_send({out->topic, out->partition, out->timestamp_ms, out->key, out->value, out->headers}, stage);
 }
@@ -438,10 +433,10 @@ Result<kafka::Bytes> SourceRun::convert(Converter& converter, const SchemaAndVal
   auto out = converter.from_connect(data, topic);
   // A converter may need a Schema Registry, which may be away.
   if (!out && is_worth_another_try(out.error())) {
-    Retries retries(run_.settings_, run_.services_.clock, run_.interruption_, run_.sensors_);
+    TaskRun::Retries retries;
     while (!out && is_worth_another_try(out.error()) && !run_.interruption_.is_cancelled()) {
       run_.report([&](Progress& progress) { progress.trouble = out.error().message; });
-      if (!retries.wait()) break;
+      if (!run_.wait_to_retry(retries)) break;
       out = converter.from_connect(data, topic);
     }
   }
@@ -464,12 +459,13 @@ Result<> SourceRun::convert_and_send(const RecordView& record, Stage& stage) {
   std::string key;
   std::string value;
   std::vector<std::string> header_values(record.headers.size());
-  stage = {.name = "HEADER_CONVERTER", .class_name = classes_.header};
+  stage = {.name = "HEADER_CONVERTER", .class_name = pipeline_.header.class_name};
   std::size_t bytes = kRecordOverheadBytes;
   out.headers.reserve(record.headers.size());
   for (std::size_t i = 0; i < record.headers.size(); ++i) {
     const Header& header = record.headers[i];
-    DOHLE_ASSIGN(const kafka::Bytes converted, convert(*headers_, header.value, {}, header_values[i]));
+    DOHLE_ASSIGN(const kafka::Bytes converted,
+                 convert(*pipeline_.header.converter, header.value, {}, header_values[i]));
     out.headers.push_back({header.name, converted});
     bytes += header.name.size() + converted.size();
   }
@@ -480,10 +476,10 @@ Result<> SourceRun::convert_and_send(const RecordView& record, Stage& stage) {
     if (java != nullptr) out.headers = java->headers();
     return converted;
   };
-  stage = {.name = "KEY_CONVERTER", .class_name = classes_.key};
-  DOHLE_ASSIGN(out.key, convert_part(*keys_, record.key, key));
-  stage = {.name = "VALUE_CONVERTER", .class_name = classes_.value};
-  DOHLE_ASSIGN(out.value, convert_part(*values_, record.value, value));
+  stage = {.name = "KEY_CONVERTER", .class_name = pipeline_.key.class_name};
+  DOHLE_ASSIGN(out.key, convert_part(*pipeline_.key.converter, record.key, key));
+  stage = {.name = "VALUE_CONVERTER", .class_name = pipeline_.value.class_name};
+  DOHLE_ASSIGN(out.value, convert_part(*pipeline_.value.converter, record.value, value));
   bytes += out.key.size() + out.value.size();
   Poll& poll = in_flight_.back();
   poll.sources[sending_].topic = last_topic_;
@@ -505,13 +501,12 @@ Result<> SourceRun::prepare(const std::string& topic) {
   if (const auto valid = validate_topic_name(topic); !valid) return fail(Errc::kMalformed, valid.error().message);
   auto settings = topic_settings(run_.resolved_.values(), topic);
   if (!settings || Config({}, run_.services_.worker).is("topic.creation.enable", "false")) return {};
-  const auto created =
-      run_.services_.clients.create_topic(client_settings(run_.services_.worker, "admin", run_.resolved_.values()),
-                                          {.name = topic,
-                                           .partitions = settings->partitions,
-                                           .replication_factor = settings->replication_factor,
-                                           .configs = std::move(settings->configs)},
-                                          run_.interruption_);
+  const auto created = run_.services_.clients.create_topic(run_.settings_for("admin"),
+                                                           {.name = topic,
+                                                            .partitions = settings->partitions,
+                                                            .replication_factor = settings->replication_factor,
+                                                            .configs = std::move(settings->configs)},
+                                                           run_.interruption_);
   if (created) return {};
   return fail(Errc::kInvalidConfig, fmt::format("topic {} cannot be created: {}", topic, created.error().message));
 }

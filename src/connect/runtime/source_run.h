@@ -12,10 +12,7 @@
 
 #include "api/clients.h"
 #include "api/rewinding_source.h"
-#include "plugins/transform_chain.h"
-#include "runtime/dead_letters.h"
 #include "runtime/poll_acks.h"
-#include "runtime/retries.h"
 #include "runtime/task_run.h"
 
 namespace dohle::connect {
@@ -115,13 +112,8 @@ class SourceRun {
   TaskRun& run_;
   std::unique_ptr<SourceTask> task_;
   RewindingSource* rewinding_ = nullptr;  // task_, if it can rewind and records are not to be skipped
-  std::unique_ptr<Converter> keys_;
-  std::unique_ptr<Converter> values_;
-  std::unique_ptr<Converter> headers_;
-  ConverterClasses classes_;
-  TransformChain transforms_;
-  std::optional<DeadLetters> dead_letters_;
-  std::unique_ptr<Converter> json_;  // of what they hold
+  Pipeline pipeline_;
+  std::unique_ptr<Converter> json_;  // for dead letters
   std::size_t passed_over_ = 0;      // of the records at hand
   std::set<std::string> topics_;  // that were used
   const std::string* last_topic_ = nullptr;

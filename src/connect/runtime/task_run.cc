@@ -9,11 +9,10 @@
 #include <base/backoff.h>
 #include <base/log.h>
 #include <base/prometheus.h>
-#include <base/property_lists.h>
 #include <connect/plugins.h>
 
 #include "api/source_identity.h"
-#include "plugins/header_converter.h"
+#include "plugins/converter_plugins.h"
 #include "runtime/java_connectors.h"
 #include "runtime/java_task_run.h"
 #include "runtime/sink_run.h"
@@ -206,34 +205,34 @@ void TaskRun::pass_over(std::string_view what, const Error& why) {
              resolved_.concealed(why.message));
 }
 
-Result<std::unique_ptr<Converter>> TaskRun::converter(std::string_view kind) const {
-  const std::string key = fmt::format("{}.converter", kind);
+Result<NamedConverter> TaskRun::converter(const std::string& key) const {
   const PropertyMap& owner = settings_.text(key).empty() ? services_.worker : resolved_.values();
-  const auto name = owner.find(key);
-  if (name == owner.end()) return fail(Errc::kInvalidConfig, key + " is missing");
-  auto out = make_converter(name->second, settings_under(owner, key + "."), kind == "key");
-  if (!out) return fail(out.error().code, fmt::format("{}: {}", key, out.error().message));
+  if (!owner.contains(key) && key != "header.converter") return fail(Errc::kInvalidConfig, key + " is missing");
+  const std::string class_name = owner.contains(key) ? owner.at(key) : std::string(kSimpleHeaderConverter);
+  DOHLE_ASSIGN(auto made, make_converter_for(key, class_name, owner));
+  return NamedConverter{class_name, std::move(made)};
+}
+
+Result<Pipeline> TaskRun::open_pipeline() {
+  Pipeline out;
+  DOHLE_ASSIGN(out.key, converter("key.converter"));
+  DOHLE_ASSIGN(out.value, converter("value.converter"));
+  DOHLE_ASSIGN(out.header, converter("header.converter"));
+  DOHLE_ASSIGN(out.transforms, TransformChain::make(resolved_.values()));
+  DOHLE_ASSIGN(out.dead_letters, DeadLetters::open(id_, settings_, services_.worker, services_.clients, interruption_));
   return out;
 }
 
-ConverterClasses TaskRun::converter_classes() const {
-  const Config worker({}, services_.worker);
-  const auto name_of = [&](std::string_view key) {
-    const std::string& own = settings_.text(key);
-    return own.empty() ? worker.text(key) : own;
-  };
-  ConverterClasses out{name_of("key.converter"), name_of("value.converter"), name_of("header.converter")};
-  if (out.header.empty()) out.header = kSimpleHeaderConverter;
-  return out;
-}
-
-Result<std::unique_ptr<Converter>> TaskRun::header_converter() const {
-  const PropertyMap& owner = settings_.text("header.converter").empty() ? services_.worker : resolved_.values();
-  const auto name = owner.find("header.converter");
-  auto out = make_header_converter(name == owner.end() ? kSimpleHeaderConverter : std::string_view(name->second),
-                                   settings_under(owner, "header.converter."));
-  if (!out) return fail(out.error().code, "header.converter: " + out.error().message);
-  return out;
+bool TaskRun::wait_to_retry(Retries& retries) {
+  constexpr std::chrono::milliseconds kFirstRetryPause{500};
+  const std::chrono::milliseconds timeout(settings_.number("errors.retry.timeout"));
+  const std::chrono::milliseconds max_pause(settings_.number("errors.retry.delay.max.ms"));
+  const runtime::MonotonicTime now = services_.clock.now();
+  if (retries.count == 0) retries.since = now;
+  if (timeout.count() > 0 && now - retries.since >= timeout) return false;
+  sensors_.record(Sensor::kRetries, 1);
+  static_cast<void>(interruption_.wait(exponential_backoff(kFirstRetryPause, max_pause, retries.count++)));
+  return true;
 }
 
 TaskContext TaskRun::context() {

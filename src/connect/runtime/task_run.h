@@ -17,6 +17,8 @@
 
 #include "api/sensors.h"
 #include "config/resolved_config.h"
+#include "plugins/transform_chain.h"
+#include "runtime/dead_letters.h"
 #include "runtime/progress.h"
 #include "runtime/task_clients.h"
 #include "runtime/task_gate.h"
@@ -25,11 +27,18 @@
 
 namespace dohle::connect {
 
-// Of a task, for people who look what could not be converted.
-struct ConverterClasses {
-  std::string key;
-  std::string value;
-  std::string header;
+struct NamedConverter {
+  std::string class_name;  // for errors and dead letters
+  std::unique_ptr<Converter> converter;
+};
+
+// What a record passes through between Kafka and the connector, in either direction.
+struct Pipeline {
+  NamedConverter key;
+  NamedConverter value;
+  NamedConverter header;
+  TransformChain transforms;
+  std::optional<DeadLetters> dead_letters;
 };
 
 // What tasks have from their worker. An abandoned task may outlive the worker, and still uses what is listed before
@@ -95,10 +104,20 @@ class TaskRun {
   void set_running();
   void count_start(const Result<>& opened);
   void set_failed(std::string trace);
-  // The worker's, if the connector has none. `kind` is "key" or "value".
-  [[nodiscard]] Result<std::unique_ptr<Converter>> converter(std::string_view kind) const;
-  [[nodiscard]] Result<std::unique_ptr<Converter>> header_converter() const;
-  [[nodiscard]] ConverterClasses converter_classes() const;
+  // The worker's, if the connector has none. `key` is the name of its setting.
+  [[nodiscard]] Result<NamedConverter> converter(const std::string& key) const;
+  [[nodiscard]] Result<Pipeline> open_pipeline();
+  // `kind` is "producer", "consumer" or "admin".
+  [[nodiscard]] kafka::Settings settings_for(std::string_view kind) const {
+    return client_settings(services_.worker, kind, resolved_.values());
+  }
+  // An operation that has failed because the other system is unavailable.
+  struct Retries {
+    std::int64_t count = 0;
+    runtime::MonotonicTime since;
+  };
+  // Waits before its next attempt, longer each time up to errors.retry.delay.max.ms. False after errors.retry.timeout.
+  [[nodiscard]] bool wait_to_retry(Retries& retries);
   [[nodiscard]] TaskContext context();
   void report(const std::function<void(Progress&)>& change);
   // After each poll; see TaskHealth::observe().

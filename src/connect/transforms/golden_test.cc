@@ -11,7 +11,7 @@
 #include <connect/json_text.h>
 #include <connect/plugins.h>
 
-#include "plugins/header_converter.h"
+#include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
 
 namespace dohle::connect {

@@ -1,0 +1,23 @@
+// Finds converters and their settings by class name. connect/plugins.h has make_converter().
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <connect/plugins.h>
+
+namespace dohle::connect {
+
+// The default for headers, which writes text that describes its own type. Any other converter may be used too.
+inline constexpr std::string_view kSimpleHeaderConverter = "org.apache.kafka.connect.storage.SimpleHeaderConverter";
+[[nodiscard]] Result<std::unique_ptr<Converter>> make_header_converter(std::string_view class_name,
+                                                                       const PropertyMap& settings);
+// `key` is "key.converter", "value.converter" or "header.converter", and begins the names of its settings in `config`
+// and the message of an error.
+[[nodiscard]] Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, std::string_view class_name,
+                                                                    const PropertyMap& config);
+// Null if the converter is not built in.
+[[nodiscard]] const ConfigKeys* converter_keys(std::string_view class_name);
+
+}  // namespace dohle::connect
