@@ -71,9 +71,7 @@ Result<Value> validate_in_jvm(const PropertyMap& config, const ConfigLookup& loo
 
 }  // namespace
 
-bool is_java_connector(const PropertyMap& config) {
-  return runs_in_java(config, find_plugin(setting_text(config, "connector.class")));
-}
+bool is_java_connector(const PropertyMap& config) { return runs_in_java(config, plugin_of(config)); }
 
 const ConfigKeys& java_password_keys(const PropertyMap& config) {
   static const ConfigKeys kNone;

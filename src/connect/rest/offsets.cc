@@ -54,8 +54,7 @@ Result<> once_group_is_empty(const Call& call) {
 
 // Lets a sink continue with the topics that `altered` names, or with all if it is empty, as they are now.
 Result<> acknowledge_topics(Herder& herder, const std::string& connector, const OffsetList& altered) {
-  OffsetList entries;
-  herder.look([&](const Herder::View& view) { entries = view.offsets.all(connector); });
+  OffsetList entries = herder.offsets().all(connector);
   const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
   std::erase_if(entries, [&](const auto& entry) {
     return topic_of(entry).empty() || (!altered.empty() && std::ranges::count(altered, topic_of(entry), topic_of) == 0);
@@ -128,11 +127,8 @@ Result<kafka::Admin> RestFace::admin() const {
 }
 
 Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source) {
+  if (is_source) return herder_.offsets().all(name);
   OffsetList out;
-  if (is_source) {
-    herder_.look([&](const Herder::View& view) { out = view.offsets.all(name); });
-    return out;
-  }
   DOHLE_ASSIGN(kafka::Admin client, admin());
   const auto offsets = client.list_group_offsets(group_of(name)).get();
   if (!offsets) return fail(error_of(offsets.error()));

@@ -8,7 +8,6 @@
 
 #include <connect/plugins.h>
 
-#include "java/java_host.h"
 #include "plugins/validation.h"
 
 #include "rest/metrics.h"
@@ -189,17 +188,6 @@ Result<PropertyMap> properties_of(const Value& json) {
     out[*key.as<std::string>()] = to_text({{}, value});
   }
   return out;
-}
-
-const Plugin* plugin_of(const PropertyMap& config) {
-  const auto name = config.find("connector.class");
-  return name == config.end() ? nullptr : find_plugin(name->second);
-}
-
-std::string_view type_of(const PropertyMap& config) {
-  const Plugin* plugin = plugin_of(config);
-  if (plugin == nullptr) return java_host().connector_type(config);
-  return plugin->is_source ? "source" : "sink";
 }
 
 Result<ConfigErrors> RestFace::check(const Plugin& plugin, const PropertyMap& config) {

@@ -126,8 +126,4 @@ struct SinkOffsetChanges {
 // The same for a sink's consumer group. kMalformed if a member is missing or out of range.
 [[nodiscard]] Result<SinkOffsetChanges> read_sink_offsets(const std::vector<std::pair<Value, Value>>& offsets);
 
-// Null where its class is not here.
-[[nodiscard]] const Plugin* plugin_of(const PropertyMap& config);
-[[nodiscard]] std::string_view type_of(const PropertyMap& config);
-
 }  // namespace dohle::connect

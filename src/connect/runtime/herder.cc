@@ -16,6 +16,12 @@
 
 namespace dohle::connect {
 
+namespace {
+
+constexpr runtime::Duration kBetweenProgress = std::chrono::seconds(5);
+
+// The configurations of a connector's tasks. If its references cannot be resolved there is at least one, which reports
+// why.
 std::vector<PropertyMap> task_configs(const ConnectorState& connector, const HerderOptions& options) {
   const auto name = connector.config.find("connector.class");
   const Plugin* plugin = name == connector.config.end() ? nullptr : options.find_plugin(name->second);
@@ -29,65 +35,19 @@ std::vector<PropertyMap> task_configs(const ConnectorState& connector, const Her
   return std::vector<PropertyMap>(plugin->tasks(config, most), connector.config);
 }
 
-namespace {
-
-constexpr runtime::Duration kBetweenProgress = std::chrono::seconds(5);
-
-bool is_source(const PropertyMap& connector) {
-  const auto name = connector.find("connector.class");
-  const Plugin* plugin = name == connector.end() ? nullptr : find_plugin(name->second);
-  return plugin == nullptr ? java_host().connector_type(connector) == "source" : plugin->is_source;
-}
-
 }  // namespace
 
 Herder::Herder(HerderOptions options)
-    : options_(std::move(options)),
-      shutdown_timeout_(task_shutdown_timeout(options_.worker)),
-      services_{
-          .worker = options_.worker,
-          .files = options_.files,
-          .clock = options_.clock,
-          .clients = options_.clients,
-          .look_up = options_.look_up,
-          .stored_offset =
-              [offsets = offsets_](const std::string& connector, const Value& partition) {
-                const auto hold = offsets->monitor.enter();
-                return offsets->state.find(connector, partition);
-              },
-          .stored_offsets =
-              [offsets = offsets_](const std::string& connector) {
-                const auto hold = offsets->monitor.enter();
-                return offsets->state.all(connector);
-              },
-          .store_offset =
-              [this](const std::string& connector, const Value& partition, const Value& offset) {
-                StateRecord record;
-                {
-                  const auto hold = offsets_->monitor.enter();
-                  record = offsets_->state.record(connector, partition, offset);
-                }
-                offsets_log_->write_soon(std::move(record));
-              },
-          .uses_topic =
-              [this](const TaskId& id, const std::string& topic) {
-                {
-                  const auto hold = monitor_.enter();
-                  if (statuses_.topics(id.connector).contains(topic)) return;
-                }
-                statuses_log_->write_soon(StatusState::topic_record(id, topic, options_.clock.wall_ms()));
-              },
-          .offset_record =
-              [this](const std::string& connector, const Value& partition, const Value& offset) {
-                const auto hold = offsets_->monitor.enter();
-                return offsets_->state.record(connector, partition, offset);
-              },
-          .catch_up_offsets = [this](std::chrono::milliseconds at_most) { return offsets_log_->catch_up(at_most); },
-          .make_thread = options_.make_thread,
-          .find_plugin = options_.find_plugin,
-          .count_start = [this](bool has_started) {
-            sensors_.sensors().record(has_started ? Sensor::kTaskStarts : Sensor::kTaskStartFailures, 1);
-          }} {}
+    : services_{std::move(options)}, shutdown_timeout_(task_shutdown_timeout(services_.worker)) {
+  services_.worker_sensors = &sensors_.sensors();
+  services_.uses_topic = [this](const TaskId& id, const std::string& topic) {
+    {
+      const auto hold = monitor_.enter();
+      if (statuses_.topics(id.connector).contains(topic)) return;
+    }
+    statuses_log_->write_soon(StatusState::topic_record(id, topic, services_.clock.wall_ms()));
+  };
+}
 
 Herder::~Herder() = default;
 
@@ -98,7 +58,7 @@ StateLog::Listener Herder::config_listener() {
     if (restart && thread_) apply_restart(*restart);  // those of before the start are done with
     const auto logger = thread_ ? ConfigState::logger_change(record) : std::nullopt;
     const auto level = logger ? read_level(logger->level) : std::nullopt;
-    if (level) loggers_.set(logger->logger, *level, options_.clock.wall_ms());
+    if (level) loggers_.set(logger->logger, *level, services_.clock.wall_ms());
     notify();
   };
 }
@@ -109,17 +69,14 @@ StateLog::Listener Herder::status_listener() {
   };
 }
 StateLog::Listener Herder::offset_listener() {
-  return [this](const StateRecord& record) {
-    const auto hold = offsets_->monitor.enter();
-    offsets_->state.apply(record);
-  };
+  return [this](const StateRecord& record) { services_.offsets->apply(record); };
 }
 
 void Herder::start(StateLog& configs, StateLog& statuses, StateLog& offsets) {
   configs_log_ = &configs;
   statuses_log_ = &statuses;
-  offsets_log_ = &offsets;
-  auto thread = options_.make_thread("connect-herder");
+  services_.offsets_log = &offsets;
+  auto thread = services_.make_thread("connect-herder");
   const auto hold = monitor_.enter();
   thread_ = std::move(thread);
   changed_ = true;
@@ -174,7 +131,7 @@ void Herder::step() {
 }
 
 bool Herder::is_java(const ConnectorState& connector) const {
-  return runs_in_java(connector.config, options_.find_plugin(setting_text(connector.config, "connector.class")));
+  return runs_in_java(connector.config, services_.find_plugin(setting_text(connector.config, "connector.class")));
 }
 
 PropertyMap Herder::run_config(const ConnectorState& connector, std::int32_t task) const {
@@ -201,20 +158,20 @@ void Herder::write_tasks() {
   std::map<std::string, Change> others;
   {
     const auto hold = monitor_.enter();
-    const bool exactly_once = has_exactly_once_sources(options_.worker);
+    const bool exactly_once = has_exactly_once_sources(services_.worker);
     for (const auto& [name, connector] : configs_.connectors()) {
       auto tasks = is_java(connector) && connector.target != TargetState::kStopped
                        ? java_connectors_.tasks(name, connector.config).value_or(connector.tasks)
-                       : task_configs(connector, options_);
+                       : task_configs(connector, services_);
       if (tasks == connector.tasks) continue;
-      const bool has_transactions = exactly_once && is_source(connector.config);
+      const bool has_transactions = exactly_once && type_of(connector.config) == "source";
       others.emplace(name, Change{std::move(tasks), has_transactions ? connector.tasks.size() : 0});
     }
   }
   for (const auto& [name, change] : others) {
     const auto& tasks = change.tasks;
     // Work may go from one task to another: none of before may write after the first one of now has begun.
-    if (const auto done = shut_out_tasks(options_.worker, name, change.older); !done) {
+    if (const auto done = shut_out_tasks(services_.worker, name, change.older); !done) {
       log::warn("connect", "Failed to fence zombie tasks of {}: {}", name, done.error().message);
       continue;
     }
@@ -309,7 +266,7 @@ std::map<TaskId, std::optional<Status>> Herder::wanted_statuses() const {
   for (const auto& [id, run] : runs_) {
     if (configs_.find(id.connector) == nullptr) continue;  // it is ending
     Status status = run->status();
-    status.worker_id = options_.worker_id;
+    status.worker_id = services_.worker_id;
     out.emplace(id, std::move(status));
   }
   for (const auto& [name, connector] : configs_.connectors()) {
@@ -317,11 +274,11 @@ std::map<TaskId, std::optional<Status>> Herder::wanted_statuses() const {
         connector.target == TargetState::kStarted ? "RUNNING" : std::string(to_string(connector.target));
     Status own{state, {}, {}};
     if (connector.target == TargetState::kStarted && is_java(connector)) own = java_connectors_.status(name);
-    own.worker_id = options_.worker_id;
+    own.worker_id = services_.worker_id;
     if (work_.leads) out.emplace(TaskId{name, StatusState::kConnector}, std::move(own));
     for (std::size_t task = 0; connector.target == TargetState::kPaused && task < connector.tasks.size(); ++task) {
       const TaskId id{name, static_cast<std::int32_t>(task)};
-      if (is_mine(id)) out.insert_or_assign(id, Status{"PAUSED", {}, options_.worker_id});
+      if (is_mine(id)) out.insert_or_assign(id, Status{"PAUSED", {}, services_.worker_id});
     }
     for (const auto& [id, status] : statuses_.all(name)) {
       if (work_.leads && id.task >= static_cast<std::int32_t>(connector.tasks.size()))
@@ -335,12 +292,12 @@ void Herder::write_statuses() {
   std::vector<StateRecord> records;
   {
     const auto hold = monitor_.enter();
-    const auto now = options_.clock.now();
+    const auto now = services_.clock.now();
     const bool tells_progress = now - last_progress_ >= kBetweenProgress;
     if (tells_progress) last_progress_ = now;
     const auto statuses = wanted_statuses();
     sensors_.observe(statuses, [this](const std::string& name) {
-      return options_.find_plugin(setting_text(configs_.find(name)->config, "connector.class")) != nullptr;
+      return services_.find_plugin(setting_text(configs_.find(name)->config, "connector.class")) != nullptr;
     });
     for (const auto& [id, status] : statuses) {
       const Status* known = statuses_.find(id);
@@ -365,8 +322,7 @@ void Herder::set_work(Work work) {
 
 void Herder::look(const std::function<void(const View&)>& at) const {
   const auto hold = monitor_.enter();
-  const auto hold_offsets = offsets_->monitor.enter();
-  at({configs_, statuses_, offsets_->state, runs_});
+  at({configs_, statuses_, runs_});
 }
 
 std::set<TaskId> Herder::running() const {
@@ -416,13 +372,10 @@ void Herder::apply_restart(const RestartRequest& request) {
 
 Result<> Herder::put_offsets(const std::string& connector, const std::vector<std::pair<Value, Value>>& offsets) {
   std::vector<StateRecord> records;
-  {
-    const auto hold = offsets_->monitor.enter();
-    for (const auto& [partition, offset] : offsets) {
-      records.push_back(offsets_->state.record(connector, partition, offset));
-    }
+  for (const auto& [partition, offset] : offsets) {
+    records.push_back(services_.offsets->record(connector, partition, offset));
   }
-  return offsets_log_->write(std::move(records));
+  return services_.offsets_log->write(std::move(records));
 }
 
 void Herder::forget_topics(const std::string& connector) {

@@ -28,18 +28,6 @@
 
 namespace dohle::connect {
 
-struct HerderOptions {
-  PropertyMap worker;     // its settings
-  std::string worker_id;  // host:port of its REST face
-  // These two and `clients` outlive the herder: an abandoned task may still use them.
-  runtime::FileSystem& files;
-  runtime::Clock& clock;
-  std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
-  ConfigLookup look_up;
-  TaskClients& clients = kafka_clients();
-  std::function<const Plugin*(std::string_view class_name)> find_plugin = &connect::find_plugin;
-};
-
 // The tasks of all workers, as one of them has shared them out.
 struct Work {
   bool is_mine_alone = true;  // there are no others
@@ -72,12 +60,12 @@ class Herder {
   struct View {
     const ConfigState& configs;
     const StatusState& statuses;
-    const OffsetState& offsets;
     const std::map<TaskId, std::shared_ptr<TaskRun>>& runs;  // of this worker
   };
   void look(const std::function<void(const View&)>& at) const;
   [[nodiscard]] std::set<TaskId> running() const;
-  [[nodiscard]] const HerderOptions& options() const { return options_; }
+  [[nodiscard]] const HerderOptions& options() const { return services_; }
+  [[nodiscard]] const OffsetState& offsets() const { return *services_.offsets; }
 
   // Returns when it is stored.
   [[nodiscard]] Result<> put_config(const std::string& connector, const PropertyMap& config,
@@ -86,8 +74,10 @@ class Herder {
   [[nodiscard]] Result<> remove(const std::string& connector);
   [[nodiscard]] Result<> restart(const RestartRequest& request);
   [[nodiscard]] Result<> put_offsets(const std::string& connector, const std::vector<std::pair<Value, Value>>& offsets);
-  // Returns when look() shows all offsets that any worker had stored before the call.
-  [[nodiscard]] Result<> catch_up_offsets(std::chrono::milliseconds at_most) { return offsets_log_->catch_up(at_most); }
+  // Returns when offsets() has all offsets that any worker had stored before the call.
+  [[nodiscard]] Result<> catch_up_offsets(std::chrono::milliseconds at_most) {
+    return services_.offsets_log->catch_up(at_most);
+  }
   void forget_topics(const std::string& connector);
   // Of this worker.
   [[nodiscard]] LoggerLevels& loggers() { return loggers_; }
@@ -118,22 +108,13 @@ class Herder {
   [[nodiscard]] std::map<TaskId, std::optional<Status>> wanted_statuses() const;
   [[nodiscard]] bool is_mine(const TaskId& id) const { return work_.is_mine_alone || work_.tasks.contains(id); }
 
-  // Shared with the tasks, because an abandoned one may outlive the herder. Locked after monitor_.
-  struct SharedOffsets {
-    runtime::Monitor monitor;
-    OffsetState state;
-  };
-
-  HerderOptions options_;
-  runtime::Duration shutdown_timeout_;
-  std::shared_ptr<SharedOffsets> offsets_ = std::make_shared<SharedOffsets>();
   TaskServices services_;
+  runtime::Duration shutdown_timeout_;
   std::function<void()> new_tasks_;
   LoggerLevels loggers_;
-  WorkerSensors sensors_{options_.clock};
+  WorkerSensors sensors_{services_.clock};
   StateLog* configs_log_ = nullptr;
   StateLog* statuses_log_ = nullptr;
-  StateLog* offsets_log_ = nullptr;
 
   mutable runtime::Monitor monitor_;  // of all that follows
   ConfigState configs_;
@@ -147,9 +128,5 @@ class Herder {
   bool stopping_ = false;
   std::unique_ptr<runtime::IoThread> thread_;
 };
-
-// The configurations of a connector's tasks. Where what it refers to cannot be looked up there is one at least, which
-// says why.
-[[nodiscard]] std::vector<PropertyMap> task_configs(const ConnectorState& connector, const HerderOptions& options);
 
 }  // namespace dohle::connect

@@ -29,6 +29,14 @@ std::string config_token(const PropertyMap& connector) {
 
 }  // namespace
 
+const Plugin* plugin_of(const PropertyMap& config) { return find_plugin(setting_text(config, "connector.class")); }
+
+std::string_view type_of(const PropertyMap& config) {
+  const Plugin* plugin = plugin_of(config);
+  if (plugin == nullptr) return java_host().connector_type(config);
+  return plugin->is_source ? "source" : "sink";
+}
+
 bool runs_in_java(const PropertyMap& config, const Plugin* built_in) {
   return built_in == nullptr || ascii_lower(setting_text(config, "connector.runtime")) == "java";
 }

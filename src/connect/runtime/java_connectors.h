@@ -15,6 +15,10 @@
 
 namespace dohle::connect {
 
+// Null if the connector's class is not built in.
+[[nodiscard]] const Plugin* plugin_of(const PropertyMap& config);
+// "source", "sink" or "unknown". Does not block.
+[[nodiscard]] std::string_view type_of(const PropertyMap& config);
 // Whether a connector runs in the JVM: `built_in`, its class among the built-in ones, is null, or it asks for the jar.
 [[nodiscard]] bool runs_in_java(const PropertyMap& config, const Plugin* built_in);
 // The settings as Java gets them: references are resolved, and other values keep their whitespace.

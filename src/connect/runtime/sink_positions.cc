@@ -57,7 +57,7 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
   }
   DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(map_keys(partitions), interruption_));
   // Another worker may have written the entries. An open transaction can delay this, which must not stop a sink.
-  if (states_.empty()) static_cast<void>(services_.catch_up_offsets(std::chrono::seconds(2)));
+  if (states_.empty()) static_cast<void>(services_.offsets_log->catch_up(std::chrono::seconds(2)));
   for (const auto& [partition, first] : partitions) {
     const TopicIdentity& topic = topics[partition.topic];
     if (topic.id.empty() && first) return fail(Errc::kTimedOut, "The topic " + partition.topic + " does not exist");
@@ -66,7 +66,7 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
       state.key = object({{"kafka_cluster", topic.cluster_id},
                           {"kafka_topic", partition.topic},
                           {"kafka_partition", partition.partition}});
-      state.entry = services_.stored_offset(connector_, state.key);
+      state.entry = services_.offsets->find(connector_, state.key);
     }
     if (!state.has_records) state.next = committed[partition].offset;
     if (!topic.id.empty()) DOHLE_TRY(verify_partition(partition, topic.id, first, state));

@@ -81,7 +81,7 @@ Result<> SourceRun::open() {
   if (is_exactly_once_) {
     DOHLE_TRY(begin_exactly_once());
   } else {
-    static_cast<void>(run_.services_.catch_up_offsets(kShortCatchUp));
+    static_cast<void>(run_.services_.offsets_log->catch_up(kShortCatchUp));
   }
   DOHLE_ASSIGN(task_, run_.gate_.call([&] { return run_.plugin_->make_source(run_.context()); }));
   run_.gate_.on_cancel([this] { task_->cancel(); });
@@ -94,7 +94,7 @@ Result<> SourceRun::open() {
 
 Result<> SourceRun::begin_exactly_once() {
   DOHLE_TRY(try_until_done([&] { return producer_->init_transactions(); }, run_.interruption_));
-  return run_.services_.catch_up_offsets(kLongestCatchUp);
+  return run_.services_.offsets_log->catch_up(kLongestCatchUp);
 }
 
 Result<> SourceRun::run() {
@@ -115,7 +115,8 @@ void SourceRun::close() {
   if (producer_ && !run_.is_abandoned()) {
     const bool is_stopping = run_.interruption_.is_cancelled();
     // Another worker may go on as soon as this has ended.
-    if (is_stopping && task_ && !is_exactly_once_) static_cast<void>(run_.services_.catch_up_offsets(kShortCatchUp));
+    if (is_stopping && task_ && !is_exactly_once_)
+      static_cast<void>(run_.services_.offsets_log->catch_up(kShortCatchUp));
     producer_->close(std::chrono::seconds(is_stopping ? 1 : 10));
   }
   run_.gate_.destroy([this] { task_.reset(); });
@@ -393,7 +394,7 @@ Result<> SourceRun::commit() {
   DOHLE_TRY(fates_->result());
   const std::string topic = Config({}, run_.services_.worker).text("offset.storage.topic");
   for (const auto& [partition, last] : in_flight_.back().offsets) {
-    const StateRecord offset = run_.services_.offset_record(run_.id_.connector, partition, last);
+    const StateRecord offset = run_.services_.offsets->record(run_.id_.connector, partition, last);
     const auto sent = producer_->send(
         {.topic = topic, .key = offset.key, .value = offset.value ? kafka::Bytes(*offset.value) : kafka::Bytes()},
         [](const auto&) {});  // one that is lost makes the commit fail

@@ -117,7 +117,8 @@ Result<> TaskRun::work_once() {
 }
 
 void TaskRun::count_start(const Result<>& opened) {
-  if (!interruption_.is_cancelled()) services_.count_start(opened.has_value());
+  if (interruption_.is_cancelled()) return;
+  services_.worker_sensors->record(opened ? Sensor::kTaskStarts : Sensor::kTaskStartFailures, 1);
 }
 
 void TaskRun::set_running() {
@@ -239,11 +240,11 @@ TaskContext TaskRun::context() {
   return {.config = settings_,
           .task = static_cast<std::size_t>(id_.task),
           .tasks = tasks_,
-          .stored_offset = [this](const Value& partition) { return services_.stored_offset(id_.connector, partition); },
+          .stored_offset = [this](const Value& partition) { return services_.offsets->find(id_.connector, partition); },
           .interruption = interruption_,
           .files = services_.files,
           .clock = services_.clock,
-          .stored_offsets = [this] { return services_.stored_offsets(id_.connector); },
+          .stored_offsets = [this] { return services_.offsets->all(id_.connector); },
           .sensors = &sensors_};
 }
 

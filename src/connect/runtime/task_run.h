@@ -23,6 +23,7 @@
 #include "runtime/task_clients.h"
 #include "runtime/task_gate.h"
 #include "state/config_state.h"
+#include "state/offset_state.h"
 #include "state/status_state.h"
 
 namespace dohle::connect {
@@ -41,25 +42,30 @@ struct Pipeline {
   std::optional<DeadLetters> dead_letters;
 };
 
-// What tasks have from their worker. An abandoned task may outlive the worker, and still uses what is listed before
-// store_offset.
-struct TaskServices {
-  PropertyMap worker;  // its settings
+struct HerderOptions {
+  PropertyMap worker;     // its settings
+  std::string worker_id;  // host:port of its REST face
+  // These two and `clients` outlive the herder: an abandoned task may still use them.
   runtime::FileSystem& files;
   runtime::Clock& clock;
-  TaskClients& clients;
-  ConfigLookup look_up;
-  std::function<Value(const std::string& connector, const Value& partition)> stored_offset;
-  std::function<std::vector<std::pair<Value, Value>>(const std::string& connector)> stored_offsets;
-  std::function<void(const std::string& connector, const Value& partition, const Value& offset)> store_offset;
-  std::function<void(const TaskId& id, const std::string& topic)> uses_topic;
-  // For offsets that are written in a transaction: what store_offset would write.
-  std::function<StateRecord(const std::string& connector, const Value& partition, const Value& offset)> offset_record;
-  // Returns when stored_offset knows all that this worker and others have stored before the call.
-  std::function<Result<>(std::chrono::milliseconds at_most)> catch_up_offsets;
   std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
-  std::function<const Plugin*(std::string_view class_name)> find_plugin;
-  std::function<void(bool has_started)> count_start = [](bool) {};
+  ConfigLookup look_up;
+  TaskClients& clients = kafka_clients();
+  std::function<const Plugin*(std::string_view class_name)> find_plugin = &connect::find_plugin;
+};
+
+// What tasks have from their worker. An abandoned task may outlive the worker, and then uses only the options and
+// `offsets`.
+struct TaskServices : HerderOptions {
+  std::shared_ptr<OffsetState> offsets = std::make_shared<OffsetState>();
+  StateLog* offsets_log = nullptr;
+  Sensors* worker_sensors = nullptr;
+  std::function<void(const TaskId& id, const std::string& topic)> uses_topic = {};
+
+  // Does not wait.
+  void store_offset(const std::string& connector, const Value& partition, const Value& offset) const {
+    offsets_log->write_soon(offsets->record(connector, partition, offset));
+  }
 };
 
 class TaskRun {

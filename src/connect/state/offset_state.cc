@@ -21,6 +21,7 @@ void OffsetState::apply(const StateRecord& record) {
   const auto key = parse_json(record.key);
   const auto* parts = key ? key->as<Value::List>() : nullptr;
   if (parts == nullptr || parts->size() != 2 || parts->front().as<std::string>() == nullptr) return;
+  const auto hold = monitor_.enter();
   auto& partitions = connectors_[*parts->front().as<std::string>()];
   const std::string partition = sorted_text(parts->back());
   auto offset = record.value ? parse_json(*record.value) : Result<Value>(Value());
@@ -32,15 +33,21 @@ void OffsetState::apply(const StateRecord& record) {
   }
 }
 
-Value OffsetState::find(const std::string& connector, const Value& partition) const {
+std::optional<OffsetState::Known> OffsetState::find_known(const std::string& connector, const Value& partition) const {
+  const auto hold = monitor_.enter();
   const auto partitions = connectors_.find(connector);
-  if (partitions == connectors_.end()) return {};
+  if (partitions == connectors_.end()) return std::nullopt;
   const auto at = partitions->second.find(sorted_text(partition));
-  return at == partitions->second.end() ? Value() : at->second.offset;
+  return at == partitions->second.end() ? std::nullopt : std::optional(at->second);
+}
+
+Value OffsetState::find(const std::string& connector, const Value& partition) const {
+  return find_known(connector, partition).value_or(Known{}).offset;
 }
 
 std::vector<std::pair<Value, Value>> OffsetState::all(const std::string& connector) const {
   std::vector<std::pair<Value, Value>> out;
+  const auto hold = monitor_.enter();
   const auto partitions = connectors_.find(connector);
   if (partitions == connectors_.end()) return out;
   for (const auto& [text, known] : partitions->second) out.emplace_back(known.partition, known.offset);
@@ -50,10 +57,7 @@ std::vector<std::pair<Value, Value>> OffsetState::all(const std::string& connect
 StateRecord OffsetState::record(const std::string& connector, const Value& partition, const Value& offset) const {
   StateRecord out{to_json(Value::List{connector, partition}), std::nullopt};
   if (!offset.is_null()) out.value = to_json(offset);
-  const auto partitions = connectors_.find(connector);
-  if (partitions == connectors_.end()) return out;
-  const auto at = partitions->second.find(sorted_text(partition));
-  if (at != partitions->second.end()) out.key = at->second.key;
+  if (auto known = find_known(connector, partition)) out.key = std::move(known->key);
   return out;
 }
 

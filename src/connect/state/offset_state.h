@@ -1,5 +1,5 @@
 // OffsetState: how far each source has been read, as workers tell each other: ["connector",{partition}] and {offset}.
-// No I/O.
+// No I/O. Thread-safe.
 #pragma once
 
 #include <map>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <connect/value.h>
+#include <runtime/live/monitor.h>
 
 #include "state/state_log.h"
 
@@ -28,6 +29,9 @@ class OffsetState {
     Value partition;
     Value offset;
   };
+  [[nodiscard]] std::optional<Known> find_known(const std::string& connector, const Value& partition) const;
+
+  mutable runtime::Monitor monitor_;
   std::map<std::string, std::map<std::string, Known>> connectors_;  // by the partition's text with its entries sorted
 };
 

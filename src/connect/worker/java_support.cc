@@ -115,11 +115,9 @@ Result<Value> serve_java_offsets(Herder& herder, std::string_view method, const 
     DOHLE_TRY(herder.catch_up_offsets(std::chrono::seconds(30)));
   }
   Value::List out;
-  herder.look([&](const Herder::View& view) {
-    for (const auto& [partition, offset] : offsets) out.push_back(view.offsets.find(connector, partition));
-    if (method != "list_partitions") return;
-    for (const auto& [partition, offset] : view.offsets.all(to_text({{}, args}))) out.push_back(partition);
-  });
+  for (const auto& [partition, offset] : offsets) out.push_back(herder.offsets().find(connector, partition));
+  if (method != "list_partitions") return out;
+  for (const auto& [partition, offset] : herder.offsets().all(to_text({{}, args}))) out.push_back(partition);
   return out;
 }
 
