@@ -25,6 +25,25 @@ namespace kafka = dohle::v1;
 // The same of a record that was to be sent: kMalformed where the brokers will never take it.
 [[nodiscard]] Error error_of_record(const kafka::Error& error);
 
+// With the error of error_of().
+template <typename T>
+[[nodiscard]] Result<T> to_result(kafka::Result<T> done) {
+  if (!done) return fail(error_of(done.error()));
+  if constexpr (std::is_void_v<T>) {
+    return {};
+  } else {
+    return std::move(*done);
+  }
+}
+
+// Invalid settings fail with kInvalidConfig.
+template <typename Client>
+[[nodiscard]] Result<Client> open_client(const kafka::Settings& settings) {
+  auto client = Client::open(settings);
+  if (!client) return fail(Errc::kInvalidConfig, client.error().message);
+  return std::move(*client);
+}
+
 // Waits for the end of a call that may take as long as a broker is away; kCancelled when the task is to end first.
 template <typename T>
 [[nodiscard]] Result<T> wait_for(kafka::Future<T> call, runtime::Cancellation& interruption) {
@@ -39,14 +58,7 @@ template <typename T>
       kafka::Result<T> late = call.get();
       if (late || late.error().code != kafka::ErrorCode::kRequestTimedOut) done = std::move(late);
     }
-    if (done) {
-      if constexpr (std::is_void_v<T>) {
-        return {};
-      } else {
-        return std::move(*done);
-      }
-    }
-    if (has_ended) return fail(error_of(done.error()));
+    if (done || has_ended) return to_result(std::move(done));
     if (interruption.is_cancelled() && ++steps > kStepsToEnd) return fail(Errc::kCancelled, "the task is stopping");
   }
 }

@@ -33,7 +33,7 @@ bool matches_any(const PropertyMap& group, std::string_view key, const std::stri
   });
 }
 
-void apply(const PropertyMap& group, TopicSettings& out) {
+void apply(const PropertyMap& group, v1::NewTopic& out) {
   for (const auto& [key, value] : group) {
     if (key == "partitions") {
       out.partitions = number_of<std::int32_t>(value).value_or(-1);
@@ -65,10 +65,10 @@ void check_group(const PropertyMap& connector, const std::string& group, ConfigE
 
 }  // namespace
 
-std::optional<TopicSettings> topic_settings(const PropertyMap& connector, const std::string& topic) {
+std::optional<v1::NewTopic> topic_settings(const PropertyMap& connector, const std::string& topic) {
   const auto first = connector.lower_bound(kPrefix);
   if (first == connector.end() || !first->first.starts_with(kPrefix)) return std::nullopt;
-  TopicSettings out;
+  v1::NewTopic out{.name = topic};
   const PropertyMap common = settings_of(connector, kDefault);
   for (const std::string& name : groups_of(connector)) {
     const PropertyMap group = settings_of(connector, name);

@@ -95,10 +95,9 @@ void check_predicate(const Named<TransformPlugin>& transform, const std::vector<
 
 void check_names(const PropertyMap& connector, std::string_view list, ConfigErrors& out) {
   const auto names = list_items(text_of(connector, list));
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (std::find(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(i), names[i]) !=
-        names.begin() + static_cast<std::ptrdiff_t>(i)) {
-      out.push_back({std::string(list), fmt::format("{} has '{}' twice", list, names[i])});
+  for (auto name = names.begin(); name != names.end(); ++name) {
+    if (std::find(names.begin(), name, *name) != name) {
+      out.push_back({std::string(list), fmt::format("{} has '{}' twice", list, *name)});
     }
   }
 }

@@ -121,9 +121,7 @@ Result<kafka::Admin> RestFace::admin() const {
   kafka::Settings settings = client_settings(herder_.options().worker, "admin");
   settings.try_emplace("default.api.timeout.ms", "10000");
   settings.try_emplace("request.timeout.ms", "5000");
-  auto out = kafka::Admin::open(settings);
-  if (!out) return fail(Errc::kInvalidConfig, out.error().message);
-  return std::move(*out);
+  return open_client<kafka::Admin>(settings);
 }
 
 Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source) {

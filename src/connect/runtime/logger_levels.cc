@@ -1,7 +1,8 @@
 #include "runtime/logger_levels.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include <base/ascii.h>
 
 namespace dohle::connect {
 namespace {
@@ -11,9 +12,7 @@ constexpr std::string_view kRoot = "root";
 }  // namespace
 
 std::optional<log::Level> read_level(std::string_view name) {
-  const auto is_same = [](char a, char b) { return std::toupper(static_cast<unsigned char>(a)) == b; };
-  const auto at = std::ranges::find_if(
-      kLevelNames, [&](std::string_view known) { return std::ranges::equal(name, known, is_same); });
+  const auto at = std::ranges::find(kLevelNames, ascii_upper(name));
   if (at == kLevelNames.end()) return std::nullopt;
   return *at == "FATAL" ? log::Level::kError : static_cast<log::Level>(at - kLevelNames.begin());
 }

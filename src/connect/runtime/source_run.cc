@@ -502,12 +502,8 @@ Result<> SourceRun::prepare(const std::string& topic) {
   if (const auto valid = validate_topic_name(topic); !valid) return fail(Errc::kMalformed, valid.error().message);
   auto settings = topic_settings(run_.resolved_.values(), topic);
   if (!settings || Config({}, run_.services_.worker).is("topic.creation.enable", "false")) return {};
-  const auto created = run_.services_.clients.create_topic(run_.settings_for("admin"),
-                                                           {.name = topic,
-                                                            .partitions = settings->partitions,
-                                                            .replication_factor = settings->replication_factor,
-                                                            .configs = std::move(settings->configs)},
-                                                           run_.interruption_);
+  const auto created =
+      run_.services_.clients.create_topic(run_.settings_for("admin"), std::move(*settings), run_.interruption_);
   if (created) return {};
   return fail(Errc::kInvalidConfig, fmt::format("topic {} cannot be created: {}", topic, created.error().message));
 }

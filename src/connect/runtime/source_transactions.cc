@@ -21,10 +21,9 @@ Result<> shut_out_tasks(const PropertyMap& worker, const std::string& connector,
   for (std::size_t task = 0; task < tasks; ++task) {
     kafka::Settings settings = client_settings(worker, "producer");
     settings["transactional.id"] = transactional_id(worker, {connector, static_cast<std::int32_t>(task)});
-    auto producer = kafka::Producer::open(settings);
-    if (!producer) return fail(Errc::kInvalidConfig, producer.error().message);
+    DOHLE_ASSIGN(auto producer, open_client<kafka::Producer>(settings));
     // Whoever comes last with an id is the only one who may use it.
-    if (const auto done = producer->init_transactions().get(kLongest); !done) return fail(error_of(done.error()));
+    DOHLE_TRY(to_result(producer.init_transactions().get(kLongest)));
   }
   return {};
 }

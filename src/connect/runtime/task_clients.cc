@@ -326,22 +326,19 @@ class KafkaTaskProducer final : public TaskProducer {
 class KafkaTaskClients final : public TaskClients {
  public:
   Result<std::unique_ptr<TaskConsumer>> open_consumer(const kafka::Settings& settings) override {
-    auto consumer = kafka::Consumer::open(settings);
-    if (!consumer) return fail(Errc::kInvalidConfig, consumer.error().message);
-    return std::make_unique<KafkaTaskConsumer>(std::move(*consumer), settings);
+    DOHLE_ASSIGN(auto consumer, open_client<kafka::Consumer>(settings));
+    return std::make_unique<KafkaTaskConsumer>(std::move(consumer), settings);
   }
 
   Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& settings) override {
-    auto producer = kafka::Producer::open(settings);
-    if (!producer) return fail(Errc::kInvalidConfig, producer.error().message);
-    return std::make_unique<KafkaTaskProducer>(std::move(*producer));
+    DOHLE_ASSIGN(auto producer, open_client<kafka::Producer>(settings));
+    return std::make_unique<KafkaTaskProducer>(std::move(producer));
   }
 
   Result<> create_topic(const kafka::Settings& settings, kafka::NewTopic topic,
                         runtime::Cancellation& interruption) override {
-    auto admin = kafka::Admin::open(settings);
-    if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
-    return ensure_topic(*admin, topic, interruption);
+    DOHLE_ASSIGN(auto admin, open_client<kafka::Admin>(settings));
+    return ensure_topic(admin, topic, interruption);
   }
 };
 

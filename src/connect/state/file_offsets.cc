@@ -2,6 +2,7 @@
 
 #include <base/bytes.h>
 #include <base/log.h>
+#include <base/reader.h>
 
 namespace dohle::connect {
 namespace {
@@ -19,32 +20,16 @@ constexpr std::string_view kNextArray = "\x75\x71\x00\x7E\x00\x02"sv;  // of the
 constexpr char kNull = 0x70;
 constexpr char kEnd = 0x78;
 
-class Input {
- public:
-  explicit Input(std::string_view bytes) : left_(bytes) {}
-  [[nodiscard]] bool take(std::string_view expected) {
-    if (!left_.starts_with(expected)) return false;
-    left_.remove_prefix(expected.size());
-    return true;
-  }
-  [[nodiscard]] bool take(std::uint32_t& number) {
-    if (left_.size() < sizeof(number)) return false;
-    number = load_be<std::uint32_t>(as_bytes(left_).data());
-    left_.remove_prefix(sizeof(number));
-    return true;
-  }
-  [[nodiscard]] bool take(std::optional<std::string>& array) {
-    if (take(std::string_view(&kNull, 1))) return true;
-    std::uint32_t size = 0;
-    if ((!take(kFirstArray) && !take(kNextArray)) || !take(size) || left_.size() < size) return false;
-    array = left_.substr(0, size);
-    left_.remove_prefix(size);
-    return true;
-  }
+// Skips `expected` if the input continues with it.
+bool take_marker(Reader& in, std::string_view expected) {
+  return as_text(in.rest()).starts_with(expected) && !in.read_bytes(expected.size()).empty();
+}
 
- private:
-  std::string_view left_;
-};
+std::optional<std::string> read_java_array(Reader& in) {
+  if (take_marker(in, {&kNull, 1})) return std::nullopt;
+  if (!take_marker(in, kFirstArray) && !take_marker(in, kNextArray)) in.set_failed();
+  return std::string(as_text(in.read_bytes(in.read<std::uint32_t>())));
+}
 
 void append(std::string& to, std::uint32_t number) {
   for (unsigned shift = 32; shift > 0; shift -= 8) to += static_cast<char>(number >> (shift - 8));
@@ -53,23 +38,18 @@ void append(std::string& to, std::uint32_t number) {
 }  // namespace
 
 Result<OffsetTexts> read_java_map(std::string_view bytes) {
-  Input input(bytes);
-  const auto foreign = [] { return fail(Errc::kCorrupt, "it is not an offsets file, or is truncated"); };
-  std::uint32_t threshold = 0;
-  std::uint32_t capacity = 0;
-  std::uint32_t size = 0;
-  if (!input.take(kHead) || !input.take(threshold) || !input.take(kBlock) || !input.take(capacity) ||
-      !input.take(size)) {
-    return foreign();
+  Reader in(as_bytes(bytes));
+  for (const std::string_view marker : {kHead, kBlock}) {
+    if (!take_marker(in, marker)) in.set_failed();
+    in.read<std::uint32_t>();  // the threshold, and then the capacity
   }
   OffsetTexts out;
-  for (std::uint32_t i = 0; i < size; ++i) {
-    std::optional<std::string> key;
-    std::optional<std::string> value;
-    if (!input.take(key) || !input.take(value)) return foreign();
+  for (auto left = in.read<std::uint32_t>(); left > 0 && in.ok(); --left) {
+    const auto key = read_java_array(in);
+    auto value = read_java_array(in);
     if (key) out[*key] = std::move(value);
   }
-  if (!input.take(std::string_view(&kEnd, 1))) return foreign();
+  if (!take_marker(in, {&kEnd, 1})) return fail(Errc::kCorrupt, "it is not an offsets file, or is truncated");
   return out;
 }
 

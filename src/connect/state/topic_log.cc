@@ -15,7 +15,8 @@ namespace {
 
 constexpr auto kLongestWrite = std::chrono::seconds(30);
 
-void warn_of_missing_replicas(const LogTopic& topic, const kafka::TopicDescription& found, const std::string& servers) {
+void warn_of_missing_replicas(const kafka::NewTopic& topic, const kafka::TopicDescription& found,
+                              const std::string& servers) {
   std::int64_t replicas = topic.replication_factor;
   for (const auto& partition : found.partitions) {
     replicas = std::min<std::int64_t>(replicas, std::ssize(partition.replicas));
@@ -27,54 +28,44 @@ void warn_of_missing_replicas(const LogTopic& topic, const kafka::TopicDescripti
             topic.name, replicas, topic.replication_factor, servers.substr(0, servers.find(',')));
 }
 
-Result<std::int32_t> prepare(kafka::Admin& admin, const LogTopic& topic, const std::string& servers) {
-  std::map<std::string, std::string> settings(topic.configs.begin(), topic.configs.end());
-  settings["cleanup.policy"] = "compact";
+Result<std::int32_t> prepare(kafka::Admin& admin, kafka::NewTopic topic, const std::string& servers) {
+  topic.configs["cleanup.policy"] = "compact";
   runtime::Cancellation never;
-  const auto made = ensure_topic(admin,
-                                 {.name = topic.name,
-                                  .partitions = topic.partitions,
-                                  .replication_factor = topic.replication_factor,
-                                  .configs = std::move(settings)},
-                                 never);
+  const auto made = ensure_topic(admin, topic, never);
   if (!made) {
     return fail(made.error().code, fmt::format("topic {} cannot be created with {} replicas: {}", topic.name,
                                                topic.replication_factor, made.error().message));
   }
-  auto configs = admin.describe_configs({.type = kafka::ResourceType::kTopic, .name = topic.name}).get();
-  if (!configs) return fail(error_of(configs.error()));
-  const auto policy = configs->find("cleanup.policy");
-  if (policy != configs->end() && policy->second.value != "compact") {
+  DOHLE_ASSIGN(auto configs,
+               to_result(admin.describe_configs({.type = kafka::ResourceType::kTopic, .name = topic.name}).get()));
+  const auto policy = configs.find("cleanup.policy");
+  if (policy != configs.end() && policy->second.value != "compact") {
     return fail(Errc::kInvalidConfig,
                 fmt::format("topic {} has cleanup.policy={}, and would lose connectors; it has to be compact",
                             topic.name, policy->second.value.value_or("")));
   }
-  const auto described = admin.describe_topic(topic.name).get();
-  if (!described) return fail(error_of(described.error()));
-  warn_of_missing_replicas(topic, *described, servers);
-  return static_cast<std::int32_t>(described->partitions.size());
+  DOHLE_ASSIGN(const auto described, to_result(admin.describe_topic(topic.name).get()));
+  warn_of_missing_replicas(topic, described, servers);
+  return static_cast<std::int32_t>(described.partitions.size());
 }
 
 }  // namespace
 
-Result<std::unique_ptr<TopicLog>> TopicLog::open(const PropertyMap& worker, LogTopic topic,
+Result<std::unique_ptr<TopicLog>> TopicLog::open(const PropertyMap& worker, kafka::NewTopic topic,
                                                  std::unique_ptr<runtime::IoThread> thread, Listener listener) {
   kafka::Settings asking = client_settings(worker, "admin");
   asking.try_emplace("default.api.timeout.ms", "15000");  // after which the log says what it waits for
   asking.try_emplace("request.timeout.ms", "10000");
-  auto admin = kafka::Admin::open(asking);
-  if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
-  DOHLE_ASSIGN(const std::int32_t partitions, prepare(*admin, topic, asking["bootstrap.servers"]));
-  auto producer = kafka::Producer::open(client_settings(worker, "producer"));
-  if (!producer) return fail(Errc::kInvalidConfig, producer.error().message);
+  DOHLE_ASSIGN(auto admin, open_client<kafka::Admin>(asking));
+  DOHLE_ASSIGN(const std::int32_t partitions, prepare(admin, topic, asking["bootstrap.servers"]));
+  DOHLE_ASSIGN(auto producer, open_client<kafka::Producer>(client_settings(worker, "producer")));
   kafka::Settings reading = client_settings(worker, "consumer");
   reading["auto.offset.reset"] = "earliest";
   reading["isolation.level"] = "read_committed";
   reading.erase("group.id");
-  auto consumer = kafka::Consumer::open(reading);
-  if (!consumer) return fail(Errc::kInvalidConfig, consumer.error().message);
-  std::unique_ptr<TopicLog> out(new TopicLog(std::move(topic.name), std::move(listener), std::move(*producer),
-                                             std::move(*consumer), std::move(*admin)));
+  DOHLE_ASSIGN(auto consumer, open_client<kafka::Consumer>(reading));
+  std::unique_ptr<TopicLog> out(new TopicLog(std::move(topic.name), std::move(listener), std::move(producer),
+                                             std::move(consumer), std::move(admin)));
   DOHLE_TRY(out->read_to_end(partitions));
   out->thread_ = std::move(thread);
   out->thread_->post([log = out.get()] { log->follow(); });
@@ -91,14 +82,12 @@ Result<> TopicLog::read_to_end(std::int32_t partitions) {
   for (std::int32_t partition = 0; partition < partitions; ++partition) partitions_.push_back({topic_, partition});
   consumer_.assign(partitions_);
   consumer_.seek_to_beginning();
-  const auto ends = consumer_.end_offsets(partitions_).get();
-  if (!ends) return fail(error_of(ends.error()));
-  for (const auto& [partition, end] : *ends) {
+  DOHLE_ASSIGN(const auto ends, to_result(consumer_.end_offsets(partitions_).get()));
+  for (const auto& [partition, end] : ends) {
     for (;;) {
       // Beyond the last record there may be marks of transactions, which no poll gives.
-      const auto position = consumer_.position(partition).get();
-      if (!position) return fail(error_of(position.error()));
-      if (*position >= end) break;
+      DOHLE_ASSIGN(const auto position, to_result(consumer_.position(partition).get()));
+      if (position >= end) break;
       DOHLE_TRY(read_some(std::chrono::milliseconds(200)));
     }
   }
@@ -106,16 +95,15 @@ Result<> TopicLog::read_to_end(std::int32_t partitions) {
 }
 
 Result<> TopicLog::read_some(std::chrono::milliseconds at_most) {
-  const auto records = consumer_.poll(at_most).get();
-  if (!records) return fail(error_of(records.error()));
-  for (const auto& record : *records) {
+  DOHLE_ASSIGN(const auto records, to_result(consumer_.poll(at_most).get()));
+  for (const auto& record : records) {
     StateRecord one{record.key.str(), std::nullopt};
     if (!record.value.is_null()) one.value = record.value.str();
     if (!record.key.is_null()) listener_(one);
   }
   const auto hold = monitor_.enter();
-  for (const auto& record : *records) seen_[record.partition] = record.offset + 1;
-  if (!records->empty()) monitor_.notify();
+  for (const auto& record : records) seen_[record.partition] = record.offset + 1;
+  if (!records.empty()) monitor_.notify();
   return {};
 }
 
@@ -136,11 +124,9 @@ Result<> TopicLog::catch_up(std::chrono::milliseconds at_most) {
   if (const auto sent = producer_.flush().get(at_most); !sent) return fail(error_of(sent.error()));
   Offsets missing;
   for (const auto& partition : partitions_) missing[partition] = kLatest;
-  const auto ends = admin_.list_offsets(missing).get(at_most);
-  if (!ends) return fail(error_of(ends.error()));
-  for (const auto& [partition, end] : *ends) {
-    if (!end) return fail(error_of(end.error()));
-    missing[partition] = *end;
+  DOHLE_ASSIGN(const auto ends, to_result(admin_.list_offsets(missing).get(at_most)));
+  for (const auto& [partition, end] : ends) {
+    DOHLE_ASSIGN(missing[partition], to_result(end));
   }
   const auto hold = monitor_.enter();
   waiting_.push_back(&missing);

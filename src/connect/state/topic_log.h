@@ -17,18 +17,11 @@
 
 namespace dohle::connect {
 
-struct LogTopic {
-  std::string name;
-  std::int32_t partitions = 1;  // when it is made
-  std::int16_t replication_factor = -1;
-  PropertyMap configs = {};
-};
-
 class TopicLog final : public StateLog {
  public:
   // Makes the topic if it is missing, and returns when the listener knows what it holds. Refuses one that is not
   // compacted: it would forget.
-  [[nodiscard]] static Result<std::unique_ptr<TopicLog>> open(const PropertyMap& worker, LogTopic topic,
+  [[nodiscard]] static Result<std::unique_ptr<TopicLog>> open(const PropertyMap& worker, kafka::NewTopic topic,
                                                               std::unique_ptr<runtime::IoThread> thread,
                                                               Listener listener);
   ~TopicLog() override;

@@ -108,20 +108,19 @@ class Worker {
   }
 
   Result<> open_topics() {
-    DOHLE_ASSIGN(configs_, open_topic("config", 1, herder_.config_listener()));
-    DOHLE_ASSIGN(statuses_, open_topic("status", 5, herder_.status_listener()));
-    DOHLE_ASSIGN(offsets_, open_topic("offset", 25, herder_.offset_listener()));
+    DOHLE_ASSIGN(configs_, open_topic("config", herder_.config_listener()));
+    DOHLE_ASSIGN(statuses_, open_topic("status", herder_.status_listener()));
+    DOHLE_ASSIGN(offsets_, open_topic("offset", herder_.offset_listener()));
     return {};
   }
-  Result<std::unique_ptr<TopicLog>> open_topic(const std::string& what, std::int32_t partitions,
-                                               const StateLog::Listener& listener) {
+  Result<std::unique_ptr<TopicLog>> open_topic(const std::string& what, const StateLog::Listener& listener) {
     const Config config(worker_keys(true), options_.settings);
-    if (what != "config") partitions = static_cast<std::int32_t>(config.number(what + ".storage.partitions"));
-    const LogTopic topic{
+    const PropertyMap configs = settings_of_topic(options_.settings, what);
+    const kafka::NewTopic topic{
         .name = config.text(what + ".storage.topic"),
-        .partitions = partitions,
+        .partitions = what == "config" ? 1 : static_cast<std::int32_t>(config.number(what + ".storage.partitions")),
         .replication_factor = static_cast<std::int16_t>(config.number(what + ".storage.replication.factor")),
-        .configs = settings_of_topic(options_.settings, what)};
+        .configs = {configs.begin(), configs.end()}};
     for (;;) {
       auto out = TopicLog::open(options_.settings, topic, herder_.options().make_thread("connect-" + what), listener);
       if (out || !is_worth_another_try(out.error())) return out;
