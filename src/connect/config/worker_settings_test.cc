@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "plugins/validation.h"
-#include "rest/source_offsets.h"
+#include "rest/rest_face.h"
 
 namespace dohle::connect {
 namespace {

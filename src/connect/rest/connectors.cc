@@ -1,4 +1,3 @@
-#include <cctype>
 
 #include <base/ascii.h>
 #include <base/text_encoding.h>
@@ -85,17 +84,11 @@ void mark_restarting(Value& status, bool only_failed) {
   }
 }
 
-std::optional<std::int32_t> task_of(const http::Request& request) {
-  const std::string& text = request.parameters.at("task");
-  return parse_number<std::int32_t>(text);
-}
-
 bool is_valid_connector_name(const std::string& name) {
   return !trimmed(name).empty() && !name.contains('\t') && log::single_line(name) == name;
 }
 
-std::optional<TargetState> target_of(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+std::optional<TargetState> target_of(std::string_view text) {
   if (text == "RUNNING") return TargetState::kStarted;
   if (text == "PAUSED") return TargetState::kPaused;
   return text == "STOPPED" ? std::optional(TargetState::kStopped) : std::nullopt;
@@ -175,14 +168,12 @@ Result<ConnectorCreation> read_creation(const std::string& body) {
                   fmt::format("Unknown field \"{}\": expected name, config and initial_state", known));
     }
   }
-  std::string name(json->text_at("name"));
-  name.erase(0, name.find_first_not_of(' '));
-  name.erase(name.find_last_not_of(' ') + 1);
+  std::string name(trimmed(json->text_at("name"), " "));
   auto config = properties_of(json_member(*json, "config"));
   if (!config) return fail(Errc::kMalformed, "\"config\" cannot be read: " + config.error().message);
   std::optional<TargetState> target;
   if (const std::string_view initial = json->text_at("initial_state"); !initial.empty()) {
-    target = target_of(std::string(initial));
+    target = target_of(ascii_upper(initial));
     if (!target) {
       return fail(Errc::kMalformed,
                   fmt::format("\"initial_state\" is '{}'; expected RUNNING, PAUSED or STOPPED", initial));
@@ -217,9 +208,7 @@ Reply RestFace::show_config(const http::Request& request) {
 }
 
 Reply RestFace::put_config(const http::Request& request) {
-  const auto json = parse_json(plain_text(request.body));
-  if (!json) return refusal(400, "The body cannot be read: " + json.error().message);
-  auto config = properties_of(*json);
+  auto config = properties_in(request);
   if (!config) return refusal(400, "The body cannot be read: " + config.error().message);
   return store_config(name_of(request), std::move(*config), std::nullopt, [](const ConnectorState*) { return true; })
       .value_or(Reply{});
@@ -260,13 +249,18 @@ Reply RestFace::show_tasks(const http::Request& request) {
   return {.body = std::move(out)};
 }
 
-Reply RestFace::show_task_status(const http::Request& request) {
+std::expected<std::int32_t, Reply> RestFace::find_task(const http::Request& request) const {
   const auto connector = find(name_of(request));
-  const auto task = task_of(request);
-  if (!connector) return no_connector(name_of(request));
-  if (!task || *task < 0 || static_cast<std::size_t>(*task) >= connector->tasks.size()) {
-    return refusal(404, fmt::format("{} has no task {}", name_of(request), request.parameters.at("task")));
-  }
+  if (!connector) return std::unexpected(no_connector(name_of(request)));
+  const auto task = parse_number<std::int32_t>(request.parameters.at("task"));
+  if (task && *task >= 0 && *task < std::ssize(connector->tasks)) return *task;
+  return std::unexpected(
+      refusal(404, fmt::format("{} has no task {}", name_of(request), request.parameters.at("task"))));
+}
+
+Reply RestFace::show_task_status(const http::Request& request) {
+  const auto task = find_task(request);
+  if (!task) return task.error();
   const Value status = status_of(herder_, name_of(request));
   const auto* tasks = status.find("tasks")->as<Value::List>();
   if (static_cast<std::size_t>(*task) >= tasks->size()) return refusal(404, "The task no longer exists");
@@ -291,13 +285,9 @@ Reply RestFace::restart(const http::Request& request) {
 }
 
 Reply RestFace::restart_task(const http::Request& request) {
-  const auto connector = find(name_of(request));
-  const auto task = task_of(request);
-  if (!connector) return no_connector(name_of(request));
-  if (!task || *task < 0 || static_cast<std::size_t>(*task) >= connector->tasks.size()) {
-    return refusal(404, fmt::format("{} has no task {}", name_of(request), request.parameters.at("task")));
-  }
-  const auto done = herder_.restart({.connector = name_of(request), .task = task});
+  const auto task = find_task(request);
+  if (!task) return task.error();
+  const auto done = herder_.restart({.connector = name_of(request), .task = *task});
   return done ? Reply{.status = 204} : refusal(500, done.error().message);
 }
 

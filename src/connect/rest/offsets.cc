@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include <base/ascii.h>
@@ -10,13 +11,10 @@
 #include "data/json_members.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
-#include "rest/source_offsets.h"
 #include "runtime/sink_positions.h"
 
 namespace dohle::connect {
 namespace {
-
-using OffsetList = std::vector<std::pair<Value, Value>>;
 
 // Of a sink's, which may be texts too.
 std::optional<std::int64_t> number_or_text_at(const Value& json, std::string_view key) {
@@ -63,15 +61,6 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
   return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
 }
 
-// `body` is that of the request that names `altered`, or null to reset all offsets.
-Reply change_java_offsets(Herder& herder, const std::string& connector, const PropertyMap& config, const Value& body,
-                          const OffsetList& altered, bool is_source) {
-  Reply reply = modify_java_offsets(config, herder.options().look_up, body);
-  if (is_source || reply.status != 200) return reply;
-  const auto done = acknowledge_topics(herder, connector, altered);
-  return done ? reply : refusal(500, done.error().message);
-}
-
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
@@ -94,6 +83,18 @@ Result<OffsetList> read_offsets(const std::string& body) {
     }
   }
   return out;
+}
+
+Result<> check_source_offsets(std::string_view class_name, const OffsetList& offsets) {
+  if (class_name != "org.apache.kafka.connect.file.FileStreamSourceConnector") return {};
+  for (const auto& [partition, offset] : offsets) {
+    if (offset.is_null()) continue;
+    if (partition.text_at("filename").empty())
+      return fail(Errc::kMalformed, R"("partition" of this connector must have "filename")");
+    if (json_integer(offset, "position").value_or(-1) < 0)
+      return fail(Errc::kMalformed, R"("offset" of this connector must have "position", a non-negative integer)");
+  }
+  return {};
 }
 
 Result<SinkOffsetChanges> read_sink_offsets(const OffsetList& offsets) {
@@ -174,49 +175,37 @@ Result<> RestFace::wait_for_end(const std::string& name) const {
   return {};
 }
 
-Reply RestFace::alter_offsets(const http::Request& request) {
-  const ConnectorLocks::Hold lock(locks_, name_of(request));
-  const auto connector = find(name_of(request));
-  if (!connector) return no_connector(name_of(request));
+Reply RestFace::change_offsets(const http::Request& request) {
+  const std::string name = name_of(request);
+  const ConnectorLocks::Hold lock(locks_, name);
+  const auto connector = find(name);
+  if (!connector) return no_connector(name);
   if (connector->target != TargetState::kStopped)
     return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
-  const auto offsets = read_offsets(request.body);
-  if (!offsets) return refusal(400, "The body cannot be read: " + offsets.error().message);
+  const bool deletes_all = request.method == "DELETE";
+  const auto altered = deletes_all ? OffsetList() : read_offsets(request.body);
+  if (!altered) return refusal(400, "The body cannot be read: " + altered.error().message);
   const bool is_source = type_of(connector->config) == "source";
   const Plugin* plugin = plugin_of(connector->config);
-  const auto checked = check_source_offsets(plugin == nullptr ? "" : plugin->class_name, *offsets);
+  const auto checked = check_source_offsets(plugin == nullptr ? "" : plugin->class_name, *altered);
   if (!checked) return refusal(400, checked.error().message);
-  if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
-  if (is_java_connector(connector->config)) {
-    return change_java_offsets(herder_, name_of(request), connector->config, *parse_json(plain_text(request.body)),
-                               *offsets, is_source);
-  }
-  auto done =
-      is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
-  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), *offsets);
-  if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
-  return {.body = object({{"message", "The offsets of the connector have been altered"}})};
-}
+  if (const auto ended = wait_for_end(name); !ended) return refusal(500, ended.error().message);
 
-Reply RestFace::delete_offsets(const http::Request& request) {
-  const ConnectorLocks::Hold lock(locks_, name_of(request));
-  const auto connector = find(name_of(request));
-  if (!connector) return no_connector(name_of(request));
-  if (connector->target != TargetState::kStopped)
-    return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
-  const bool is_source = type_of(connector->config) == "source";
-  if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
+  const std::string outcome = deletes_all ? "deleted" : "altered";
+  Reply reply{.body = object({{"message", "The offsets of the connector have been " + outcome}})};
   if (is_java_connector(connector->config)) {
-    return change_java_offsets(herder_, name_of(request), connector->config, {}, {}, is_source);
+    const Value body = deletes_all ? Value() : *parse_json(plain_text(request.body));
+    reply = modify_java_offsets(connector->config, herder_.options().look_up, body);
+  } else {
+    auto offsets = deletes_all ? offsets_of(name, is_source) : altered;
+    if (!offsets) return refusal(500, offsets.error().message);
+    if (deletes_all) std::ranges::fill(*offsets | std::views::values, Value());
+    const auto done = is_source ? herder_.put_offsets(name, *offsets) : write_sink_offsets(name, *offsets);
+    if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
   }
-  auto offsets = offsets_of(name_of(request), is_source);
-  if (!offsets) return refusal(500, offsets.error().message);
-  for (auto& [partition, offset] : *offsets) offset = Value();
-  auto done =
-      is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
-  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), {});
-  if (!done) return refusal(500, done.error().message);
-  return {.body = object({{"message", "The offsets of the connector have been deleted"}})};
+  if (is_source || reply.status != 200) return reply;
+  const auto acknowledged = acknowledge_topics(herder_, name, *altered);
+  return acknowledged ? reply : refusal(500, acknowledged.error().message);
 }
 
 }  // namespace dohle::connect

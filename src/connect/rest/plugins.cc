@@ -36,12 +36,6 @@ Value definition(const ConfigKey& key, std::string_view name, std::size_t order)
                  {"dependents", Value::List()}});
 }
 
-Value::List texts(const std::vector<std::string_view>& from) {
-  Value::List out;
-  for (const std::string_view text : from) out.emplace_back(text);
-  return out;
-}
-
 // Each key with its value and what is wrong with it. `worker` has the converters of connectors without their own.
 Value validation(const std::string& called, const Plugin& plugin, PropertyMap config, const PropertyMap& worker,
                  const ConfigErrors& errors) {
@@ -64,12 +58,13 @@ Value validation(const std::string& called, const Plugin& plugin, PropertyMap co
     }
     const auto at = config.find(name);
     const Value value = at == config.end() ? default_of(key) : Value(shown(all_keys(plugin), name, at->second));
-    configs.emplace_back(object({{"definition", definition(key, name, configs.size() + 1)},
-                                 {"value", object({{"name", name},
-                                                   {"value", value},
-                                                   {"recommended_values", texts(key.allowed)},
-                                                   {"errors", std::move(wrong)},
-                                                   {"visible", true}})}}));
+    configs.emplace_back(
+        object({{"definition", definition(key, name, configs.size() + 1)},
+                {"value", object({{"name", name},
+                                  {"value", value},
+                                  {"recommended_values", Value::List(key.allowed.begin(), key.allowed.end())},
+                                  {"errors", std::move(wrong)},
+                                  {"visible", true}})}}));
   }
   return object(
       {{"name", called}, {"error_count", errors.size()}, {"groups", Value::List()}, {"configs", std::move(configs)}});
@@ -126,8 +121,7 @@ Reply RestFace::plugin_keys(const http::Request& request) {
 Reply RestFace::validate_config(const http::Request& request) {
   const std::string& name = request.parameters.at("plugin");
   const Plugin* plugin = find_plugin(name);
-  const auto json = parse_json(plain_text(request.body));
-  const auto config = json ? properties_of(*json) : Result<PropertyMap>(std::unexpected(json.error()));
+  const auto config = properties_in(request);
   if (!config) return refusal(400, "The body cannot be read: " + config.error().message);
   if (runs_in_java(*config, plugin)) return java_validation(name, *config, herder_.options().look_up);
   if (!allows(*plugin)) return refusal(404, "There is no plug-in " + name);

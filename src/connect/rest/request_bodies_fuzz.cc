@@ -7,7 +7,6 @@
 #include <base/check.h>
 
 #include "rest/rest_face.h"
-#include "rest/source_offsets.h"
 
 namespace dohle::connect {
 namespace {

@@ -30,9 +30,7 @@ ResourceUses configuration_uses(const http::Request& request, const Json* respon
       uses.front().details.add("initial_state", *creation.target == TargetState::kPaused ? "PAUSED" : "STOPPED");
     return uses;
   }
-  const auto json = parse_json(plain_text(request.body));
-  const PropertyMap settings = json ? properties_of(*json).value_or(PropertyMap()) : PropertyMap();
-  return security::connector_uses(name_of(request), settings, stored);
+  return security::connector_uses(name_of(request), properties_in(request).value_or(PropertyMap()), stored);
 }
 
 Json member_as_details(const http::Request& request, const std::string& name) {

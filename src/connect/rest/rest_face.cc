@@ -1,11 +1,12 @@
 #include "rest/rest_face.h"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <functional>
 #include <utility>
 
+#include <base/ascii.h>
+#include <base/property_lists.h>
 #include <connect/plugins.h>
 
 #include "plugins/validation.h"
@@ -22,11 +23,7 @@ constexpr std::size_t kMaxIdleRestThreads = 2;
 // A page in somebody's browser can send texts and forms to this machine without asking, but no JSON.
 bool is_json(const http::Request& request) {
   const std::string* type = request.find_header("Content-Type");
-  if (request.body.empty()) return true;
-  constexpr std::string_view kJson = "application/json";
-  const auto is_same = [](char a, char b) { return std::tolower(static_cast<unsigned char>(a)) == b; };
-  return type != nullptr && type->size() >= kJson.size() &&
-         std::ranges::equal(std::string_view(*type).substr(0, kJson.size()), kJson, is_same);
+  return request.body.empty() || (type != nullptr && ascii_lower(*type).starts_with("application/json"));
 }
 
 http::Response response_of(Reply reply) {
@@ -38,13 +35,13 @@ http::Response response_of(Reply reply) {
 
 }  // namespace
 
-runtime::Task<http::Response> RestFace::answer(bool is_slow, const Action& action, const http::Request& request) {
+runtime::Task<http::Response> RestFace::answer(Speed speed, const Action& action, const http::Request& request) {
   if (!is_json(request))
     co_return response_of(refusal(415, "The body must be JSON, with the header Content-Type: application/json"));
   static_cast<void>(co_await runtime::sleep_for(kRestRequestTimeout, &start_ended_));
   if (!has_started_)
     co_return response_of(refusal(503, "The worker has not started yet; GET /health gives the reason"));
-  if (is_slow) co_return response_of(co_await run_on_own_thread(action, request));
+  if (speed == Speed::kSlow) co_return response_of(co_await run_on_own_thread(action, request));
   co_return response_of(co_await runtime::run_on(*quick_, [&] { return action(request); }));
 }
 
@@ -108,17 +105,11 @@ void RestFace::add_guarded(http::Routes& routes, const std::string& method, cons
 }
 
 void RestFace::add(http::Routes& routes, const std::string& method, const std::string& path,
-                   Reply (RestFace::*action)(const http::Request&)) {
-  add_guarded(routes, method, path, [this, bound = Action(std::bind_front(action, this))](const http::Request& request) {
-    return answer(false, bound, request);
-  });
-}
-
-void RestFace::add_slow(http::Routes& routes, const std::string& method, const std::string& path,
-                        Reply (RestFace::*action)(const http::Request&)) {
-  add_guarded(routes, method, path, [this, bound = Action(std::bind_front(action, this))](const http::Request& request) {
-    return answer(true, bound, request);
-  });
+                   Reply (RestFace::*action)(const http::Request&), Speed speed) {
+  add_guarded(routes, method, path,
+              [this, speed, bound = Action(std::bind_front(action, this))](const http::Request& request) {
+                return answer(speed, bound, request);
+              });
 }
 
 http::Routes RestFace::routes(Part part) {
@@ -133,41 +124,41 @@ http::Routes RestFace::routes(Part part) {
 
 void RestFace::add_connectors(http::Routes& routes) {
   const std::string one = "/connectors/{connector}";
-  add_slow(routes, "GET", "/connectors", &RestFace::list);
-  add_slow(routes, "POST", "/connectors", &RestFace::create);
-  add_slow(routes, "GET", one, &RestFace::show);
-  add_slow(routes, "DELETE", one, &RestFace::remove);
-  add_slow(routes, "GET", one + "/config", &RestFace::show_config);
-  add_slow(routes, "PUT", one + "/config", &RestFace::put_config);
-  add_slow(routes, "PATCH", one + "/config", &RestFace::patch_config);
-  add(routes, "GET", one + "/status", &RestFace::show_status);
-  add_slow(routes, "GET", one + "/tasks", &RestFace::show_tasks);
-  add(routes, "GET", one + "/tasks/{task}/status", &RestFace::show_task_status);
-  add_slow(routes, "POST", one + "/tasks/{task}/restart", &RestFace::restart_task);
-  add_slow(routes, "POST", one + "/restart", &RestFace::restart);
-  add_slow(routes, "PUT", one + "/pause", &RestFace::pause);
-  add_slow(routes, "PUT", one + "/resume", &RestFace::resume);
-  add_slow(routes, "PUT", one + "/stop", &RestFace::stop);
-  add(routes, "GET", one + "/topics", &RestFace::show_topics);
-  add_slow(routes, "PUT", one + "/topics/reset", &RestFace::reset_topics);
-  add_slow(routes, "GET", one + "/offsets", &RestFace::show_offsets);
-  add_slow(routes, "PATCH", one + "/offsets", &RestFace::alter_offsets);
-  add_slow(routes, "DELETE", one + "/offsets", &RestFace::delete_offsets);
+  add(routes, "GET", "/connectors", &RestFace::list);
+  add(routes, "POST", "/connectors", &RestFace::create);
+  add(routes, "GET", one, &RestFace::show);
+  add(routes, "DELETE", one, &RestFace::remove);
+  add(routes, "GET", one + "/config", &RestFace::show_config);
+  add(routes, "PUT", one + "/config", &RestFace::put_config);
+  add(routes, "PATCH", one + "/config", &RestFace::patch_config);
+  add(routes, "GET", one + "/status", &RestFace::show_status, Speed::kQuick);
+  add(routes, "GET", one + "/tasks", &RestFace::show_tasks);
+  add(routes, "GET", one + "/tasks/{task}/status", &RestFace::show_task_status, Speed::kQuick);
+  add(routes, "POST", one + "/tasks/{task}/restart", &RestFace::restart_task);
+  add(routes, "POST", one + "/restart", &RestFace::restart);
+  add(routes, "PUT", one + "/pause", &RestFace::pause);
+  add(routes, "PUT", one + "/resume", &RestFace::resume);
+  add(routes, "PUT", one + "/stop", &RestFace::stop);
+  add(routes, "GET", one + "/topics", &RestFace::show_topics, Speed::kQuick);
+  add(routes, "PUT", one + "/topics/reset", &RestFace::reset_topics);
+  add(routes, "GET", one + "/offsets", &RestFace::show_offsets);
+  add(routes, "PATCH", one + "/offsets", &RestFace::change_offsets);
+  add(routes, "DELETE", one + "/offsets", &RestFace::change_offsets);
 }
 
 void RestFace::add_plugins(http::Routes& routes) {
-  add_slow(routes, "GET", "/", &RestFace::root);
+  add(routes, "GET", "/", &RestFace::root);
   routes.add("GET", "/health", [this](const http::Request& request) { return health(request); });
   add_guarded(routes, "GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
-  add_slow(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
-  add_slow(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
-  add_slow(routes, "PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);
+  add(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
+  add(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
+  add(routes, "PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);
 }
 
 void RestFace::add_admin(http::Routes& routes) {
-  add(routes, "GET", "/admin/loggers", &RestFace::list_loggers);
-  add(routes, "GET", "/admin/loggers/{logger}", &RestFace::show_logger);
-  add_slow(routes, "PUT", "/admin/loggers/{logger}", &RestFace::set_logger);
+  add(routes, "GET", "/admin/loggers", &RestFace::list_loggers, Speed::kQuick);
+  add(routes, "GET", "/admin/loggers/{logger}", &RestFace::show_logger, Speed::kQuick);
+  add(routes, "PUT", "/admin/loggers/{logger}", &RestFace::set_logger);
 }
 
 std::string name_of(const http::Request& request) { return request.parameters.at("connector"); }
@@ -190,6 +181,11 @@ Result<PropertyMap> properties_of(const Value& json) {
   return out;
 }
 
+Result<PropertyMap> properties_in(const http::Request& request) {
+  DOHLE_ASSIGN(const Value json, parse_json(plain_text(request.body)));
+  return properties_of(json);
+}
+
 Result<ConfigErrors> RestFace::check(const Plugin& plugin, const PropertyMap& config) {
   return validator_.run([plugin, config, worker = herder_.options().worker, look_up = herder_.options().look_up] {
     const ConfigErrors errors = validate(plugin, config, worker, look_up);
@@ -207,9 +203,7 @@ std::optional<ConnectorState> RestFace::find(const std::string& name) const {
 
 // What reaches into the worker's own machine is there when plugin.path names it, as with Kafka's own workers.
 bool RestFace::allows(const Plugin& plugin) const {
-  if (!plugin.needs_permission) return true;
-  const auto path = herder_.options().worker.find("plugin.path");
-  return path != herder_.options().worker.end() && path->second.find("connect-file") != std::string::npos;
+  return !plugin.needs_permission || setting_text(herder_.options().worker, "plugin.path").contains("connect-file");
 }
 
 }  // namespace dohle::connect

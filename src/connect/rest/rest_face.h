@@ -20,6 +20,8 @@
 
 namespace dohle::connect {
 
+using OffsetList = std::vector<std::pair<Value, Value>>;  // partitions with their offsets
+
 class RestFace {
  public:
   // Outlives the server that has its routes.
@@ -37,12 +39,11 @@ class RestFace {
   // Authorizes the requests of a route, and audits them.
   void add_guarded(http::Routes& routes, const std::string& method, const std::string& path, http::Handler handler);
   [[nodiscard]] runtime::Task<http::Response> guard(const http::Handler& handler, const http::Request& request);
+  // An action may wait for brokers or databases, and so gets a thread of its own, unless it is quick.
+  enum class Speed : bool { kSlow, kQuick };
   void add(http::Routes& routes, const std::string& method, const std::string& path,
-           Reply (RestFace::*action)(const http::Request&));
-  // The same on a thread of its own, because it waits for brokers or databases.
-  void add_slow(http::Routes& routes, const std::string& method, const std::string& path,
-                Reply (RestFace::*action)(const http::Request&));
-  [[nodiscard]] runtime::Task<http::Response> answer(bool is_slow, const Action& action, const http::Request& request);
+           Reply (RestFace::*action)(const http::Request&), Speed speed = Speed::kSlow);
+  [[nodiscard]] runtime::Task<http::Response> answer(Speed speed, const Action& action, const http::Request& request);
   [[nodiscard]] runtime::Task<Reply> run_on_own_thread(const Action& action, const http::Request& request);
   void add_connectors(http::Routes& routes);
   void add_plugins(http::Routes& routes);
@@ -67,6 +68,8 @@ class RestFace {
   Reply show_topics(const http::Request& request);
   Reply reset_topics(const http::Request& request);
   Reply set_target(const http::Request& request, TargetState target, int status);
+  // The task that the request names, or the response that it does not exist.
+  [[nodiscard]] std::expected<std::int32_t, Reply> find_task(const http::Request& request) const;
   // Whether the connector, as it is when the new settings have been validated, may be replaced; null if there is none.
   using Precondition = std::function<bool(const ConnectorState* current)>;
   // Nothing if the precondition does not hold.
@@ -74,11 +77,10 @@ class RestFace {
                                     const Precondition& precondition);
   // offsets.cc
   Reply show_offsets(const http::Request& request);
-  Reply alter_offsets(const http::Request& request);
-  Reply delete_offsets(const http::Request& request);
-  Result<std::vector<std::pair<Value, Value>>> offsets_of(const std::string& name, bool is_source);
+  Reply change_offsets(const http::Request& request);  // PATCH alters some, and DELETE removes all
+  Result<OffsetList> offsets_of(const std::string& name, bool is_source);
   [[nodiscard]] Result<> wait_for_end(const std::string& name) const;
-  Result<> write_sink_offsets(const std::string& name, const std::vector<std::pair<Value, Value>>& offsets);
+  Result<> write_sink_offsets(const std::string& name, const OffsetList& offsets);
   Result<kafka::Admin> admin() const;
   // plugins.cc
   Reply root(const http::Request& request);
@@ -109,6 +111,7 @@ class RestFace {
 [[nodiscard]] Reply no_connector(const std::string& name);
 // An object of texts; numbers and truths count as theirs.
 [[nodiscard]] Result<PropertyMap> properties_of(const Value& json);
+[[nodiscard]] Result<PropertyMap> properties_in(const http::Request& request);
 
 struct ConnectorCreation {
   std::string name;
@@ -118,12 +121,15 @@ struct ConnectorCreation {
 // The body of POST /connectors. An error's message is that of the response.
 [[nodiscard]] Result<ConnectorCreation> read_creation(const std::string& body);
 // The body of PATCH /connectors/{connector}/offsets: partitions with their offsets, where null deletes one.
-[[nodiscard]] Result<std::vector<std::pair<Value, Value>>> read_offsets(const std::string& body);
+[[nodiscard]] Result<OffsetList> read_offsets(const std::string& body);
+// kMalformed if the offsets of this connector class have a known form, and these do not: it would start from the
+// beginning after a typing error.
+[[nodiscard]] Result<> check_source_offsets(std::string_view class_name, const OffsetList& offsets);
 struct SinkOffsetChanges {
   kafka::Offsets altered;
   std::vector<kafka::TopicPartition> deleted;
 };
 // The same for a sink's consumer group. kMalformed if a member is missing or out of range.
-[[nodiscard]] Result<SinkOffsetChanges> read_sink_offsets(const std::vector<std::pair<Value, Value>>& offsets);
+[[nodiscard]] Result<SinkOffsetChanges> read_sink_offsets(const OffsetList& offsets);
 
 }  // namespace dohle::connect
