@@ -5,6 +5,7 @@
 
 #include <base/trim.h>
 
+#include "api/joined_keys.h"
 #include "connectors/datagen/datagen_source.h"
 #include "connectors/debezium/postgres/postgres_source.h"
 #include "connectors/elasticsearch/elasticsearch_sink.h"
@@ -48,12 +49,14 @@ using enum KeyType;
 
 // Of all connectors; a connector.client.config.override, converter settings and topic.creation.* have prefixes.
 ConfigKeys common_keys() {
-  ConfigKeys out{
+  return {
       {.name = "name", .about = "The connector's name."},
       {.name = "connector.class", .about = "The class of the connector, or the last part of its name."},
       {.name = "tasks.max", .type = kInt, .otherwise = "1", .about = "The maximum number of tasks.", .min = 1},
-      {.name = "key.converter", .type = kClass, .otherwise = "", .about =
-          "The converter for keys; by default the worker's."},
+      {.name = "key.converter",
+       .type = kClass,
+       .otherwise = "",
+       .about = "The converter for keys; by default the worker's."},
       {.name = "value.converter",
        .type = kClass,
        .otherwise = "",
@@ -106,8 +109,6 @@ ConfigKeys common_keys() {
        .otherwise = "",
        .about = "Names of predicates, which select the records that a transform applies to."},
   };
-  for (const ConfigKey& key : task_keys()) out.push_back(key);
-  return out;
 }
 
 ConfigKeys sink_keys() {
@@ -183,10 +184,8 @@ const ConfigKeys& all_keys(const Plugin& plugin) {
   static const std::map<std::string_view, ConfigKeys> kKeys = [] {
     std::map<std::string_view, ConfigKeys> out;
     for (const Plugin& one : plugins()) {
-      ConfigKeys keys = common_keys();
-      std::ranges::copy(one.is_source ? source_keys() : sink_keys(), std::back_inserter(keys));
-      std::ranges::copy(one.keys(), std::back_inserter(keys));
-      out.emplace(one.class_name, std::move(keys));
+      out[one.class_name] =
+          joined_keys({common_keys(), task_keys(), one.is_source ? source_keys() : sink_keys(), one.keys()});
     }
     return out;
   }();

@@ -72,11 +72,7 @@ class SourceRunTest : public FakeWorkerTest {
       return std::make_unique<FakeSource>(context, values, before_poll);
     };
   }
-  [[nodiscard]] Value stored_offset() const {
-    Value out;
-    herder_->look([&](const Herder::View& view) { out = view.offsets.find("c", FakeSource::partition()); });
-    return out;
-  }
+  [[nodiscard]] Value stored_offset() const { return herder_->offsets().find("c", FakeSource::partition()); }
   [[nodiscard]] bool stores(int next) const {
     return eventually([&] { return stored_offset() == object({{"next", next}}); });
   }

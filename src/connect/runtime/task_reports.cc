@@ -71,9 +71,7 @@ std::vector<TaskReport> task_reports(const Herder& herder) {
       const Status status = run->status();
       const Value& progress = status.progress;
       const bool has_failed = status.state == "FAILED";
-      reports.push_back({id.connector, id.task, has_failed, json_integer(progress, "records").value_or(0),
-                         json_integer(progress, "errors").value_or(0), json_integer(progress, "lag"),
-                         json_integer(progress, "lag_ms"),
+      reports.push_back({id.connector, json_integer(progress, "records").value_or(0), json_integer(progress, "lag"),
                          has_failed ? status.trace : std::string(progress.text_at("waits_for")),
                          std::string(progress.text_at("warning")), polls});
     }

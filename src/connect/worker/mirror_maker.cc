@@ -40,9 +40,8 @@ bool is_flow_worker_setting(std::string_view key) {
 
 // Settings without a flow's prefix that apply to the connectors.
 bool is_flow_setting(std::string_view key) {
-  const ConfigKeys& keys = all_keys(mirror_source());
   return key.ends_with(".blacklist") ||
-         (key != "name" && key != "connector.class" && std::ranges::find(keys, key, &ConfigKey::name) != keys.end());
+         (key != "name" && key != "connector.class" && defines_key(all_keys(mirror_source()), key));
 }
 
 PropertyMap cluster_settings(const PropertyMap& file, const std::string& cluster) {

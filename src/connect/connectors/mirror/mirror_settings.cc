@@ -8,6 +8,7 @@
 #include <client/client_config.h>
 #include <fmt/format.h>
 
+#include "api/joined_keys.h"
 #include "connectors/mirror/replication_policy.h"
 
 namespace dohle::connect::mm2 {
@@ -193,12 +194,7 @@ ConfigKeys schedule_keys() {
 }  // namespace
 
 const ConfigKeys& mirror_keys() {
-  static const ConfigKeys kKeys = [] {
-    ConfigKeys keys;
-    for (const ConfigKeys& part : {policy_keys(), topic_keys(), forwarding_keys(), schedule_keys()})
-      keys.insert(keys.end(), part.begin(), part.end());
-    return keys;
-  }();
+  static const ConfigKeys kKeys = joined_keys({policy_keys(), topic_keys(), forwarding_keys(), schedule_keys()});
   return kKeys;
 }
 
