@@ -1,9 +1,11 @@
 """A topic with more partitions than a controller creates for one request."""
+import pytest
 from fixtures import eventually
 
 PARTITIONS = 10_001
 
 
+@pytest.mark.long  # it creates and removes 30,000 logs
 def test_a_restore_and_a_mirror_add_partitions_in_steps(source, target, backup):
     def is_copied():
         topic = target.topics().get('wide')
