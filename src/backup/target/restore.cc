@@ -5,12 +5,13 @@
 #include <utility>
 #include <vector>
 
-#include <base/base64.h>
 #include <base/log_text.h>
+#include <base/map_keys.h>
+#include <mirror/log_bounds.h>
+#include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
 
-#include "cluster/group_offsets.h"
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 #include "target/record_writer.h"
@@ -22,15 +23,19 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
-// Dohle's Streams commits its input's topic id in Base64, and reads a topic with another id from its beginning.
-void replace_topic_id(std::string& metadata, const Uuid& original, const Uuid& restored) {
-  const auto decoded = base64_decode(metadata);
-  if (!decoded || original.is_zero()) return;
-  std::string bytes(as_text(*decoded));
-  const auto id = original.bytes();
-  const std::size_t at = bytes.find(as_text(id));
-  if (at == std::string::npos) return;
-  metadata = base64_encode(as_bytes(bytes.replace(at, id.size(), as_text(restored.bytes()))));
+// Succeeds only if they are read back.
+Task<client::Answer<>> write_group_offsets(client::Admin& admin, std::string name, const Group& group) {
+  // Without leader epochs: those of the source mean nothing on the target.
+  client::Offsets commits;
+  for (const auto& [partition, commit] : group.offsets) commits[partition] = {commit.offset, -1, commit.metadata};
+  DOHLE_CO_TRY(co_await mirror::alter_group_offsets(admin, name, group.is_share_group, std::move(commits)));
+  DOHLE_CO_ASSIGN(auto stored,
+                  mirror::offsets_in(co_await mirror::list_group_offsets(admin, name, group.is_share_group)));
+  for (const auto& [partition, wanted] : group.offsets) {
+    if (stored[partition].offset != wanted.offset || stored[partition].metadata != wanted.metadata)
+      co_return client::failure(ErrorCode::kRequestTimedOut, "The target returns other offsets");
+  }
+  co_return client::Answer<>{};
 }
 
 class Restorer {
@@ -45,7 +50,7 @@ class Restorer {
     DOHLE_CO_TRY(co_await check_existing_topics());
     meter.begin("Creating topics", 0);
     DOHLE_CO_TRY(co_await create_topics());
-    const auto batches = in_batches(names_in(plan_));
+    const auto batches = in_batches(map_keys(plan_));
     for (const auto& names : batches) {
       DOHLE_CO_TRY(result_of(co_await retry([&] { return prepare_topics(names); }), "prepare the topics"));
     }
@@ -69,7 +74,7 @@ class Restorer {
 
   // Removes the topics that need no work from the plan.
   Task<Result<>> check_existing_topics() {
-    std::vector<std::string> existing = names_in(plan_);
+    std::vector<std::string> existing = map_keys(plan_);
     std::erase_if(existing, [this](const std::string& name) { return cluster_.metadata().topic(name) == nullptr; });
     for (auto& names : in_batches(existing)) {
       DOHLE_CO_ASSIGN(const auto links, result_of(co_await mirror::describe_links(admin_, std::move(names)),
@@ -132,6 +137,9 @@ class Restorer {
         co_return client::failure(ErrorCode::kUnknownTopicOrPartition);
       if (links.at(name).mirror_source != plan_.at(name).link)
         co_return client::failure(ErrorCode::kTopicAlreadyExists, conflict_text(name, links.at(name)));
+      // Only now is it certain that the topic is this restore's own.
+      const std::int64_t partitions = std::ssize(mirror::partitions_of(cluster_, {name}));
+      DOHLE_CO_TRY(co_await mirror::add_partitions(admin_, name, partitions, std::ssize(plan_.at(name).stored->logs)));
       const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
       SettingSteps planned = plan_settings(point_.manifest, plan_.at(name), options_, present.at(name), now_ms);
       changes[name] = std::exchange(planned.before_writing, {});
@@ -178,13 +186,14 @@ class Restorer {
       for (auto& [partition, committed] : group.offsets) {
         const client::TopicInfo* topic = cluster_.metadata().topic(partition.topic);
         if (topic == nullptr) co_return fail(Errc::kNotFound, "The target has lost the topic " + partition.topic);
-        replace_topic_id(committed.metadata, plan_.at(partition.topic).stored->id, topic->id);
+        committed.metadata =
+            mirror::translate_metadata(committed.metadata, plan_.at(partition.topic).stored->id, topic->id);
       }
     }
     restored_.groups = std::ssize(groups);
     DOHLE_CO_TRY(co_await for_each_group(
-        names_in(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
-    std::vector<std::string> configured = names_in(groups);
+        map_keys(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
+    std::vector<std::string> configured = map_keys(groups);
     std::erase_if(configured, [&groups](const std::string& name) { return groups.at(name).settings.empty(); });
     for (auto& names : in_batches(configured)) {
       constexpr auto kGroup = mirror::ConfigResource::kGroup;

@@ -1,32 +1,25 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/text_encoding.h>
 
 #include "api/source_identity.h"
+#include "data/json_members.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
-#include "rest/source_offsets.h"
 #include "runtime/sink_positions.h"
 
 namespace dohle::connect {
 namespace {
 
-using OffsetList = std::vector<std::pair<Value, Value>>;
-
-std::optional<std::int64_t> number_at(const Value& json, std::string_view key) {
-  const Value* value = json.find(key);
-  const auto* number = value == nullptr ? nullptr : value->as<std::int64_t>();
-  return number == nullptr ? std::nullopt : std::optional(*number);
-}
-
 // Of a sink's, which may be texts too.
 std::optional<std::int64_t> number_or_text_at(const Value& json, std::string_view key) {
   const auto number = parse_number<std::int64_t>(json.text_at(key));
-  return number ? number : number_at(json, key);
+  return number ? number : json_integer(json, key);
 }
 
 std::string group_of(const std::string& connector) { return "connect-" + connector; }
@@ -59,8 +52,7 @@ Result<> once_group_is_empty(const Call& call) {
 
 // Lets a sink continue with the topics that `altered` names, or with all if it is empty, as they are now.
 Result<> acknowledge_topics(Herder& herder, const std::string& connector, const OffsetList& altered) {
-  OffsetList entries;
-  herder.look([&](const Herder::View& view) { entries = view.offsets.all(connector); });
+  OffsetList entries = herder.offsets().all(connector);
   const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
   std::erase_if(entries, [&](const auto& entry) {
     return topic_of(entry).empty() || (!altered.empty() && std::ranges::count(altered, topic_of(entry), topic_of) == 0);
@@ -69,40 +61,40 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
   return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
 }
 
-// `body` is that of the request that names `altered`, or null to reset all offsets.
-Reply change_java_offsets(Herder& herder, const std::string& connector, const PropertyMap& config, const Value& body,
-                          const OffsetList& altered, bool is_source) {
-  Reply reply = modify_java_offsets(config, herder.options().look_up, body);
-  if (is_source || reply.status != 200) return reply;
-  const auto done = acknowledge_topics(herder, connector, altered);
-  return done ? reply : refusal(500, done.error().message);
-}
-
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
   DOHLE_ASSIGN(const Value json, parse_json(plain_text(body)));
-  const Value* offsets = json.find("offsets");
-  const auto* list = offsets == nullptr ? nullptr : offsets->as<Value::List>();
-  if (list == nullptr || list->empty())
-    return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
+  const Value::List& list = json_items(json_member(json, "offsets"));
+  if (list.empty()) return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
   OffsetList out;
-  for (const Value& one : *list) {
-    const Value* partition = one.find("partition");
-    const Value* offset = one.find("offset");
+  for (const Value& one : list) {
+    const Value& partition = json_member(one, "partition");
+    const Value& offset = json_member(one, "offset");
     // As with Kafka's workers, one without an offset is forgotten.
-    const bool is_offset = offset == nullptr || offset->is_null() || offset->as<Value::Map>() != nullptr;
-    if (partition == nullptr || partition->as<Value::Map>() == nullptr || !is_offset) {
+    if (partition.as<Value::Map>() == nullptr || (!offset.is_null() && offset.as<Value::Map>() == nullptr)) {
       return fail(Errc::kMalformed,
                   "each of \"offsets\" must have an object \"partition\", and an object or null as \"offset\"");
     }
-    out.emplace_back(*partition, offset == nullptr ? Value() : *offset);
+    out.emplace_back(partition, offset);
     // The operator declares that this position is valid in the source as it is now.
     if (auto* members = out.back().second.as<Value::Map>()) {
       std::erase_if(*members, [](const Value::Entry& member) { return member.key == Value(kSourceIdentity); });
     }
   }
   return out;
+}
+
+Result<> check_source_offsets(std::string_view class_name, const OffsetList& offsets) {
+  if (class_name != "org.apache.kafka.connect.file.FileStreamSourceConnector") return {};
+  for (const auto& [partition, offset] : offsets) {
+    if (offset.is_null()) continue;
+    if (partition.text_at("filename").empty())
+      return fail(Errc::kMalformed, R"("partition" of this connector must have "filename")");
+    if (json_integer(offset, "position").value_or(-1) < 0)
+      return fail(Errc::kMalformed, R"("offset" of this connector must have "position", a non-negative integer)");
+  }
+  return {};
 }
 
 Result<SinkOffsetChanges> read_sink_offsets(const OffsetList& offsets) {
@@ -130,17 +122,12 @@ Result<kafka::Admin> RestFace::admin() const {
   kafka::Settings settings = client_settings(herder_.options().worker, "admin");
   settings.try_emplace("default.api.timeout.ms", "10000");
   settings.try_emplace("request.timeout.ms", "5000");
-  auto out = kafka::Admin::open(settings);
-  if (!out) return fail(Errc::kInvalidConfig, out.error().message);
-  return std::move(*out);
+  return open_client<kafka::Admin>(settings);
 }
 
 Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source) {
+  if (is_source) return herder_.offsets().all(name);
   OffsetList out;
-  if (is_source) {
-    herder_.look([&](const Herder::View& view) { out = view.offsets.all(name); });
-    return out;
-  }
   DOHLE_ASSIGN(kafka::Admin client, admin());
   const auto offsets = client.list_group_offsets(group_of(name)).get();
   if (!offsets) return fail(error_of(offsets.error()));
@@ -188,49 +175,37 @@ Result<> RestFace::wait_for_end(const std::string& name) const {
   return {};
 }
 
-Reply RestFace::alter_offsets(const http::Request& request) {
-  const ConnectorLocks::Hold lock(locks_, name_of(request));
-  const auto connector = find(name_of(request));
-  if (!connector) return no_connector(name_of(request));
+Reply RestFace::change_offsets(const http::Request& request) {
+  const std::string name = name_of(request);
+  const ConnectorLocks::Hold lock(locks_, name);
+  const auto connector = find(name);
+  if (!connector) return no_connector(name);
   if (connector->target != TargetState::kStopped)
     return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
-  const auto offsets = read_offsets(request.body);
-  if (!offsets) return refusal(400, "The body cannot be read: " + offsets.error().message);
+  const bool deletes_all = request.method == "DELETE";
+  const auto altered = deletes_all ? OffsetList() : read_offsets(request.body);
+  if (!altered) return refusal(400, "The body cannot be read: " + altered.error().message);
   const bool is_source = type_of(connector->config) == "source";
   const Plugin* plugin = plugin_of(connector->config);
-  const auto checked = check_source_offsets(plugin == nullptr ? "" : plugin->class_name, *offsets);
+  const auto checked = check_source_offsets(plugin == nullptr ? "" : plugin->class_name, *altered);
   if (!checked) return refusal(400, checked.error().message);
-  if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
-  if (is_java_connector(connector->config)) {
-    return change_java_offsets(herder_, name_of(request), connector->config, *parse_json(plain_text(request.body)),
-                               *offsets, is_source);
-  }
-  auto done =
-      is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
-  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), *offsets);
-  if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
-  return {.body = object({{"message", "The offsets of the connector have been altered"}})};
-}
+  if (const auto ended = wait_for_end(name); !ended) return refusal(500, ended.error().message);
 
-Reply RestFace::delete_offsets(const http::Request& request) {
-  const ConnectorLocks::Hold lock(locks_, name_of(request));
-  const auto connector = find(name_of(request));
-  if (!connector) return no_connector(name_of(request));
-  if (connector->target != TargetState::kStopped)
-    return refusal(400, "Offsets can be changed only while the connector is stopped: PUT stop first");
-  const bool is_source = type_of(connector->config) == "source";
-  if (const auto ended = wait_for_end(name_of(request)); !ended) return refusal(500, ended.error().message);
+  const std::string outcome = deletes_all ? "deleted" : "altered";
+  Reply reply{.body = object({{"message", "The offsets of the connector have been " + outcome}})};
   if (is_java_connector(connector->config)) {
-    return change_java_offsets(herder_, name_of(request), connector->config, {}, {}, is_source);
+    const Value body = deletes_all ? Value() : *parse_json(plain_text(request.body));
+    reply = modify_java_offsets(connector->config, herder_.options().look_up, body);
+  } else {
+    auto offsets = deletes_all ? offsets_of(name, is_source) : altered;
+    if (!offsets) return refusal(500, offsets.error().message);
+    if (deletes_all) std::ranges::fill(*offsets | std::views::values, Value());
+    const auto done = is_source ? herder_.put_offsets(name, *offsets) : write_sink_offsets(name, *offsets);
+    if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
   }
-  auto offsets = offsets_of(name_of(request), is_source);
-  if (!offsets) return refusal(500, offsets.error().message);
-  for (auto& [partition, offset] : *offsets) offset = Value();
-  auto done =
-      is_source ? herder_.put_offsets(name_of(request), *offsets) : write_sink_offsets(name_of(request), *offsets);
-  if (done && !is_source) done = acknowledge_topics(herder_, name_of(request), {});
-  if (!done) return refusal(500, done.error().message);
-  return {.body = object({{"message", "The offsets of the connector have been deleted"}})};
+  if (is_source || reply.status != 200) return reply;
+  const auto acknowledged = acknowledge_topics(herder_, name, *altered);
+  return acknowledged ? reply : refusal(500, acknowledged.error().message);
 }
 
 }  // namespace dohle::connect

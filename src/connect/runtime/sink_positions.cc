@@ -5,15 +5,15 @@
 
 #include <fmt/format.h>
 
+#include <base/map_keys.h>
+
 #include "api/source_identity.h"
+#include "data/json_members.h"
 
 namespace dohle::connect {
 namespace {
 
-std::int64_t since_ms_of(const Value& entry) {
-  const Value* since = entry.find("since_ms");
-  return since == nullptr || since->as<std::int64_t>() == nullptr ? 0 : *since->as<std::int64_t>();
-}
+std::int64_t since_ms_of(const Value& entry) { return json_integer(entry, "since_ms").value_or(0); }
 
 // An entry has at most one note: "gap", "truncation" or "acknowledged".
 Value with_note(const Value& entry, std::string_view name, Value note) {
@@ -50,16 +50,14 @@ Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
 }
 
 Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
-  std::vector<kafka::TopicPartition> names;
   std::map<std::string, TopicIdentity> topics;
   for (const auto& [partition, first] : partitions) {
-    names.push_back(partition);
     if (topics.contains(partition.topic)) continue;
     DOHLE_ASSIGN(topics[partition.topic], consumer_.identify(partition.topic, interruption_));
   }
-  DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(std::move(names), interruption_));
+  DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(map_keys(partitions), interruption_));
   // Another worker may have written the entries. An open transaction can delay this, which must not stop a sink.
-  if (states_.empty()) static_cast<void>(services_.catch_up_offsets(std::chrono::seconds(2)));
+  if (states_.empty()) static_cast<void>(services_.offsets_log->catch_up(std::chrono::seconds(2)));
   for (const auto& [partition, first] : partitions) {
     const TopicIdentity& topic = topics[partition.topic];
     if (topic.id.empty() && first) return fail(Errc::kTimedOut, "The topic " + partition.topic + " does not exist");
@@ -68,7 +66,7 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
       state.key = object({{"kafka_cluster", topic.cluster_id},
                           {"kafka_topic", partition.topic},
                           {"kafka_partition", partition.partition}});
-      state.entry = services_.stored_offset(connector_, state.key);
+      state.entry = services_.offsets->find(connector_, state.key);
     }
     if (!state.has_records) state.next = committed[partition].offset;
     if (!topic.id.empty()) DOHLE_TRY(verify_partition(partition, topic.id, first, state));

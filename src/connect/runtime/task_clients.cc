@@ -8,6 +8,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <runtime/live/monitor.h>
 
@@ -99,9 +100,7 @@ class DeletedRecords {
     }
     if (starts_ || gaps_.empty()) return;
     asked_ = std::exchange(gaps_, {});
-    std::vector<kafka::TopicPartition> partitions;
-    for (const auto& entry : asked_) partitions.push_back(entry.first);
-    starts_ = consumer.beginning_offsets(std::move(partitions));
+    starts_ = consumer.beginning_offsets(map_keys(asked_));
   }
 
   std::map<kafka::TopicPartition, std::int64_t> positions_;
@@ -327,22 +326,19 @@ class KafkaTaskProducer final : public TaskProducer {
 class KafkaTaskClients final : public TaskClients {
  public:
   Result<std::unique_ptr<TaskConsumer>> open_consumer(const kafka::Settings& settings) override {
-    auto consumer = kafka::Consumer::open(settings);
-    if (!consumer) return fail(Errc::kInvalidConfig, consumer.error().message);
-    return std::make_unique<KafkaTaskConsumer>(std::move(*consumer), settings);
+    DOHLE_ASSIGN(auto consumer, open_client<kafka::Consumer>(settings));
+    return std::make_unique<KafkaTaskConsumer>(std::move(consumer), settings);
   }
 
   Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& settings) override {
-    auto producer = kafka::Producer::open(settings);
-    if (!producer) return fail(Errc::kInvalidConfig, producer.error().message);
-    return std::make_unique<KafkaTaskProducer>(std::move(*producer));
+    DOHLE_ASSIGN(auto producer, open_client<kafka::Producer>(settings));
+    return std::make_unique<KafkaTaskProducer>(std::move(producer));
   }
 
   Result<> create_topic(const kafka::Settings& settings, kafka::NewTopic topic,
                         runtime::Cancellation& interruption) override {
-    auto admin = kafka::Admin::open(settings);
-    if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
-    return ensure_topic(*admin, topic, interruption);
+    DOHLE_ASSIGN(auto admin, open_client<kafka::Admin>(settings));
+    return ensure_topic(admin, topic, interruption);
   }
 };
 

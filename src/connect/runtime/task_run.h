@@ -17,40 +17,55 @@
 
 #include "api/sensors.h"
 #include "config/resolved_config.h"
+#include "plugins/transform_chain.h"
+#include "runtime/dead_letters.h"
 #include "runtime/progress.h"
 #include "runtime/task_clients.h"
 #include "runtime/task_gate.h"
 #include "state/config_state.h"
+#include "state/offset_state.h"
 #include "state/status_state.h"
 
 namespace dohle::connect {
 
-// Of a task, for people who look what could not be converted.
-struct ConverterClasses {
-  std::string key;
-  std::string value;
-  std::string header;
+struct NamedConverter {
+  std::string class_name;  // for errors and dead letters
+  std::unique_ptr<Converter> converter;
 };
 
-// What tasks have from their worker. An abandoned task may outlive the worker, and still uses what is listed before
-// store_offset.
-struct TaskServices {
-  PropertyMap worker;  // its settings
+// What a record passes through between Kafka and the connector, in either direction.
+struct Pipeline {
+  NamedConverter key;
+  NamedConverter value;
+  NamedConverter header;
+  TransformChain transforms;
+  std::optional<DeadLetters> dead_letters;
+};
+
+struct HerderOptions {
+  PropertyMap worker;     // its settings
+  std::string worker_id;  // host:port of its REST face
+  // These two and `clients` outlive the herder: an abandoned task may still use them.
   runtime::FileSystem& files;
   runtime::Clock& clock;
-  TaskClients& clients;
-  ConfigLookup look_up;
-  std::function<Value(const std::string& connector, const Value& partition)> stored_offset;
-  std::function<std::vector<std::pair<Value, Value>>(const std::string& connector)> stored_offsets;
-  std::function<void(const std::string& connector, const Value& partition, const Value& offset)> store_offset;
-  std::function<void(const TaskId& id, const std::string& topic)> uses_topic;
-  // For offsets that are written in a transaction: what store_offset would write.
-  std::function<StateRecord(const std::string& connector, const Value& partition, const Value& offset)> offset_record;
-  // Returns when stored_offset knows all that this worker and others have stored before the call.
-  std::function<Result<>(std::chrono::milliseconds at_most)> catch_up_offsets;
   std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
-  std::function<const Plugin*(std::string_view class_name)> find_plugin;
-  std::function<void(bool has_started)> count_start = [](bool) {};
+  ConfigLookup look_up;
+  TaskClients& clients = kafka_clients();
+  std::function<const Plugin*(std::string_view class_name)> find_plugin = &connect::find_plugin;
+};
+
+// What tasks have from their worker. An abandoned task may outlive the worker, and then uses only the options and
+// `offsets`.
+struct TaskServices : HerderOptions {
+  std::shared_ptr<OffsetState> offsets = std::make_shared<OffsetState>();
+  StateLog* offsets_log = nullptr;
+  Sensors* worker_sensors = nullptr;
+  std::function<void(const TaskId& id, const std::string& topic)> uses_topic = {};
+
+  // Does not wait.
+  void store_offset(const std::string& connector, const Value& partition, const Value& offset) const {
+    offsets_log->write_soon(offsets->record(connector, partition, offset));
+  }
 };
 
 class TaskRun {
@@ -95,10 +110,20 @@ class TaskRun {
   void set_running();
   void count_start(const Result<>& opened);
   void set_failed(std::string trace);
-  // The worker's, if the connector has none. `kind` is "key" or "value".
-  [[nodiscard]] Result<std::unique_ptr<Converter>> converter(std::string_view kind) const;
-  [[nodiscard]] Result<std::unique_ptr<Converter>> header_converter() const;
-  [[nodiscard]] ConverterClasses converter_classes() const;
+  // The worker's, if the connector has none. `key` is the name of its setting.
+  [[nodiscard]] Result<NamedConverter> converter(const std::string& key) const;
+  [[nodiscard]] Result<Pipeline> open_pipeline();
+  // `kind` is "producer", "consumer" or "admin".
+  [[nodiscard]] kafka::Settings settings_for(std::string_view kind) const {
+    return client_settings(services_.worker, kind, resolved_.values());
+  }
+  // An operation that has failed because the other system is unavailable.
+  struct Retries {
+    std::int64_t count = 0;
+    runtime::MonotonicTime since;
+  };
+  // Waits before its next attempt, longer each time up to errors.retry.delay.max.ms. False after errors.retry.timeout.
+  [[nodiscard]] bool wait_to_retry(Retries& retries);
   [[nodiscard]] TaskContext context();
   void report(const std::function<void(Progress&)>& change);
   // After each poll; see TaskHealth::observe().

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include <client/share_admin.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_acls_response.h>
+#include <protocol/messages/create_partitions_request.h>
+#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_acls_request.h>
@@ -21,6 +24,12 @@ namespace {
 using client::Answer;
 using protocol::ErrorCode;
 using runtime::Task;
+
+// The error of a response, or of one of its items.
+Answer<> error_in(const auto& item) {
+  if (item.error_code == 0) return {};
+  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
+}
 
 Answer<> first_error_in(const auto& items) {
   for (const auto& item : items) DOHLE_TRY(error_in(item));
@@ -95,13 +104,27 @@ Task<Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic, bo
   request.validate_only = validate_only;
   auto& asked = request.topics.emplace_back();
   asked.name = topic.name;
-  asked.num_partitions = topic.partitions;
+  asked.num_partitions = std::min(topic.partitions, kMaxPartitionsPerRequest);
   asked.replication_factor = static_cast<std::int16_t>(topic.replicas);
   for (const auto& [key, value] : topic.settings) asked.configs.push_back({key, value});
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
   DOHLE_CO_TRY(first_error_in(reply->topics));
   if (reply->topics.empty() || !reply->topics.front().configs) co_return CreatedTopic{};
   co_return CreatedTopic{reply->topics.front().replication_factor, settings_in(*reply->topics.front().configs)};
+}
+
+Task<Answer<>> add_partitions(client::Admin& admin, std::string topic, std::int64_t present, std::int64_t wanted) {
+  while (present < wanted) {
+    present = std::min(present + kMaxPartitionsPerRequest, wanted);
+    protocol::CreatePartitionsRequest request;
+    request.timeout_ms = 10'000;
+    request.topics.push_back({topic, static_cast<std::int32_t>(present), std::nullopt});
+    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+    // Another client, or an attempt whose response was lost, may have added them.
+    Answer<> added = first_error_in(reply->results);
+    if (!added && added.error().code != ErrorCode::kInvalidPartitions) co_return added;
+  }
+  co_return Answer<>{};
 }
 
 Task<Answer<ReplicationFactors>> describe_replication_factors(client::Admin& admin, std::vector<std::string> topics) {
@@ -170,6 +193,41 @@ Task<GroupList> list_groups(client::Admin& admin) {
     }
   }
   co_return list;
+}
+
+Task<ListedGroupOffsets> list_group_offsets(client::Admin& admin, std::string group, bool is_share_group,
+                                            bool require_stable) {
+  if (!is_share_group) co_return co_await admin.list_group_offsets(std::move(group), std::nullopt, require_stable);
+  client::PerPartition<client::CommittedOffset> offsets;
+  const auto listed = co_await client::list_share_group_offsets(admin, std::move(group));
+  if (!listed && listed.error().code == ErrorCode::kGroupIdNotFound) co_return offsets;
+  DOHLE_CO_TRY(listed);
+  for (const auto& [partition, share] : *listed) {
+    if (share) offsets[partition]->offset = share->start_offset;
+    if (!share) offsets[partition] = std::unexpected(share.error());
+  }
+  co_return offsets;
+}
+
+Answer<client::Offsets> offsets_in(const ListedGroupOffsets& listed) {
+  if (!listed) return std::unexpected(listed.error());
+  client::Offsets offsets;
+  for (const auto& [partition, committed] : *listed) {
+    DOHLE_TRY(committed);
+    if (committed->offset >= 0) offsets[partition] = *committed;
+  }
+  return offsets;
+}
+
+Task<Answer<>> alter_group_offsets(client::Admin& admin, std::string group, bool is_share_group,
+                                   client::Offsets offsets) {
+  std::map<TopicPartition, std::int64_t> starts;
+  for (const auto& [partition, start] : offsets) starts[partition] = start.offset;
+  auto alteration = is_share_group ? client::alter_share_group_offsets(admin, group, std::move(starts))
+                                   : admin.alter_group_offsets(group, std::move(offsets));
+  DOHLE_CO_ASSIGN(const auto outcomes, co_await std::move(alteration));
+  for (const auto& [partition, outcome] : outcomes) DOHLE_CO_TRY(outcome);
+  co_return Answer<>{};
 }
 
 Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {

@@ -8,8 +8,6 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 
 #include "connectors/mirror/copy_evidence.h"
 #include "connectors/mirror/mirror_clients.h"
@@ -38,8 +36,7 @@ mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::
 Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std::int64_t replication_factor,
                                      PropertyMap configs) {
   // A principal may use a topic that it may not create.
-  if (const auto known = co_await admin.refresh_metadata(std::vector{name}); !known)
-    co_return failed_to("look up the topic " + name, known.error());
+  DOHLE_CO_TRY(result_of(co_await admin.refresh_metadata(std::vector{name}), "look up the topic " + name));
   if (admin.cluster().metadata().partition(name, 0) != nullptr) co_return Result<>{};
   configs["cleanup.policy"] = "compact";
   mirror::NewTopic topic{name, 1, static_cast<std::int32_t>(replication_factor), configs};
@@ -48,8 +45,7 @@ Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std
 
 Task<Result<std::vector<std::string>>> list_selected_topics(client::Admin& admin, const ReplicationPolicy& policy,
                                                             std::string cluster) {
-  if (const auto listed = co_await admin.refresh_metadata(); !listed)
-    co_return failed_to("reach " + cluster, listed.error());
+  DOHLE_CO_TRY(result_of(co_await admin.refresh_metadata(), "reach " + cluster));
   std::vector<std::string> names;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (policy.copies_topic(name)) names.push_back(name);
@@ -125,27 +121,18 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
   co_return plan;
 }
 
-Task<Result<>> TopicSync::create(const std::string& name, const Topic& topic) {
-  DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, topic.partitions));
-  DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
-  log::info("mirror", "Created the topic {} on {} with {} partitions", plan.request.name, policy_.target(),
-            topic.partitions);
-  co_return Result<>{};
-}
-
-Task<Result<>> TopicSync::add_partitions(const std::string& name, const Topic& topic) {
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = 10'000;
-  request.topics.push_back({policy_.remote_topic(name), topic.partitions, std::nullopt});
-  const std::string action = "add partitions to " + policy_.remote_topic(name);
-  const auto reply = co_await target_.call(std::move(request));
-  if (!reply) co_return failed_to(action, reply.error());
-  for (const auto& result : reply->body.results) {
-    // Another task may have been faster.
-    if (const auto added = mirror::error_in(result); !added && added.error().code != ErrorCode::kInvalidPartitions)
-      co_return failed_to(action, added.error());
+Task<Result<>> TopicSync::create_or_grow(const std::string& name, std::int32_t partitions) {
+  const std::string remote = policy_.remote_topic(name);
+  const client::TopicInfo* copy = target_.cluster().metadata().topic(remote);
+  std::int64_t present = copy == nullptr ? 0 : std::ssize(copy->partitions);
+  if (present == 0) {
+    DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, partitions));
+    DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
+    present = std::min(partitions, mirror::kMaxPartitionsPerRequest);
+    log::info("mirror", "Created the topic {} on {} with {} partitions", remote, policy_.target(), present);
   }
-  co_return Result<>{};
+  const auto added = co_await mirror::add_partitions(target_, remote, present, partitions);
+  co_return result_of(added, "add partitions to " + remote);
 }
 
 Task<Result<>> TopicSync::create_missing(Topics& topics) {
@@ -156,11 +143,7 @@ Task<Result<>> TopicSync::create_missing(Topics& topics) {
   Result<> outcome;
   for (auto entry = topics.begin(); entry != topics.end();) {
     auto& [name, topic] = *entry;
-    const client::TopicInfo* remote = target_.cluster().metadata().topic(policy_.remote_topic(name));
-    const std::int64_t partitions = remote == nullptr ? 0 : std::ssize(remote->partitions);
-    Result<> made;
-    if (partitions < topic.partitions)
-      made = co_await (partitions == 0 ? create(name, topic) : add_partitions(name, topic));
+    Result<> made = co_await create_or_grow(name, topic.partitions);
     if (made) {
       const std::string remote_name = policy_.remote_topic(name);
       const auto copy = co_await target_.cluster().topic(remote_name, 5'000);
@@ -330,8 +313,7 @@ Task<Result<>> TopicSync::copy_access(const Topics& topics) {
   mirror::MigrationState state{migration_scope(policy_, std::move(names))};
   mirror::AccessChanges changes;
   if (is_migration_ || config_.flag("offsets.preserved")) {
-    if (const auto read = co_await mirror::read_access(source_, target_, state, is_migration_); !read)
-      co_return failed_to(action, read.error());
+    DOHLE_CO_TRY(result_of(co_await mirror::read_access(source_, target_, state, is_migration_), action));
     // Creating the ACLs reports why the target does not list its own.
     if (!is_migration_ && !state.target.acls) state.target.acls = mirror::Acls{};
     changes = mirror::access_to_copy(state.source, state.target, state.scope);

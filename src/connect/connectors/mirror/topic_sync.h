@@ -29,6 +29,11 @@ namespace dohle::connect::mm2 {
                                                                                    const ReplicationPolicy& policy,
                                                                                    std::string cluster);
 
+// Tests whether the admin's metadata has a topic.
+[[nodiscard]] inline std::function<bool(std::string_view)> topics_of(client::Admin& admin) {
+  return [&admin](std::string_view name) { return admin.cluster().metadata().topic(name) != nullptr; };
+}
+
 // The filters, and these topics as the copied ones.
 [[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics);
 
@@ -86,8 +91,7 @@ class TopicSync {
   // MirrorMaker's: literal topic ACLs, without the right to write. Prefixed and wildcard ACLs that deny are copied with
   // them, so that the copy allows nothing that its origin denies.
   [[nodiscard]] mirror::Acls read_only_acls(const mirror::Acls& originals, const Topics& topics) const;
-  [[nodiscard]] runtime::Task<Result<>> create(const std::string& name, const Topic& topic);
-  [[nodiscard]] runtime::Task<Result<>> add_partitions(const std::string& name, const Topic& topic);
+  [[nodiscard]] runtime::Task<Result<>> create_or_grow(const std::string& name, std::int32_t partitions);
 
   const Config& config_;
   const ReplicationPolicy& policy_;

@@ -1,4 +1,4 @@
-// Reads and writes a cluster's topics, settings, ACLs, quotas and SCRAM users through the admin client.
+// Reads and writes a cluster's topics, settings, groups, ACLs, quotas and SCRAM users through the admin client.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,16 @@
 #include <vector>
 
 #include <base/properties.h>
+#include <base/topic_name.h>
 #include <client/admin.h>
 #include <security/acl.h>
 
 namespace dohle::mirror {
+
+// The brokers' own topics, which are never copied.
+[[nodiscard]] constexpr bool is_broker_topic(std::string_view name) {
+  return is_internal_topic(name) || name == kClusterMetadataTopic || name == "__remote_log_metadata";
+}
 
 enum class ConfigResource : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
 // kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
@@ -59,8 +65,14 @@ struct CreatedTopic {
   std::int32_t replicas = -1;
   EffectiveSettings settings = {};
 };
+// A controller writes at most 10,000 metadata records for a request: one for each topic, partition and setting.
+inline constexpr std::int32_t kMaxPartitionsPerRequest = 9'000;
+// Creates at most kMaxPartitionsPerRequest partitions. The caller adds the others.
 [[nodiscard]] runtime::Task<client::Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic,
                                                                        bool validate_only = false);
+// Grows a topic that has at least `present` partitions to at least `wanted`, in as many requests as that takes.
+[[nodiscard]] runtime::Task<client::Answer<>> add_partitions(client::Admin& admin, std::string topic,
+                                                             std::int64_t present, std::int64_t wanted);
 
 // The fewest replicas that a partition of each topic has, without those that a running reassignment adds or removes.
 // `admin` has the metadata of these topics. Needs Describe on the cluster if a partition has several replicas.
@@ -80,6 +92,16 @@ struct GroupList {
 };
 [[nodiscard]] runtime::Task<GroupList> list_groups(client::Admin& admin);
 
+// The committed offsets of a consumer group, or the start offsets of a share group; one that does not exist has none.
+using ListedGroupOffsets = client::Answer<client::PerPartition<client::CommittedOffset>>;
+[[nodiscard]] runtime::Task<ListedGroupOffsets> list_group_offsets(client::Admin& admin, std::string group,
+                                                                   bool is_share_group, bool require_stable = false);
+// The partitions that have an offset, or the first error.
+[[nodiscard]] client::Answer<client::Offsets> offsets_in(const ListedGroupOffsets& listed);
+// For a group without members. The error is that of the group, or of the first partition that fails.
+[[nodiscard]] runtime::Task<client::Answer<>> alter_group_offsets(client::Admin& admin, std::string group,
+                                                                  bool is_share_group, client::Offsets offsets);
+
 // Fails with kSecurityDisabled if the cluster has no authorizer.
 [[nodiscard]] runtime::Task<client::Answer<std::set<security::Acl>>> list_acls(client::Admin& admin);
 [[nodiscard]] runtime::Task<client::Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls);
@@ -91,11 +113,5 @@ using Quotas = std::map<std::pair<QuotaEntity, std::string>, double>;   // by en
 
 using ScramUsers = std::set<std::pair<std::string, std::string>>;  // each name with a mechanism, such as SCRAM-SHA-256
 [[nodiscard]] runtime::Task<client::Answer<ScramUsers>> list_scram_users(client::Admin& admin);
-
-// The error of a response, or of one of its items.
-[[nodiscard]] client::Answer<> error_in(const auto& item) {
-  if (item.error_code == 0) return {};
-  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
-}
 
 }  // namespace dohle::mirror
