@@ -4,6 +4,7 @@
 
 #include <base/log.h>
 #include <client/producer.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <runtime/sync.h>
 
@@ -58,7 +59,7 @@ class Transformer::Impl {
         config_(std::move(producer)),
         id_is_own_(id_is_own),
         work_(std::move(work)),
-        backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()) {}
+        backoff_(retry_backoff(cluster)) {}
 
   Task<Answer<>> run() {
     if (work_.matches) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <base/config_keys.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 
 #include <protocol/messages/delete_records_request.h>
@@ -38,12 +39,6 @@ std::int32_t owner_of(std::int8_t type, std::string_view name) {
   return node && *node >= 0 && *node <= INT32_MAX ? static_cast<std::int32_t>(*node) : kAnyBroker;
 }
 
-std::map<std::string, std::vector<std::int32_t>> by_topic(const std::vector<TopicPartition>& partitions) {
-  std::map<std::string, std::vector<std::int32_t>> out;
-  for (const auto& partition : partitions) out[partition.topic].push_back(partition.partition);
-  return out;
-}
-
 template <typename T>
 void fail_all(const std::vector<TopicPartition>& partitions, const KafkaError& error, PerPartition<T>& out) {
   for (const auto& partition : partitions) out.insert_or_assign(partition, std::unexpected(error));
@@ -59,23 +54,31 @@ std::vector<TopicPartition> unanswered(const std::vector<TopicPartition>& wanted
   return left;
 }
 
-template <typename Map>
-std::vector<TopicPartition> keys_of(const Map& map) {
-  std::vector<TopicPartition> keys;
-  for (const auto& [partition, value] : map) keys.push_back(partition);
-  return keys;
+// Splits a request by the node that each of its resources belongs to, and sends the parts one after the other.
+template <typename Request>
+Task<Answer<std::vector<Reply<typename Request::Response>>>> call_resource_owners(Admin& admin, Request request) {
+  const bool to_controller = admin.cluster().config().bootstrap_controllers;
+  std::map<std::int32_t, Request> parts;
+  for (auto& resource : std::exchange(request.resources, {})) {
+    const std::int32_t node = to_controller ? kAnyBroker : owner_of(resource.resource_type, resource.resource_name);
+    parts.try_emplace(node, request).first->second.resources.push_back(std::move(resource));
+  }
+  std::vector<Reply<typename Request::Response>> out;
+  for (auto& [node, part] : parts) {
+    auto call = node == kAnyBroker ? admin.call(std::move(part)) : admin.call_node(node, std::move(part));
+    DOHLE_CO_ASSIGN(auto reply, co_await std::move(call));
+    out.push_back(std::move(reply));
+  }
+  co_return out;
 }
 
-// The partitions of a request that is sorted by topic; `fill` says of each what is asked.
-template <typename Request, typename Fill>
-void add_partitions(Request& request, const std::vector<TopicPartition>& partitions, Fill fill) {
-  for (const auto& [name, indexes] : by_topic(partitions)) {
-    auto& topic = request.topics.emplace_back();
-    topic.name = Text(name);
-    for (const std::int32_t index : indexes) {
-      auto& partition = topic.partitions.emplace_back();
-      partition.partition_index = index;
-      fill(partition, TopicPartition{name, index});
+// Adds the result of each partition in a response: its error, or `value(partition)`.
+template <typename T, typename Topics, typename Value>
+void add_results(const Topics& topics, const Value& value, PerPartition<T>& out) {
+  for (const auto& topic : topics) {
+    for (const auto& row : topic.partitions) {
+      out[{topic.name.str(), row.partition_index}] =
+          row.error_code == 0 ? Answer<T>(value(row)) : failure(row.error_code);
     }
   }
 }
@@ -121,55 +124,24 @@ Task<Answer<Reply<protocol::MetadataResponse>>> Admin::describe_topics(std::opti
 
 Task<Answer<std::vector<std::int32_t>>> Admin::brokers() {
   DOHLE_CO_TRY(co_await refresh_metadata(std::vector<std::string>{}));
-  std::vector<std::int32_t> ids;
-  for (const auto& [id, node] : cluster_->metadata().nodes) ids.push_back(id);
-  co_return ids;
+  co_return keys_of(cluster_->metadata().nodes);
 }
 
 Task<Answer<std::vector<Reply<protocol::DescribeConfigsResponse>>>> Admin::describe_configs(
     protocol::DescribeConfigsRequest request) {
-  std::map<std::int32_t, protocol::DescribeConfigsRequest> parts;
-  const bool to_controller = cluster_->config().bootstrap_controllers;
-  for (auto& resource : request.resources) {
-    auto& part = parts[to_controller ? kAnyBroker : owner_of(resource.resource_type, resource.resource_name)];
-    part.include_synonyms = request.include_synonyms;
-    part.include_documentation = request.include_documentation;
-    part.resources.push_back(std::move(resource));
-  }
-  std::vector<Reply<protocol::DescribeConfigsResponse>> out;
-  for (auto& [node, part] : parts) {
-    DOHLE_CO_ASSIGN(auto answer,
-                    node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part)));
-    out.push_back(std::move(answer));
-  }
-  co_return out;
+  return call_resource_owners(*this, std::move(request));
 }
 
 Task<Answer<std::vector<Reply<protocol::IncrementalAlterConfigsResponse>>>> Admin::incremental_alter_configs(
     protocol::IncrementalAlterConfigsRequest request) {
-  std::map<std::int32_t, protocol::IncrementalAlterConfigsRequest> parts;
-  const bool to_controller = cluster_->config().bootstrap_controllers;
-  for (auto& resource : request.resources) {
-    auto& part = parts[to_controller ? kAnyBroker : owner_of(resource.resource_type, resource.resource_name)];
-    part.validate_only = request.validate_only;
-    part.resources.push_back(std::move(resource));
-  }
-  std::vector<Reply<protocol::IncrementalAlterConfigsResponse>> out;
-  for (auto& [node, part] : parts) {
-    DOHLE_CO_ASSIGN(auto answer,
-                    node == kAnyBroker ? co_await call(std::move(part)) : co_await call_node(node, std::move(part)));
-    out.push_back(std::move(answer));
-  }
-  co_return out;
+  return call_resource_owners(*this, std::move(request));
 }
 
 template <typename T>
 Task<std::map<std::int32_t, std::vector<TopicPartition>>> Admin::by_leader(std::vector<TopicPartition> partitions,
                                                                            PerPartition<T>& out) {
-  std::vector<std::string> topics;
-  for (const auto& [topic, indexes] : by_topic(partitions)) topics.push_back(topic);
   std::map<std::int32_t, std::vector<TopicPartition>> leaders;
-  if (auto refreshed = co_await cluster_->refresh_metadata(topics); !refreshed) {
+  if (auto refreshed = co_await cluster_->refresh_metadata(keys_of(by_topic(partitions))); !refreshed) {
     fail_all(partitions, refreshed.error(), out);
     co_return leaders;
   }
@@ -211,19 +183,10 @@ template <typename T, typename Request, typename Value>
 Task<runtime::Unit> Admin::ask_leader(std::int32_t leader, std::vector<TopicPartition> partitions, Request request,
                                       Value value, Deadline deadline, PerPartition<T>& out) {
   auto reply = co_await cluster_->send(leader, std::move(request), deadline.within({}));
-  if (!reply) {
+  if (reply) {
+    add_results(reply->body.topics, value, out);
+  } else {
     fail_all(partitions, reply.error(), out);
-    co_return runtime::Unit{};
-  }
-  for (const auto& topic : reply->body.topics) {
-    for (const auto& got : topic.partitions) {
-      const TopicPartition key{topic.name.str(), got.partition_index};
-      if (got.error_code != 0) {
-        out.insert_or_assign(key, failure(got.error_code));
-      } else {
-        out.insert_or_assign(key, value(got));
-      }
-    }
   }
   co_return runtime::Unit{};
 }
@@ -236,8 +199,10 @@ Task<PerPartition<ListedOffset>> Admin::list_offsets(std::map<TopicPartition, st
     request.replica_id = kConsumerReplicaId;
     request.isolation_level = static_cast<std::int8_t>(isolation);
     request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
-    add_partitions(request, partitions,
-                   [&](auto& partition, const TopicPartition& key) { partition.timestamp = timestamps.at(key); });
+    for (const TopicPartition& key : partitions) {
+      auto& rows = topic_entry(request.topics, key.topic).partitions;
+      rows.push_back({.partition_index = key.partition, .timestamp = timestamps.at(key)});
+    }
     const auto value = [](const auto& got) { return ListedOffset{got.offset, got.timestamp, got.leader_epoch}; };
     return ask_leader(leader, partitions, std::move(request), value, deadline, out);
   };
@@ -249,8 +214,10 @@ Task<PerPartition<std::int64_t>> Admin::delete_records(std::map<TopicPartition, 
                        PerPartition<std::int64_t>& out) {
     protocol::DeleteRecordsRequest request;
     request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
-    add_partitions(request, partitions,
-                   [&](auto& partition, const TopicPartition& key) { partition.offset = before.at(key); });
+    for (const TopicPartition& key : partitions) {
+      auto& rows = topic_entry(request.topics, key.topic).partitions;
+      rows.push_back({.partition_index = key.partition, .offset = before.at(key)});
+    }
     const auto value = [](const auto& got) { return got.low_watermark; };
     return ask_leader(leader, partitions, std::move(request), value, deadline, out);
   };
@@ -298,31 +265,17 @@ Task<Answer<PerPartition<CommittedOffset>>> Admin::list_group_offsets(
   if (reply.body.groups.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
   const auto& answered = reply.body.groups.front();
   if (answered.error_code != 0) co_return failure(answered.error_code);
+  const auto value = [](const auto& row) {
+    return CommittedOffset{row.committed_offset, row.committed_leader_epoch, row.metadata ? row.metadata->str() : ""};
+  };
   PerPartition<CommittedOffset> out;
-  for (const auto& topic : answered.topics) {
-    for (const auto& got : topic.partitions) {
-      const TopicPartition key{topic.name.str(), got.partition_index};
-      if (got.error_code != 0) {
-        out.insert_or_assign(key, failure(got.error_code));
-      } else {
-        const std::string metadata = got.metadata ? got.metadata->str() : std::string();
-        out.insert_or_assign(key, CommittedOffset{got.committed_offset, got.committed_leader_epoch, metadata});
-      }
-    }
-  }
+  add_results(answered.topics, value, out);
   co_return out;
 }
 
 Task<Answer<PerPartition<void>>> Admin::alter_group_offsets(std::string group,
                                                             std::map<TopicPartition, CommittedOffset> offsets) {
-  protocol::OffsetCommitRequest request;
-  request.group_id = Text(group);
-  add_partitions(request, keys_of(offsets), [&](auto& partition, const TopicPartition& key) {
-    const CommittedOffset& offset = offsets.at(key);
-    partition.committed_offset = offset.offset;
-    partition.committed_leader_epoch = offset.leader_epoch;
-    partition.committed_metadata = Text(offset.metadata);
-  });
+  auto request = commit_request<protocol::OffsetCommitRequest>({.group_id = group}, offsets);
   const auto asks_again = [](const protocol::OffsetCommitResponse& body) {
     for (const auto& topic : body.topics) {
       for (const auto& partition : topic.partitions) {
@@ -334,12 +287,7 @@ Task<Answer<PerPartition<void>>> Admin::alter_group_offsets(std::string group,
   DOHLE_CO_ASSIGN(auto reply, co_await call_coordinator(CoordinatorType::kGroup, group, std::move(request), asks_again,
                                                         {.max_version = kLastOffsetCommitByName}));
   PerPartition<void> out;
-  for (const auto& topic : reply.body.topics) {
-    for (const auto& got : topic.partitions) {
-      const TopicPartition key{topic.name.str(), got.partition_index};
-      out.insert_or_assign(key, got.error_code == 0 ? Answer<>{} : Answer<>(failure(got.error_code)));
-    }
-  }
+  add_results(reply.body.topics, [](const auto& /*row*/) { return Answer<>(); }, out);
   co_return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include <client/requests.h>
 #include <protocol/messages/alter_partition_reassignments_request.h>
 #include <protocol/messages/alter_partition_reassignments_response.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
@@ -41,16 +42,12 @@ protocol::DescribeClusterResponse from_metadata(const ClusterMetadata& metadata)
 }
 
 // The error of an answer, its own or its partition's; none when it says what was asked.
-KafkaError error_of(const protocol::DescribeQuorumResponse& answer) {
-  const auto error = [](std::int16_t code, const std::optional<Text>& message) {
-    return failure(code, message ? message->str() : std::string()).error();
-  };
-  if (answer.error_code != 0) return error(answer.error_code, answer.error_message);
+Answer<> quorum_outcome(const protocol::DescribeQuorumResponse& answer) {
+  DOHLE_TRY(outcome_of(answer));
   if (answer.topics.size() != 1 || answer.topics.front().partitions.size() != 1) {
-    return failure(ErrorCode::kUnknownServerError, "The response does not describe the metadata quorum").error();
+    return failure(ErrorCode::kUnknownServerError, "The response does not describe the metadata quorum");
   }
-  const auto& partition = answer.topics.front().partitions.front();
-  return error(partition.error_code, partition.error_message);
+  return outcome_of(answer.topics.front().partitions.front());
 }
 
 }  // namespace
@@ -62,10 +59,7 @@ Task<Answer<Reply<protocol::DescribeClusterResponse>>> Admin::describe_cluster(b
   request.include_fenced_brokers = include_fenced;
   const std::int16_t first = include_fenced ? kFirstWithFencedBrokers : controllers ? kFirstWithEndpointType : 0;
   auto answer = co_await call(std::move(request), {.min_version = first});
-  if (answer && answer->body.error_code != 0) {
-    const auto& message = answer->body.error_message;
-    co_return failure(answer->body.error_code, message ? message->str() : std::string());
-  }
+  if (answer) DOHLE_CO_TRY(outcome_of(answer->body));
   if (answer || first > 0 || answer.error().code != ErrorCode::kUnsupportedVersion) co_return answer;
   DOHLE_CO_TRY(co_await refresh_metadata(std::vector<std::string>{}));
   co_return Reply<protocol::DescribeClusterResponse>{.frame = {}, .body = from_metadata(cluster_->metadata())};
@@ -83,8 +77,7 @@ Task<Answer<Reply<protocol::DescribeQuorumResponse>>> Admin::describe_quorum(pro
     if (!node) co_return std::unexpected(node.error());
     Out answer = co_await cluster_->send(*node, request);
     if (answer) {
-      KafkaError error = error_of(answer->body);
-      if (error.code != ErrorCode::kNone) answer = std::unexpected(std::move(error));
+      if (const Answer<> outcome = quorum_outcome(answer->body); !outcome) answer = std::unexpected(outcome.error());
     }
     if (!answer) co_await look_for_controller(answer.error());
     co_return answer;
@@ -97,16 +90,11 @@ Task<Answer<std::map<TopicPartition, Reassignment>>> Admin::list_reassignments(
   request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
   request.topics.reset();
   if (partitions) {
-    std::map<std::string, std::vector<std::int32_t>> asked;
-    for (const auto& partition : *partitions) asked[partition.topic].push_back(partition.partition);
     request.topics.emplace();
-    for (auto& [name, indexes] : asked) request.topics->push_back({Text(name), std::move(indexes), {}});
+    for (auto& [name, indexes] : by_topic(*partitions)) request.topics->push_back({Text(name), std::move(indexes), {}});
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await call(std::move(request)));
-  if (answer.body.error_code != 0) {
-    const auto& message = answer.body.error_message;
-    co_return failure(answer.body.error_code, message ? message->str() : std::string());
-  }
+  DOHLE_CO_TRY(outcome_of(answer.body));
   std::map<TopicPartition, Reassignment> out;
   for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
@@ -123,29 +111,17 @@ Task<Answer<PerPartition<void>>> Admin::alter_reassignments(
   request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
   request.allow_replication_factor_change = allow_replication_factor_change;
   for (auto& [partition, wanted] : replicas) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      request.topics.emplace_back().name = Text(partition.topic);
-    }
-    auto& asked = request.topics.back().partitions.emplace_back();
+    auto& asked = topic_entry(request.topics, partition.topic).partitions.emplace_back();
     asked.partition_index = partition.partition;
     asked.replicas = wanted;
   }
   // An older broker would change the number of replicas all the same.
   const CallOptions options{.min_version = static_cast<std::int16_t>(allow_replication_factor_change ? 0 : 1)};
   DOHLE_CO_ASSIGN(const auto answer, co_await call(std::move(request), options));
-  const auto& body = answer.body;
-  if (body.error_code != 0) {
-    co_return failure(body.error_code, body.error_message ? body.error_message->str() : std::string());
-  }
+  DOHLE_CO_TRY(outcome_of(answer.body));
   PerPartition<void> out;
-  for (const auto& topic : body.responses) {
-    for (const auto& got : topic.partitions) {
-      Answer<> result;
-      if (got.error_code != 0) {
-        result = failure(got.error_code, got.error_message ? got.error_message->str() : std::string());
-      }
-      out.insert_or_assign({topic.name.str(), got.partition_index}, std::move(result));
-    }
+  for (const auto& topic : answer->responses) {
+    for (const auto& got : topic.partitions) out[{topic.name.str(), got.partition_index}] = outcome_of(got);
   }
   for (const auto& [partition, wanted] : replicas) {
     out.try_emplace(partition, failure(ErrorCode::kUnknownServerError, "The response does not mention this partition"));
@@ -205,7 +181,7 @@ Task<std::map<Replica, Answer<>>> Admin::alter_replica_directories(std::map<Repl
       for (const auto& partition : topic.partitions) {
         const auto found = out.find({broker, {topic.topic_name.str(), partition.partition_index}});
         if (found == out.end()) continue;
-        found->second = partition.error_code == 0 ? Answer<>{} : Answer<>(failure(partition.error_code));
+        found->second = outcome_of(partition.error_code);
       }
     }
   }

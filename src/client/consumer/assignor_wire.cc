@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <base/reader.h>
+#include <client/requests.h>
 #include <protocol/messages/consumer_protocol_assignment.h>
 #include <protocol/messages/consumer_protocol_subscription.h>
 #include <protocol/writer.h>
@@ -15,12 +16,6 @@ namespace {
 
 using protocol::ConsumerProtocolAssignment;
 using protocol::ConsumerProtocolSubscription;
-
-std::map<std::string, std::vector<std::int32_t>> by_topic(const std::vector<TopicPartition>& partitions) {
-  std::map<std::string, std::vector<std::int32_t>> out;
-  for (const auto& partition : partitions) out[partition.topic].push_back(partition.partition);
-  return out;
-}
 
 std::vector<std::uint8_t> copy(const protocol::Writer& writer) {
   const Bytes bytes = writer.bytes();

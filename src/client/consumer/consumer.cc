@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/offset_commit_request.h>
 #include <protocol/messages/offset_commit_response.h>
@@ -534,11 +535,7 @@ Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) 
 }
 
 Task<Answer<>> Consumer::Impl::refresh_topics_of(const Offsets& offsets) {
-  std::vector<std::string> topics;
-  for (const auto& [partition, offset] : offsets) {
-    if (topics.empty() || topics.back() != partition.topic) topics.push_back(partition.topic);
-  }
-  co_return co_await cluster_.refresh_metadata(std::move(topics));
+  return cluster_.refresh_metadata(keys_of(by_topic(keys_of(offsets))));
 }
 
 // Keeps the offsets of a deleted topic away from a new one of that name. Returns whether they can be committed by topic
@@ -565,28 +562,16 @@ Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   const auto by_id = co_await prepare_commit(*coordinator, offsets);
   if (!by_id) co_return std::unexpected(by_id.error());
   if (offsets.empty()) co_return Answer<>{};
-  protocol::OffsetCommitRequest request;
-  request.group_id = Text(*config_.group_id);
   // Who only assigns commits as nobody's member; who was put out of the group must not look like that.
   const GroupIdentity as = subscribed_ ? membership() : GroupIdentity{};
   if (subscribed_ && as.generation < 0) {
     co_return failure(ErrorCode::kUnknownMemberId, "This member is no longer part of the group");
   }
-  if (subscribed_) {
-    request.generation_id_or_member_epoch = as.generation;
-    request.member_id = Text(as.member_id);
-    if (config_.group_instance_id) request.group_instance_id = Text(*config_.group_instance_id);
-  }
-  for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      request.topics.emplace_back().name = Text(partition.topic);
-      request.topics.back().topic_id = fetcher_.topic_id(partition);
-    }
-    auto& committed = request.topics.back().partitions.emplace_back();
-    committed.partition_index = partition.partition;
-    committed.committed_offset = offset.offset;
-    committed.committed_leader_epoch = offset.leader_epoch;
-    committed.committed_metadata = Text(offset.metadata);
+  auto request = commit_request<protocol::OffsetCommitRequest>(
+      {*config_.group_id, as.generation, as.member_id, subscribed_ ? config_.group_instance_id : std::nullopt},
+      offsets);
+  for (auto& topic : request.topics) {
+    topic.topic_id = fetcher_.topic_id({topic.name.str(), topic.partitions.front().partition_index});
   }
   const runtime::MonotonicTime sent = cluster_.now();
   CallOptions options;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/requests.h>
 
 namespace dohle::client {
 
@@ -33,7 +34,7 @@ ConsumerMembership::ConsumerMembership(Cluster& cluster, const ConsumerConfig& c
       max_poll_interval_ms_(config.max_poll_interval_ms),
       wake_(std::move(wake)),
       state_(config_of(config, cluster.config()), cluster.shard().random().uuid().to_string()),
-      backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
+      backoff_(retry_backoff(cluster)),
       interval_ms_(kIntervalBeforeTheFirstAnswerMs),
       last_poll_(cluster.now()) {}
 
@@ -96,13 +97,10 @@ Task<void> ConsumerMembership::run() {
 
 Task<Answer<Reply<protocol::ConsumerGroupHeartbeatResponse>>> ConsumerMembership::ask(
     protocol::ConsumerGroupHeartbeatRequest request) {
-  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, group_id_);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
   const std::int16_t min_version = request.subscribed_topic_regex ? 1 : 0;
-  auto reply = co_await cluster_.send(*coordinator, std::move(request), {.min_version = min_version});
-  if (!reply) co_return reply;
-  if (reply->body.error_code == 0) co_return reply;
-  co_return failure(reply->body.error_code, reply->body.error_message ? reply->body.error_message->str() : "");
+  auto reply = co_await send_to_group(cluster_, group_id_, std::move(request), {.min_version = min_version});
+  if (reply) DOHLE_CO_TRY(outcome_of(reply->body));
+  co_return reply;
 }
 
 Task<void> ConsumerMembership::beat() {

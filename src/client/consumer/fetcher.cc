@@ -49,12 +49,6 @@ const Fetcher::Asked* Fetcher::find(const std::vector<Asked>& asked, const Topic
   return found == asked.end() || found->partition != partition ? nullptr : &*found;
 }
 
-std::vector<TopicPartition> Fetcher::partitions() const {
-  std::vector<TopicPartition> out;
-  for (const auto& [partition, state] : states_) out.push_back(partition);
-  return out;
-}
-
 void Fetcher::seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch) {
   const auto found = states_.find(partition);
   if (found == states_.end()) return;

@@ -17,6 +17,7 @@
 #include <client/consumer_config.h>
 #include <client/metrics.h>
 #include <client/partition_reader.h>
+#include <client/requests.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -36,12 +37,11 @@ class Fetcher {
         config_(config),
         admin_(cluster),
         wake_(std::move(wake)),
-        refresh_backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms,
-                         cluster.shard().random()) {}
+        refresh_backoff_(retry_backoff(cluster)) {}
 
   // Exactly these from now on; what is known of those that stay is kept.
   void set_partitions(const std::vector<TopicPartition>& partitions);
-  [[nodiscard]] std::vector<TopicPartition> partitions() const;
+  [[nodiscard]] std::vector<TopicPartition> partitions() const { return keys_of(states_); }
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);

@@ -19,13 +19,6 @@ namespace {
 constexpr std::int32_t kConsumerReplicaId = -1;
 constexpr std::int16_t kFirstEndOffsetsForConsumers = 3;
 
-// The topic of a request whose partitions come sorted.
-template <typename Topics>
-auto& topic_of(Topics& topics, std::string_view name, Text std::remove_reference_t<decltype(topics[0])>::* field) {
-  if (topics.empty() || (topics.back().*field).get() != name) topics.emplace_back().*field = Text(name);
-  return topics.back();
-}
-
 }  // namespace
 
 // A new leader's log may be shorter than the old one's: what was read from the old one is checked against it.
@@ -184,8 +177,7 @@ Task<void> Fetcher::list_offsets(std::int32_t leader, std::vector<Asked> asked) 
   request.isolation_level = static_cast<std::int8_t>(config_.isolation_level);
   request.timeout_ms = static_cast<std::int32_t>(cluster_.config().request_timeout_ms);
   for (const auto& one : asked) {
-    auto& topic = topic_of(request.topics, one.partition.topic, &protocol::ListOffsetsRequest::ListOffsetsTopic::name);
-    auto& partition = topic.partitions.emplace_back();
+    auto& partition = topic_entry(request.topics, one.partition.topic).partitions.emplace_back();
     partition.partition_index = one.partition.partition;
     partition.current_leader_epoch = states_.at(one.partition).leader_epoch;
     partition.timestamp = timestamp_of(one.offset);
@@ -228,9 +220,7 @@ Task<Answer<Reply<protocol::OffsetForLeaderEpochResponse>>> Fetcher::ask_end_off
   for (const auto& one : asked) {
     const State* state = still(one);
     if (state == nullptr) continue;
-    auto& topic = topic_of(request.topics, one.partition.topic,
-                           &protocol::OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic);
-    auto& partition = topic.partitions.emplace_back();
+    auto& partition = topic_entry(request.topics, one.partition.topic).partitions.emplace_back();
     partition.partition = one.partition.partition;
     partition.current_leader_epoch = state->leader_epoch;
     partition.leader_epoch = state->position->leader_epoch;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/heartbeat_response.h>
@@ -32,11 +33,6 @@ GroupMembership::GroupMembership(Cluster& cluster, GroupConfig config, GroupProt
       naps_(std::make_shared<runtime::StopSource>()) {}
 
 GroupMembership::~GroupMembership() { DOHLE_CHECK(gate_.count() == 0); }
-
-std::optional<Text> GroupMembership::instance_id() const {
-  if (!config_.group_instance_id) return std::nullopt;
-  return Text(*config_.group_instance_id);
-}
 
 void GroupMembership::request_join(std::string reason) {
   needs_join_ = true;
@@ -89,8 +85,7 @@ void GroupMembership::start_join() {
 
 Task<void> GroupMembership::run_join(std::uint64_t ticket) {
   const auto pass = gate_.enter();
-  Backoff backoff(cluster_.config().retry_backoff_ms, cluster_.config().retry_backoff_max_ms,
-                  cluster_.shard().random());
+  Backoff backoff = retry_backoff(cluster_);
   for (;;) {
     auto step = co_await join_once(ticket);
     if (ticket != ticket_ || cluster_.closed()) co_return;
@@ -116,7 +111,7 @@ protocol::JoinGroupRequest GroupMembership::join_request() const {
   request.session_timeout_ms = static_cast<std::int32_t>(config_.session_timeout_ms);
   request.rebalance_timeout_ms = static_cast<std::int32_t>(config_.rebalance_timeout_ms);
   request.member_id = Text(identity_.member_id);
-  request.group_instance_id = instance_id();
+  request.group_instance_id = config_.group_instance_id;
   request.protocol_type = Text(protocol_.type());
   if (!reason_.empty()) request.reason = Text(reason_);
   for (auto& offer : protocol_.offers(last_generation_)) {
@@ -191,7 +186,7 @@ Task<Answer<GroupMembership::Step>> GroupMembership::sync(std::uint64_t ticket, 
   request.group_id = Text(config_.group_id);
   request.generation_id = identity_.generation;
   request.member_id = Text(identity_.member_id);
-  request.group_instance_id = instance_id();
+  request.group_instance_id = config_.group_instance_id;
   request.protocol_type = Text(protocol_.type());
   request.protocol_name = Text(identity_.protocol);
   // With skip_assignment a static leader came back and what was assigned before holds.
@@ -247,7 +242,7 @@ Task<bool> GroupMembership::beat_once(std::uint64_t ticket) {
   request.group_id = Text(config_.group_id);
   request.generation_id = identity_.generation;
   request.member_id = Text(identity_.member_id);
-  request.group_instance_id = instance_id();
+  request.group_instance_id = config_.group_instance_id;
   const runtime::MonotonicTime sent = cluster_.now();
   const auto reply = co_await cluster_.send(*coordinator, std::move(request));
   if (ticket != ticket_) co_return false;
@@ -290,14 +285,12 @@ Task<void> GroupMembership::leave(std::string reason) {
   // node that lost its power.
   if (was_joining && joins_at_) co_await cluster_.disconnect(*joins_at_);
   if (before.member_id.empty() || config_.group_instance_id) co_return;
-  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, config_.group_id);
-  if (!coordinator) co_return;
   protocol::LeaveGroupRequest request;
   request.group_id = Text(config_.group_id);
   auto& member = request.members.emplace_back();
   member.member_id = Text(before.member_id);
   member.reason = Text(reason);
-  (void)co_await cluster_.send(*coordinator, std::move(request), {.min_version = 3});
+  (void)co_await send_to_group(cluster_, config_.group_id, std::move(request), {.min_version = 3});
 }
 
 Task<void> GroupMembership::stop() {

@@ -69,7 +69,6 @@ class GroupMembership {
   void outdate();
   void forget_member();
   void forget_coordinator();
-  [[nodiscard]] std::optional<Text> instance_id() const;
 
   Cluster& cluster_;
   GroupConfig config_;

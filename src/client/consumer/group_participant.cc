@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include <client/requests.h>
+
 #include "consumer/group_membership.h"
 #include "core/alarm.h"
 
@@ -15,7 +17,7 @@ class GroupParticipant::Impl {
   Impl(Cluster& cluster, GroupConfig config, GroupProtocol& protocol, Listener listener)
       : cluster_(cluster),
         listener_(std::move(listener)),
-        backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
+        backoff_(retry_backoff(cluster)),
         group_(cluster, std::move(config), protocol, [this] { alarm_.ring(); }) {
     group_.on_confirmed([this](runtime::MonotonicTime sent) { listener_.confirmed(group_.identity(), sent); });
     runtime::spawn(run());

@@ -16,6 +16,7 @@
 
 #include <client/partitioner.h>
 #include <client/producer.h>
+#include <client/requests.h>
 #include <protocol/messages/produce_response.h>
 #include <runtime/sync.h>
 
@@ -31,7 +32,7 @@ class Producer::Impl {
       : cluster_(cluster),
         config_(std::move(config)),
         accumulator_(config_),
-        backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
+        backoff_(retry_backoff(cluster)),
         id_backoff_(backoff_) {
     if (config_.transactional_id) transactions_.emplace(cluster_, config_);
     runtime::spawn(run());

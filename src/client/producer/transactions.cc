@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
 #include <protocol/messages/add_offsets_to_txn_response.h>
@@ -30,17 +31,13 @@ constexpr std::int16_t kLastOffsetsByName = 5;
 constexpr std::int16_t kLastAddOfClients = 3;
 constexpr std::int16_t kFirstInitThatRaisesEpochs = 3;
 
-KafkaError error_of(std::int16_t code) {
-  const ErrorCode known = protocol::error_code_from(code);
-  return {known, std::string(protocol::message(known))};
-}
+KafkaError error_of(std::int16_t code) { return failure(code).error(); }
 
 }  // namespace
 
 template <typename Attempt>
 Task<Answer<>> Transactions::repeat(std::int64_t deadline_ms, std::string_view what, Attempt attempt) {
-  const ClientConfig& client = cluster_.config();
-  Backoff backoff(client.retry_backoff_ms, client.retry_backoff_max_ms, cluster_.shard().random());
+  Backoff backoff = retry_backoff(cluster_);
   for (;;) {
     const Answer<Next> next = co_await attempt();
     if (!next) co_return std::unexpected(next.error());
@@ -70,6 +67,14 @@ Task<Answer<Transactions::Next>> Transactions::ask(Request kind, CoordinatorType
   co_return next;
 }
 
+template <typename Message>
+Message Transactions::with_identity(Message message) const {
+  message.transactional_id = Text(manager_.transactional_id());
+  message.producer_id = manager_.identity().id.value();
+  message.producer_epoch = manager_.identity().epoch;
+  return message;
+}
+
 CallOptions Transactions::until(std::int64_t deadline_ms, std::int16_t min_version, std::int16_t max_version) const {
   const std::int64_t left_ms = std::max<std::int64_t>(deadline_ms - cluster_.now().ms(), 1);
   return {.timeout_ms = std::min(left_ms, cluster_.config().request_timeout_ms),
@@ -79,11 +84,8 @@ CallOptions Transactions::until(std::int64_t deadline_ms, std::int16_t min_versi
 
 Task<Answer<>> Transactions::initialize(std::int64_t deadline_ms) {
   co_return co_await repeat(deadline_ms, "InitProducerId", [this, deadline_ms]() -> Task<Answer<Next>> {
-    protocol::InitProducerIdRequest request;
-    request.transactional_id = Text(manager_.transactional_id());
+    auto request = with_identity(protocol::InitProducerIdRequest());
     request.transaction_timeout_ms = static_cast<std::int32_t>(config_.transaction_timeout_ms);
-    request.producer_id = manager_.identity().id.value();
-    request.producer_epoch = manager_.identity().epoch;
     std::optional<TransactionManager::Identity> given;
     const auto next = co_await ask(Request::kInitProducerId, CoordinatorType::kTransaction, manager_.transactional_id(),
                                    std::move(request), until(deadline_ms, kFirstInitThatRaisesEpochs, kNewest),
@@ -129,11 +131,7 @@ Task<void> Transactions::add_partitions() {
     request.v3_and_below_producer_id = manager_.identity().id.value();
     request.v3_and_below_producer_epoch = manager_.identity().epoch;
     for (const auto& partition : manager_.not_added()) {
-      auto& topics = request.v3_and_below_topics;
-      if (topics.empty() || topics.back().name.get() != partition.topic) {
-        topics.emplace_back().name = Text(partition.topic);
-      }
-      topics.back().partitions.push_back(partition.partition);
+      topic_entry(request.v3_and_below_topics, partition.topic).partitions.push_back(partition.partition);
     }
     return ask(Request::kAddPartitions, CoordinatorType::kTransaction, manager_.transactional_id(), std::move(request),
                {.max_version = kLastAddOfClients}, [this](const auto& response) { return take_added(response); });
@@ -144,37 +142,11 @@ Task<void> Transactions::add_partitions() {
 
 Task<Answer<>> Transactions::add_group(std::string group, std::int64_t deadline_ms) {
   return repeat(deadline_ms, "AddOffsetsToTxn", [this, deadline_ms, group = std::move(group)]() {
-    protocol::AddOffsetsToTxnRequest request;
-    request.transactional_id = Text(manager_.transactional_id());
-    request.producer_id = manager_.identity().id.value();
-    request.producer_epoch = manager_.identity().epoch;
+    auto request = with_identity(protocol::AddOffsetsToTxnRequest());
     request.group_id = Text(group);
     return ask(Request::kAddOffsets, CoordinatorType::kTransaction, manager_.transactional_id(), std::move(request),
                until(deadline_ms, 0, kNewest), [](const auto& response) { return error_of(response.error_code); });
   });
-}
-
-protocol::TxnOffsetCommitRequest Transactions::offsets_request(const Offsets& offsets,
-                                                               const GroupMetadata& group) const {
-  protocol::TxnOffsetCommitRequest request;
-  request.transactional_id = Text(manager_.transactional_id());
-  request.group_id = Text(group.group_id);
-  request.producer_id = manager_.identity().id.value();
-  request.producer_epoch = manager_.identity().epoch;
-  request.generation_id_or_member_epoch = group.generation;
-  request.member_id = Text(group.member_id);
-  if (group.group_instance_id) request.group_instance_id = Text(*group.group_instance_id);
-  for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      request.topics.emplace_back().name = Text(partition.topic);
-    }
-    auto& committed = request.topics.back().partitions.emplace_back();
-    committed.partition_index = partition.partition;
-    committed.committed_offset = offset.offset;
-    committed.committed_leader_epoch = offset.leader_epoch;
-    committed.committed_metadata = Text(offset.metadata);
-  }
-  return request;
 }
 
 Task<Answer<>> Transactions::send_offsets(Offsets offsets, GroupMetadata group, std::int64_t deadline_ms) {
@@ -187,7 +159,8 @@ Task<Answer<>> Transactions::send_offsets(Offsets offsets, GroupMetadata group, 
   const std::int16_t min_version = group.member_id.empty() ? 0 : 3;
   const std::int16_t max_version = manager_.adds_implicitly() ? kLastOffsetsByName : kLastOffsetsOfOldKind;
   co_return co_await repeat(deadline_ms, "TxnOffsetCommit", [&]() {
-    return ask(Request::kCommitOffsets, CoordinatorType::kGroup, group.group_id, offsets_request(offsets, group),
+    auto request = with_identity(commit_request<protocol::TxnOffsetCommitRequest>(group, offsets));
+    return ask(Request::kCommitOffsets, CoordinatorType::kGroup, group.group_id, std::move(request),
                until(deadline_ms, min_version, max_version), [](const protocol::TxnOffsetCommitResponse& response) {
                  for (const auto& topic : response.topics) {
                    for (const auto& partition : topic.partitions) {
@@ -207,10 +180,7 @@ Task<Answer<>> Transactions::end(std::int64_t deadline_ms) {
     const bool raises_epoch = manager_.adds_implicitly();
     std::optional<TransactionManager::Identity> next_identity;
     auto ended = co_await repeat(deadline_ms, "EndTxn", [&]() {
-      protocol::EndTxnRequest request;
-      request.transactional_id = Text(manager_.transactional_id());
-      request.producer_id = manager_.identity().id.value();
-      request.producer_epoch = manager_.identity().epoch;
+      auto request = with_identity(protocol::EndTxnRequest());
       request.committed = commit;
       return ask(Request::kEndTransaction, CoordinatorType::kTransaction, manager_.transactional_id(),
                  std::move(request), until(deadline_ms, 0, raises_epoch ? kNewest : kLastEndOfOldKind),

@@ -53,8 +53,9 @@ class Transactions {
   // Of a request that has to be answered by then.
   [[nodiscard]] CallOptions until(std::int64_t deadline_ms, std::int16_t min_version, std::int16_t max_version) const;
   [[nodiscard]] KafkaError take_added(const protocol::AddPartitionsToTxnResponse& response);
-  [[nodiscard]] protocol::TxnOffsetCommitRequest offsets_request(const Offsets& offsets,
-                                                                 const GroupMetadata& group) const;
+  // `message` with the transactional id, and the producer's current id and epoch.
+  template <typename Message>
+  [[nodiscard]] Message with_identity(Message message) const;
   [[nodiscard]] runtime::Task<Answer<>> add_group(std::string group, std::int64_t deadline_ms);
 
   Cluster& cluster_;

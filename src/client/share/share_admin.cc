@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <client/requests.h>
 #include <protocol/messages/alter_share_group_offsets_request.h>
 #include <protocol/messages/alter_share_group_offsets_response.h>
 #include <protocol/messages/delete_share_group_offsets_request.h>
@@ -11,8 +12,6 @@
 #include <protocol/messages/describe_share_group_offsets_response.h>
 #include <protocol/messages/share_group_describe_request.h>
 #include <protocol/messages/share_group_describe_response.h>
-
-#include "outcome.h"
 
 namespace dohle::client {
 

@@ -4,10 +4,9 @@
 #include <chrono>
 #include <vector>
 
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/share_acknowledge_response.h>
-
-#include "outcome.h"
 
 namespace dohle::client {
 
@@ -37,16 +36,13 @@ ShareFetcher::ShareFetcher(Cluster& cluster, const ShareConsumerConfig& config, 
       config_(config),
       member_id_(std::move(member_id)),
       wake_(std::move(wake)),
-      refresh_backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms,
-                       cluster.shard().random()) {}
+      refresh_backoff_(retry_backoff(cluster)) {}
 
 ShareFetcher::~ShareFetcher() { DOHLE_CHECK(gate_.count() == 0); }
 
 ShareFetcher::Broker& ShareFetcher::broker(std::int32_t node) {
   if (const auto found = brokers_.find(node); found != brokers_.end()) return found->second;
-  const ClientConfig& client = cluster_.config();
-  const Backoff backoff(client.retry_backoff_ms, client.retry_backoff_max_ms, cluster_.shard().random());
-  return brokers_.emplace(node, Broker{ShareSession(config_, member_id_), backoff}).first->second;
+  return brokers_.emplace(node, Broker{ShareSession(config_, member_id_), retry_backoff(cluster_)}).first->second;
 }
 
 void ShareFetcher::enqueue(const AcknowledgementList& acknowledgements) {

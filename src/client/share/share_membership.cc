@@ -5,8 +5,7 @@
 #include <limits>
 
 #include <base/log.h>
-
-#include "outcome.h"
+#include <client/requests.h>
 
 namespace dohle::client {
 
@@ -25,8 +24,7 @@ ShareMembership::ShareMembership(Cluster& cluster, const ShareConsumerConfig& co
       config_(config),
       wake_(std::move(wake)),
       member_id_(cluster.shard().random().uuid().to_string()),
-      retry_backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms,
-                     cluster.shard().random()),
+      retry_backoff_(retry_backoff(cluster)),
       startup_backoff_(std::max<std::int64_t>(cluster.config().retry_backoff_ms, 1),
                        std::numeric_limits<std::int32_t>::max(), cluster.shard().random()) {}
 

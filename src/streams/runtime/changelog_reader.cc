@@ -25,13 +25,6 @@ runtime::Task<void> ChangelogReader::close() {
   co_await cluster_.close();
 }
 
-void ChangelogReader::assign() {
-  std::vector<Partition> partitions;
-  partitions.reserve(sources_.size());
-  for (const auto& [partition, source] : sources_) partitions.push_back(partition);
-  consumer_.assign(std::move(partitions));
-}
-
 void ChangelogReader::add(OwnedTask& task) {
   for (Changelog& changelog : task.changelogs) report(sources_[changelog.partition] = {&task, &changelog});
   assign();

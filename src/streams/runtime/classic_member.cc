@@ -141,13 +141,11 @@ runtime::Task<void> ClassicMember::leave(bool keeps_place) {
   if (const auto participant = std::move(participant_)) co_await participant->close();
   must_leave_ = false;
   if (keeps_place || is_fenced_) co_return;
-  const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group_id());
-  if (!coordinator) co_return;
   protocol::LeaveGroupRequest request;
   request.group_id = Text(group_id());
   request.members.emplace_back().group_instance_id = Text(*metadata_.group_instance_id);
-  (void)co_await cluster_.send(*coordinator, std::move(request),
-                               {.timeout_ms = kLeaveTimeoutMs, .min_version = kFirstStaticVersion});
+  (void)co_await client::send_to_group(cluster_, group_id(), std::move(request),
+                                       {.timeout_ms = kLeaveTimeoutMs, .min_version = kFirstStaticVersion});
 }
 
 runtime::Task<void> ClassicMember::leave_for_good() {

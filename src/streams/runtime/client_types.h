@@ -7,6 +7,7 @@
 
 #include <client/consumer.h>
 #include <client/kafka_error.h>
+#include <client/requests.h>
 #include <dohle/record.h>
 #include <dohle/result.h>
 

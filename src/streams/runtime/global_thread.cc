@@ -194,13 +194,6 @@ runtime::Task<Result<>> GlobalThread::open() {
   co_return result ? start_task() : result;
 }
 
-void GlobalThread::assign_sources() {
-  std::vector<Partition> partitions;
-  partitions.reserve(sources_.size());
-  for (const auto& [partition, source] : sources_) partitions.push_back(partition);
-  consumer_.assign(std::move(partitions));
-}
-
 void GlobalThread::start_reading(const Partition& partition, Source& source) {
   source.input = task_->add_input(source.subtopology->nodes.front(), partition.topic);
   task_->set_position(source.input, source.next_offset, is_loaded_ ? 0 : -1);
@@ -209,7 +202,7 @@ void GlobalThread::start_reading(const Partition& partition, Source& source) {
 }
 
 Result<> GlobalThread::start_task() {
-  assign_sources();
+  consumer_.assign(client::keys_of(sources_));
   for (auto& [partition, source] : sources_) start_reading(partition, source);
   return task_->start(shard_.clock().wall_ms(), {});
 }
@@ -247,7 +240,7 @@ void GlobalThread::add_new_partitions() {
   for (const auto& [partition, source] : std::exchange(added_sources_, {})) {
     if (!sources_.emplace(partition, source).second) continue;
     log::info("streams", "Reading the new partition {} of global topic {}", partition.partition, partition.topic);
-    assign_sources();
+    consumer_.assign(client::keys_of(sources_));
     start_reading(partition, sources_.at(partition));
   }
 }

@@ -47,7 +47,6 @@ class GlobalThread {
   [[nodiscard]] Result<> open_task();
   Result<> close_task(StateDirectory::Release how);
   [[nodiscard]] Result<> clear_outdated_stores();
-  void assign_sources();
   void start_reading(const Partition& partition, Source& source);
   [[nodiscard]] Result<> start_task();
   [[nodiscard]] Result<> check_topics() const;

@@ -126,12 +126,9 @@ GroupMember::Request GroupMember::next_request() const {
 
 runtime::Task<client::Answer<client::Reply<GroupMember::Response>>> GroupMember::send(Request request,
                                                                                       std::int64_t timeout_ms) {
-  const std::string& group = instance_.plan->application_id;
-  const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
-  auto reply = co_await cluster_.send(*coordinator, std::move(request), {.timeout_ms = timeout_ms});
+  auto reply = co_await client::send_to_group(cluster_, group_id(), std::move(request), {.timeout_ms = timeout_ms});
   if (reply && reply->body.error_code == 0) co_return reply;
-  cluster_.forget_coordinator(client::CoordinatorType::kGroup, group);
+  cluster_.forget_coordinator(client::CoordinatorType::kGroup, group_id());
   if (!reply) co_return reply;
   co_return client::failure(reply->body.error_code, reply->body.error_message.value_or(Text()).str());
 }
@@ -144,8 +141,7 @@ runtime::Task<void> GroupMember::run() {
   constexpr std::int64_t kLeaseIntervals = 2;
   constexpr std::int64_t kMinLeaseMs = 2000;
   const auto pass = gate_.enter();
-  client::Backoff backoff(cluster_.config().retry_backoff_ms, cluster_.config().retry_backoff_max_ms,
-                          cluster_.shard().random());
+  client::Backoff backoff = client::retry_backoff(cluster_);
   while (!is_closed_ && !error_) {
     std::int64_t wait_ms = interval_ms_;
     if (must_resign_) {
@@ -261,12 +257,9 @@ void GroupMember::handle_response(const Response& response) {
 
 // The coordinator sends an assignment only when it changes, so one in a lost response would never arrive.
 runtime::Task<void> GroupMember::look_up_assignment() {
-  const std::string& group = instance_.plan->application_id;
-  const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group);
-  if (!coordinator) co_return;
   protocol::StreamsGroupDescribeRequest request;
-  request.group_ids.emplace_back(group);
-  const auto reply = co_await cluster_.send(*coordinator, std::move(request));
+  request.group_ids.emplace_back(group_id());
+  const auto reply = co_await client::send_to_group(cluster_, group_id(), std::move(request));
   if (!reply || reply->body.groups.empty()) co_return;
   for (const auto& member : reply->body.groups.front().members) {
     if (member.member_id.get() != thread_id_ || member.member_epoch != epoch()) continue;
@@ -318,9 +311,7 @@ runtime::Task<void> GroupMember::update_ownership(const Response& response) {
       for (const std::int32_t partition : row.partitions) ownership.standby[{row.topic.str(), partition}].insert(host);
     }
   }
-  std::vector<std::string> topics;
-  topics.reserve(ownership.partition_counts.size());
-  for (const auto& [topic, count] : ownership.partition_counts) topics.push_back(topic);
+  std::vector<std::string> topics = client::keys_of(ownership.partition_counts);
   // On failure the epoch stays, so the next heartbeat brings the endpoints again.
   if (!topics.empty() && !co_await cluster_.refresh_metadata(std::move(topics))) co_return;
   for (auto& [name, count] : ownership.partition_counts) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/requests.h>
 #include <fmt/format.h>
 #include <protocol/messages/offset_commit_request.h>
 #include <protocol/messages/offset_commit_response.h>
@@ -86,23 +87,11 @@ runtime::Task<client::Answer<>> Membership::commit_once(const client::Offsets& o
   const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group);
   if (!coordinator) co_return std::unexpected(coordinator.error());
   if (is_lost_) co_return client::failure(protocol::ErrorCode::kUnknownMemberId);
-  protocol::OffsetCommitRequest request;
-  request.group_id = group;
-  request.member_id = metadata_.member_id;
-  request.generation_id_or_member_epoch = metadata_.generation;
-  if (metadata_.group_instance_id) request.group_instance_id = Text(*metadata_.group_instance_id);
-  for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      if (target_ && !target_->plan->reads(partition.topic)) {
-        co_return client::failure(protocol::ErrorCode::kRebalanceInProgress, "An input topic has been deleted");
-      }
-      request.topics.emplace_back().name = partition.topic;
+  auto request = client::commit_request<protocol::OffsetCommitRequest>(metadata_, offsets);
+  for (const auto& topic : request.topics) {
+    if (target_ && !target_->plan->reads(topic.name.str())) {
+      co_return client::failure(protocol::ErrorCode::kRebalanceInProgress, "An input topic has been deleted");
     }
-    auto& row = request.topics.back().partitions.emplace_back();
-    row.partition_index = partition.partition;
-    row.committed_offset = offset.offset;
-    row.committed_leader_epoch = offset.leader_epoch;
-    row.committed_metadata = Text(offset.metadata);
   }
   client::CallOptions options{.max_version = kVersion};
   if (!instance_.config.is_classic) options.min_version = kVersion;

@@ -67,7 +67,7 @@ runtime::Task<Result<>> StreamThread::reconcile() {
 runtime::Task<void> StreamThread::look_up(std::shared_ptr<OwnedTask> owned) {
   constexpr int kAttemptsPerWarning = 20;
   const auto pass = gate_.enter();
-  client::Backoff backoff(config_.admin.retry_backoff_ms, config_.admin.retry_backoff_max_ms, shard_.random());
+  client::Backoff backoff = client::retry_backoff(admin_cluster_);
   for (int attempt = 1; owned->phase == Phase::kLookingUp && !admin_cluster_.closed(); ++attempt) {
     Result<TaskOffsets> found =
         co_await look_up_offsets(admin_, instance_, plan_, owned->id, owned->is_active, *first_inputs_);
@@ -125,13 +125,6 @@ Result<> StreamThread::start(OwnedTask& owned) {
   for (const auto& [partition, offset] : offsets.inputs) consumer_.seek(partition, offset);
   has_more_work_ = true;
   return {};
-}
-
-void StreamThread::assign_inputs() {
-  std::vector<Partition> partitions;
-  partitions.reserve(inputs_.size());
-  for (const auto& [partition, input] : inputs_) partitions.push_back(partition);
-  consumer_.assign(std::move(partitions));
 }
 
 Result<> StreamThread::close(OwnedTask& owned, Release how) {

@@ -126,12 +126,6 @@ std::optional<std::string> TaskOutput::size_problem(const OutputRecord& record) 
 
 bool TaskOutput::is_too_large(const OutputRecord& record) { return size_problem(record).has_value(); }
 
-std::vector<std::string> TaskOutput::topics() const {
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : cluster_.metadata().topics) names.push_back(name);
-  return names;
-}
-
 // Nothing if the record has to wait.
 std::optional<client::Answer<>> TaskOutput::try_send(const OutputRecord& record) {
   client::ProducerRecord out = to_producer_record(record);

@@ -100,10 +100,8 @@ runtime::Task<Result<std::int64_t>> await_upstream(client::Admin& admin, const I
     const auto ends = co_await input_ends(admin, instance, plan, level.subtopology);
     if (!ends) co_return ends.error();
     if (ends->empty()) continue;  // a pattern without matches
-    std::vector<Partition> partitions;
-    for (const auto& [partition, end] : *ends) partitions.push_back(partition);
     for (int attempt = 1;; ++attempt) {
-      const auto committed = co_await admin.list_group_offsets(plan.application_id, partitions);
+      const auto committed = co_await admin.list_group_offsets(plan.application_id, client::keys_of(*ends));
       if (!committed) co_return to_error(committed.error());
       if (const auto held = held_at_ends(*ends, *committed, admin.cluster().metadata())) {
         if (!level.is_in_cycle) held_ms = std::min(held_ms, *held);

@@ -1,0 +1,87 @@
+// Steps that the clients share when they build a request, send it, and read its response.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <base/text.h>
+#include <client/admin.h>
+
+namespace dohle::client {
+
+// The keys of a map, in its order.
+template <typename Map>
+[[nodiscard]] std::vector<typename Map::key_type> keys_of(const Map& map) {
+  const auto keys = std::views::keys(map);
+  return {keys.begin(), keys.end()};
+}
+
+// The partition indexes of each topic, in the order of `partitions`.
+[[nodiscard]] inline auto by_topic(const std::vector<TopicPartition>& partitions) {
+  std::map<std::string, std::vector<std::int32_t>> out;
+  for (const TopicPartition& partition : partitions) out[partition.topic].push_back(partition.partition);
+  return out;
+}
+
+// For a request whose partitions are added topic by topic: the last entry if it has this name, otherwise a new one.
+template <typename Topic>
+Topic& topic_entry(std::vector<Topic>& topics, std::string_view name) {
+  const auto name_of = [](auto& topic) -> Text& {
+    if constexpr (requires { topic.name; }) {
+      return topic.name;
+    } else {
+      return topic.topic;
+    }
+  };
+  if (topics.empty() || name_of(topics.back()).get() != name) name_of(topics.emplace_back()) = name;
+  return topics.back();
+}
+
+// An OffsetCommit or TxnOffsetCommit request that names its topics.
+template <typename Request>
+[[nodiscard]] Request commit_request(const GroupMetadata& group, const Offsets& offsets) {
+  Request request;
+  request.group_id = group.group_id;
+  request.generation_id_or_member_epoch = group.generation;
+  request.member_id = group.member_id;
+  request.group_instance_id = group.group_instance_id;
+  for (const auto& [partition, offset] : offsets) {
+    auto& row = topic_entry(request.topics, partition.topic).partitions.emplace_back();
+    row.partition_index = partition.partition;
+    row.committed_offset = offset.offset;
+    row.committed_leader_epoch = offset.leader_epoch;
+    row.committed_metadata = Text(offset.metadata);
+  }
+  return request;
+}
+
+// One attempt on the group's coordinator, which is looked up if it is not known. Fails like Cluster::send().
+template <typename Request>
+runtime::Task<Answer<Reply<typename Request::Response>>> send_to_group(Cluster& cluster, std::string group,
+                                                                       Request request, CallOptions options = {}) {
+  DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster.coordinator(CoordinatorType::kGroup, std::move(group)));
+  co_return co_await cluster.send(node, std::move(request), std::move(options));
+}
+
+// From retry.backoff.ms to retry.backoff.max.ms.
+[[nodiscard]] inline Backoff retry_backoff(Cluster& cluster) {
+  return {cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()};
+}
+
+// The error code and message of a part of a response. Without a message, the error has its code's standard one.
+[[nodiscard]] inline Answer<> outcome_of(std::int16_t error_code, const std::optional<Text>& message = {}) {
+  if (error_code == 0) return {};
+  return failure(error_code, message ? message->str() : "");
+}
+template <typename Part>
+[[nodiscard]] Answer<> outcome_of(const Part& part) {
+  return outcome_of(part.error_code, part.error_message);
+}
+
+}  // namespace dohle::client
