@@ -6,6 +6,7 @@
 #include <client/admin.h>
 #include <client/assignor.h>
 #include <client/cluster.h>
+#include <client/share_admin.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
@@ -23,158 +24,16 @@
 
 namespace dohle::v1 {
 
-namespace detail {
-
-using runtime::Task;
+using client::outcome_of;
+using detail::OwnAdmin;
 
 namespace {
 
 // That of an answer about one thing.
-template <typename Items, typename Message>
-Result<> only_outcome(const Items& items, Message message) {
+template <typename Items>
+Result<> only_outcome(const Items& items) {
   if (items.size() != 1) return Error{ErrorCode::kUnknownServerError, "The response does not match the request"};
-  return outcome(items.front().error_code, message(items.front()));
-}
-constexpr auto kTheirMessage = [](const auto& item) { return item.error_message; };
-
-Task<Result<>> create(OwnAdmin& own, NewTopic topic) {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = own.timeout_ms();
-  auto& wanted = request.topics.emplace_back();
-  wanted.name = Text(topic.name);
-  wanted.num_partitions = topic.assignments.empty() ? topic.partitions : -1;
-  wanted.replication_factor = topic.assignments.empty() ? topic.replication_factor : std::int16_t{-1};
-  for (const auto& [partition, brokers] : topic.assignments) {
-    auto& assignment = wanted.assignments.emplace_back();
-    assignment.partition_index = partition;
-    assignment.broker_ids = brokers;
-  }
-  for (const auto& [key, value] : topic.configs) {
-    auto& config = wanted.configs.emplace_back();
-    config.name = Text(key);
-    config.value = Text(value);
-  }
-  const auto reply = co_await own.admin().call(std::move(request));
-  if (!reply) co_return error_of(reply.error());
-  co_return only_outcome(reply->body.topics, kTheirMessage);
-}
-
-Task<Result<>> remove_topic(OwnAdmin& own, std::string name) {
-  constexpr std::int16_t kFirstById = 6;
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = own.timeout_ms();
-  request.topics.emplace_back().name = Text(name);
-  const auto reply = co_await own.admin().call(std::move(request), {.min_version = kFirstById});
-  if (!reply) co_return error_of(reply.error());
-  co_return only_outcome(reply->body.responses, kTheirMessage);
-}
-
-Task<Result<>> grow(OwnAdmin& own, std::string name, std::int32_t count) {
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = own.timeout_ms();
-  auto& topic = request.topics.emplace_back();
-  topic.name = Text(name);
-  topic.count = count;
-  topic.assignments.reset();
-  const auto reply = co_await own.admin().call(std::move(request));
-  if (!reply) co_return error_of(reply.error());
-  co_return only_outcome(reply->body.results, kTheirMessage);
-}
-
-Task<Result<std::vector<std::string>>> list(OwnAdmin& own, bool with_internal) {
-  const auto reply = co_await own.admin().describe_topics(std::nullopt);
-  if (!reply) co_return error_of(reply.error());
-  std::vector<std::string> names;
-  for (const auto& topic : reply->body.topics) {
-    if (topic.name && (with_internal || !topic.is_internal)) names.push_back(topic.name->str());
-  }
-  std::ranges::sort(names);
-  co_return names;
-}
-
-Task<Result<TopicDescription>> describe(OwnAdmin& own, std::string name) {
-  const auto reply = co_await own.admin().describe_topics(std::vector{name});
-  if (!reply) co_return error_of(reply.error());
-  if (reply->body.topics.size() != 1) co_return Error{ErrorCode::kUnknownTopicOrPartition, "There is no such topic"};
-  const auto& topic = reply->body.topics.front();
-  if (const auto failed = outcome(topic.error_code, std::nullopt); !failed) co_return failed.error();
-  TopicDescription out{std::move(name), topic.topic_id.to_string(), topic.is_internal, {}};
-  for (const auto& partition : topic.partitions) {
-    out.partitions.push_back(
-        {partition.partition_index, partition.leader_id, partition.replica_nodes, partition.isr_nodes});
-  }
-  std::ranges::sort(out.partitions, {}, &PartitionInfo::partition);
-  co_return out;
-}
-
-Task<Result<ClusterDescription>> describe(OwnAdmin& own) {
-  const auto reply = co_await own.admin().describe_cluster();
-  if (!reply) co_return error_of(reply.error());
-  ClusterDescription out{reply->body.cluster_id.str(), reply->body.controller_id, {}};
-  for (const auto& node : reply->body.brokers) {
-    out.nodes.push_back({node.broker_id, node.host.str(), static_cast<std::uint16_t>(node.port),
-                         node.rack ? std::optional(node.rack->str()) : std::nullopt});
-  }
-  co_return out;
-}
-
-using Configs = std::map<std::string, ConfigEntry>;
-Task<Result<Configs>> describe(OwnAdmin& own, Resource resource) {
-  constexpr std::int8_t kDefaultSource = 5;
-  protocol::DescribeConfigsRequest request;
-  auto& wanted = request.resources.emplace_back();
-  wanted.resource_type = static_cast<std::int8_t>(resource.type);
-  wanted.resource_name = Text(resource.name);
-  wanted.configuration_keys.reset();
-  const auto replies = co_await own.admin().describe_configs(std::move(request));
-  if (!replies) co_return error_of(replies.error());
-  Configs out;
-  for (const auto& reply : *replies) {
-    for (const auto& result : reply.body.results) {
-      if (const auto failed = outcome(result.error_code, result.error_message); !failed) co_return failed.error();
-      for (const auto& config : result.configs) {
-        out[config.name.str()] = {config.value ? std::optional(config.value->str()) : std::nullopt,
-                                  config.config_source == kDefaultSource, config.read_only, config.is_sensitive};
-      }
-    }
-  }
-  co_return out;
-}
-
-Task<Result<>> alter(OwnAdmin& own, Resource resource, std::map<std::string, std::optional<std::string>> changes) {
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kDelete = 1;
-  protocol::IncrementalAlterConfigsRequest request;
-  auto& changed = request.resources.emplace_back();
-  changed.resource_type = static_cast<std::int8_t>(resource.type);
-  changed.resource_name = Text(resource.name);
-  for (const auto& [key, value] : changes) {
-    auto& config = changed.configs.emplace_back();
-    config.name = Text(key);
-    config.config_operation = value ? kSet : kDelete;
-    if (value) config.value = Text(*value);
-  }
-  const auto replies = co_await own.admin().incremental_alter_configs(std::move(request));
-  if (!replies) co_return error_of(replies.error());
-  for (const auto& reply : *replies) {
-    for (const auto& response : reply.body.responses) {
-      if (const auto failed = outcome(response.error_code, response.error_message); !failed) co_return failed;
-    }
-  }
-  co_return Result<>();
-}
-
-Task<Result<std::vector<GroupListing>>> list_all_groups(OwnAdmin& own) {
-  const auto answers = co_await own.admin().list_groups({});
-  std::vector<GroupListing> out;
-  for (const auto& [node, reply] : answers) {
-    if (!reply) co_return error_of(reply.error());
-    for (const auto& group : reply->body.groups) {
-      out.push_back({group.group_id.str(), group.group_type.str(), group.protocol_type.str(), group.group_state.str()});
-    }
-  }
-  std::ranges::sort(out, {}, &GroupListing::group_id);
-  co_return out;
+  return detail::result_of(outcome_of(items.front()));
 }
 
 // The first error code among the items of an answer about a group: it may be one that asks for another try.
@@ -183,94 +42,18 @@ std::int16_t first_error(const Items& items) {
   return items.empty() ? std::int16_t{0} : items.front().error_code;
 }
 
-Task<Result<GroupDescription>> describe_one_group(OwnAdmin& own, std::string id) {
-  protocol::DescribeGroupsRequest request;
-  request.groups = {Text(id)};
-  const auto reply = co_await own.admin().call_coordinator(
-      client::CoordinatorType::kGroup, id, std::move(request),
-      [](const protocol::DescribeGroupsResponse& body) { return first_error(body.groups); });
-  if (!reply) co_return error_of(reply.error());
-  if (reply->body.groups.size() != 1) co_return Error{ErrorCode::kGroupIdNotFound, "There is no such group"};
-  const auto& group = reply->body.groups.front();
-  if (const auto failed = outcome(group.error_code, group.error_message); !failed) co_return failed.error();
-  GroupDescription out{
-      std::move(id), group.group_state.str(), group.protocol_type.str(), group.protocol_data.str(), {}};
-  for (const auto& member : group.members) {
-    MemberDescription described{
-        member.member_id.str(),
-        member.group_instance_id ? std::optional(member.group_instance_id->str()) : std::nullopt,
-        member.client_id.str(),
-        member.client_host.str(),
-        {}};
-    if (out.protocol_type == "consumer") {
-      const auto assigned = client::decode_assignment(member.member_assignment.get());
-      if (assigned) described.assignment = to_public(*assigned);
-    }
-    out.members.push_back(std::move(described));
-  }
-  co_return out;
-}
-
-Task<Result<Offsets>> committed_of(OwnAdmin& own, std::string group) {
-  const auto committed = co_await own.admin().list_group_offsets(std::move(group), std::nullopt);
-  if (!committed) co_return error_of(committed.error());
-  co_return all_of<CommittedOffset>(*committed, [](const auto& offset) { return to_public(offset); });
-}
-
-Task<Result<Each<TopicPartition>>> alter_committed(OwnAdmin& own, std::string group, Offsets offsets) {
-  const auto altered = co_await own.admin().alter_group_offsets(std::move(group), to_own(offsets));
-  if (!altered) co_return error_of(altered.error());
-  co_return each_of<void>(*altered, 0);
-}
-
-Task<Result<Each<TopicPartition>>> delete_committed(OwnAdmin& own, std::string group,
-                                                    std::vector<TopicPartition> partitions) {
-  protocol::OffsetDeleteRequest request;
-  request.group_id = Text(group);
-  std::ranges::sort(partitions);
-  for (const auto& partition : partitions) {
-    if (request.topics.empty() || request.topics.back().name.get() != partition.topic) {
-      request.topics.emplace_back().name = Text(partition.topic);
-    }
-    request.topics.back().partitions.emplace_back().partition_index = partition.partition;
-  }
-  const auto reply =
-      co_await own.admin().call_coordinator(client::CoordinatorType::kGroup, group, std::move(request),
-                                            [](const protocol::OffsetDeleteResponse& body) { return body.error_code; });
-  if (!reply) co_return error_of(reply.error());
-  if (const auto failed = outcome(reply->body.error_code, std::nullopt); !failed) co_return failed.error();
-  Each<TopicPartition> out;
-  for (const auto& topic : reply->body.topics) {
-    for (const auto& partition : topic.partitions) {
-      out.emplace(TopicPartition{topic.name.str(), partition.partition_index},
-                  outcome(partition.error_code, std::nullopt));
-    }
-  }
-  co_return out;
-}
-
-using OffsetOfEach = Each<TopicPartition, std::int64_t>;
-std::map<dohle::TopicPartition, std::int64_t> with_own_keys(const std::map<TopicPartition, std::int64_t>& from) {
-  std::map<dohle::TopicPartition, std::int64_t> out;
-  for (const auto& [partition, value] : from) out[to_own(partition)] = value;
-  return out;
-}
-
-}  // namespace
-
-Task<Result<>> remove_group(OwnAdmin& own, std::string id) {
+// DeleteGroups, for a group of any type.
+runtime::Task<Result<>> remove_group(OwnAdmin& own, std::string id) {
   protocol::DeleteGroupsRequest request;
   request.groups_names = {Text(id)};
   const auto reply = co_await own.admin().call_coordinator(
       client::CoordinatorType::kGroup, id, std::move(request),
       [](const protocol::DeleteGroupsResponse& body) { return first_error(body.results); });
-  if (!reply) co_return error_of(reply.error());
-  co_return only_outcome(reply->body.results, kTheirMessage);
+  if (!reply) co_return detail::error_of(reply.error());
+  co_return only_outcome(reply->body.results);
 }
 
-}  // namespace detail
-
-using detail::OwnAdmin;
+}  // namespace
 
 Result<Admin> Admin::open(const Settings& settings, Loop* loop) {
   const auto config = client::ClientConfig::from(detail::to_properties(settings));
@@ -285,75 +68,265 @@ Admin::Admin(Admin&&) noexcept = default;
 Admin& Admin::operator=(Admin&&) noexcept = default;
 
 Future<> Admin::create_topic(NewTopic topic) {
-  return core_->launch<void>([topic = std::move(topic)](OwnAdmin& own) { return detail::create(own, topic); });
+  OwnAdmin& own = co_await core_->enter();
+  protocol::CreateTopicsRequest request;
+  request.timeout_ms = own.api_timeout_ms();
+  auto& wanted = request.topics.emplace_back();
+  wanted.name = Text(topic.name);
+  wanted.num_partitions = topic.assignments.empty() ? topic.partitions : -1;
+  wanted.replication_factor = topic.assignments.empty() ? topic.replication_factor : std::int16_t{-1};
+  for (const auto& [partition, brokers] : topic.assignments) {
+    auto& assignment = wanted.assignments.emplace_back();
+    assignment.partition_index = partition;
+    assignment.broker_ids = brokers;
+  }
+  for (const auto& [key, value] : topic.configs) {
+    auto& config = wanted.configs.emplace_back();
+    config.name = Text(key);
+    config.value = Text(value);
+  }
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call(std::move(request)));
+  co_return only_outcome(reply->topics);
 }
+
 Future<> Admin::delete_topic(std::string name) {
-  return core_->launch<void>([name = std::move(name)](OwnAdmin& own) { return detail::remove_topic(own, name); });
+  OwnAdmin& own = co_await core_->enter();
+  constexpr std::int16_t kFirstById = 6;
+  protocol::DeleteTopicsRequest request;
+  request.timeout_ms = own.api_timeout_ms();
+  request.topics.emplace_back().name = Text(name);
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call(std::move(request), {.min_version = kFirstById}));
+  co_return only_outcome(reply->responses);
 }
+
 Future<> Admin::create_partitions(std::string topic, std::int32_t count) {
-  return core_->launch<void>(
-      [topic = std::move(topic), count](OwnAdmin& own) { return detail::grow(own, topic, count); });
+  OwnAdmin& own = co_await core_->enter();
+  protocol::CreatePartitionsRequest request;
+  request.timeout_ms = own.api_timeout_ms();
+  request.topics.push_back({.name = topic, .count = count, .assignments = std::nullopt});
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call(std::move(request)));
+  co_return only_outcome(reply->results);
 }
+
 Future<std::vector<std::string>> Admin::list_topics(bool with_internal) {
-  return core_->launch<std::vector<std::string>>(
-      [with_internal](OwnAdmin& own) { return detail::list(own, with_internal); });
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().describe_topics(std::nullopt));
+  std::vector<std::string> names;
+  for (const auto& topic : reply->topics) {
+    if (topic.name && (with_internal || !topic.is_internal)) names.push_back(topic.name->str());
+  }
+  std::ranges::sort(names);
+  co_return names;
 }
+
 Future<TopicDescription> Admin::describe_topic(std::string name) {
-  return core_->launch<TopicDescription>(
-      [name = std::move(name)](OwnAdmin& own) { return detail::describe(own, name); });
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().describe_topics(std::vector{name}));
+  if (reply->topics.size() != 1) co_return Error{ErrorCode::kUnknownTopicOrPartition, "There is no such topic"};
+  const auto& topic = reply->topics.front();
+  DOHLE_CO_TRY(outcome_of(topic.error_code));
+  TopicDescription out{std::move(name), topic.topic_id.to_string(), topic.is_internal, {}};
+  for (const auto& partition : topic.partitions) {
+    out.partitions.push_back(
+        {partition.partition_index, partition.leader_id, partition.replica_nodes, partition.isr_nodes});
+  }
+  std::ranges::sort(out.partitions, {}, &PartitionInfo::partition);
+  co_return out;
 }
+
 Future<ClusterDescription> Admin::describe_cluster() {
-  return core_->launch<ClusterDescription>([](OwnAdmin& own) { return detail::describe(own); });
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().describe_cluster());
+  ClusterDescription out{reply->cluster_id.str(), reply->controller_id, {}};
+  for (const auto& node : reply->brokers) {
+    out.nodes.push_back({node.broker_id, node.host.str(), static_cast<std::uint16_t>(node.port),
+                         node.rack ? std::optional(node.rack->str()) : std::nullopt});
+  }
+  co_return out;
 }
 
 Future<std::map<std::string, ConfigEntry>> Admin::describe_configs(Resource resource) {
-  return core_->launch<detail::Configs>(
-      [resource = std::move(resource)](OwnAdmin& own) { return detail::describe(own, resource); });
+  OwnAdmin& own = co_await core_->enter();
+  constexpr std::int8_t kDefaultSource = 5;
+  protocol::DescribeConfigsRequest request;
+  auto& wanted = request.resources.emplace_back();
+  wanted.resource_type = static_cast<std::int8_t>(resource.type);
+  wanted.resource_name = Text(resource.name);
+  wanted.configuration_keys.reset();
+  DOHLE_CO_ASSIGN(const auto replies, co_await own.admin().describe_configs(std::move(request)));
+  std::map<std::string, ConfigEntry> out;
+  for (const auto& reply : replies) {
+    for (const auto& result : reply.body.results) {
+      DOHLE_CO_TRY(outcome_of(result));
+      for (const auto& config : result.configs) {
+        out[config.name.str()] = {config.value ? std::optional(config.value->str()) : std::nullopt,
+                                  config.config_source == kDefaultSource, config.read_only, config.is_sensitive};
+      }
+    }
+  }
+  co_return out;
 }
+
 Future<> Admin::alter_configs(Resource resource, std::map<std::string, std::optional<std::string>> changes) {
-  return core_->launch<void>([resource = std::move(resource), changes = std::move(changes)](OwnAdmin& own) {
-    return detail::alter(own, resource, changes);
-  });
+  OwnAdmin& own = co_await core_->enter();
+  constexpr std::int8_t kSet = 0;
+  constexpr std::int8_t kDelete = 1;
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& changed = request.resources.emplace_back();
+  changed.resource_type = static_cast<std::int8_t>(resource.type);
+  changed.resource_name = Text(resource.name);
+  for (const auto& [key, value] : changes) {
+    auto& config = changed.configs.emplace_back();
+    config.name = Text(key);
+    config.config_operation = value ? kSet : kDelete;
+    if (value) config.value = Text(*value);
+  }
+  DOHLE_CO_ASSIGN(const auto replies, co_await own.admin().incremental_alter_configs(std::move(request)));
+  for (const auto& reply : replies) {
+    for (const auto& response : reply.body.responses) {
+      DOHLE_CO_TRY(outcome_of(response));
+    }
+  }
+  co_return Result<>();
 }
 
 Future<std::vector<GroupListing>> Admin::list_groups() {
-  return core_->launch<std::vector<GroupListing>>([](OwnAdmin& own) { return detail::list_all_groups(own); });
+  OwnAdmin& own = co_await core_->enter();
+  const auto answers = co_await own.admin().list_groups({});
+  std::vector<GroupListing> out;
+  for (const auto& [node, reply] : answers) {
+    if (!reply) co_return detail::error_of(reply.error());
+    for (const auto& group : reply->body.groups) {
+      out.push_back({group.group_id.str(), group.group_type.str(), group.protocol_type.str(), group.group_state.str()});
+    }
+  }
+  std::ranges::sort(out, {}, &GroupListing::group_id);
+  co_return out;
 }
-Future<GroupDescription> Admin::describe_group(std::string group) {
-  return core_->launch<GroupDescription>(
-      [group = std::move(group)](OwnAdmin& own) { return detail::describe_one_group(own, group); });
+
+Future<GroupDescription> Admin::describe_group(std::string id) {
+  OwnAdmin& own = co_await core_->enter();
+  protocol::DescribeGroupsRequest request;
+  request.groups = {Text(id)};
+  DOHLE_CO_ASSIGN(const auto reply,
+                  co_await own.admin().call_coordinator(
+                      client::CoordinatorType::kGroup, id, std::move(request),
+                      [](const protocol::DescribeGroupsResponse& body) { return first_error(body.groups); }));
+  if (reply->groups.size() != 1) co_return Error{ErrorCode::kGroupIdNotFound, "There is no such group"};
+  const auto& group = reply->groups.front();
+  DOHLE_CO_TRY(outcome_of(group));
+  GroupDescription out{
+      std::move(id), group.group_state.str(), group.protocol_type.str(), group.protocol_data.str(), {}};
+  for (const auto& member : group.members) {
+    MemberDescription described{
+        member.member_id.str(),
+        member.group_instance_id ? std::optional(member.group_instance_id->str()) : std::nullopt,
+        member.client_id.str(),
+        member.client_host.str(),
+        {}};
+    if (out.protocol_type == "consumer") {
+      const auto assigned = client::decode_assignment(member.member_assignment.get());
+      if (assigned) described.assignment = detail::to_public(*assigned);
+    }
+    out.members.push_back(std::move(described));
+  }
+  co_return out;
 }
+
 Future<> Admin::delete_group(std::string group) {
-  return core_->launch<void>([group = std::move(group)](OwnAdmin& own) { return detail::remove_group(own, group); });
+  OwnAdmin& own = co_await core_->enter();
+  co_return co_await remove_group(own, std::move(group));
 }
+
 Future<Offsets> Admin::list_group_offsets(std::string group) {
-  return core_->launch<Offsets>([group = std::move(group)](OwnAdmin& own) { return detail::committed_of(own, group); });
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto committed, co_await own.admin().list_group_offsets(std::move(group), std::nullopt));
+  co_return detail::all_of<CommittedOffset>(committed, [](const auto& offset) { return detail::to_public(offset); });
 }
+
 Future<Each<TopicPartition>> Admin::alter_group_offsets(std::string group, Offsets offsets) {
-  return core_->launch<Each<TopicPartition>>([group = std::move(group), offsets = std::move(offsets)](OwnAdmin& own) {
-    return detail::alter_committed(own, group, offsets);
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto altered,
+                  co_await own.admin().alter_group_offsets(std::move(group), detail::to_own(offsets)));
+  co_return detail::each_of<void>(altered, 0);
+}
+
+Future<Each<TopicPartition>> Admin::delete_group_offsets(std::string group, std::vector<TopicPartition> partitions) {
+  OwnAdmin& own = co_await core_->enter();
+  protocol::OffsetDeleteRequest request;
+  request.group_id = Text(group);
+  std::ranges::sort(partitions);
+  for (const auto& partition : partitions) {
+    client::topic_entry(request.topics, partition.topic).partitions.emplace_back().partition_index =
+        partition.partition;
+  }
+  DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call_coordinator(
+                                        client::CoordinatorType::kGroup, group, std::move(request),
+                                        [](const protocol::OffsetDeleteResponse& body) { return body.error_code; }));
+  DOHLE_CO_TRY(outcome_of(reply->error_code));
+  Each<TopicPartition> out;
+  for (const auto& topic : reply->topics) {
+    for (const auto& partition : topic.partitions) {
+      out.emplace(TopicPartition{topic.name.str(), partition.partition_index},
+                  detail::result_of(outcome_of(partition.error_code)));
+    }
+  }
+  co_return out;
+}
+
+Future<GroupDescription> Admin::describe_share_group(std::string group) {
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto described, co_await client::describe_share_group(own.admin(), group));
+  GroupDescription out{std::move(group), described.state, "share", described.assignor, {}};
+  for (const auto& member : described.members) {
+    out.members.push_back(
+        {member.member_id, std::nullopt, member.client_id, member.host, detail::to_public(member.assignment)});
+  }
+  co_return out;
+}
+
+Future<> Admin::delete_share_group(std::string group) {
+  OwnAdmin& own = co_await core_->enter();
+  // DeleteGroups would also delete a group of another type.
+  DOHLE_CO_TRY(co_await client::describe_share_group(own.admin(), group));
+  co_return co_await remove_group(own, std::move(group));
+}
+
+Future<Each<TopicPartition, SharePartitionOffset>> Admin::list_share_group_offsets(std::string group) {
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto listed, co_await client::list_share_group_offsets(own.admin(), std::move(group)));
+  co_return detail::each_of<SharePartitionOffset>(listed, [](const client::SharePartitionOffset& offset) {
+    return SharePartitionOffset{offset.start_offset, offset.leader_epoch, offset.lag};
   });
 }
-Future<Each<TopicPartition>> Admin::delete_group_offsets(std::string group, std::vector<TopicPartition> partitions) {
-  return core_->launch<Each<TopicPartition>>(
-      [group = std::move(group), partitions = std::move(partitions)](OwnAdmin& own) {
-        return detail::delete_committed(own, group, partitions);
-      });
+
+Future<Each<TopicPartition>> Admin::alter_share_group_offsets(std::string group,
+                                                              std::map<TopicPartition, std::int64_t> start_offsets) {
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto altered, co_await client::alter_share_group_offsets(own.admin(), std::move(group),
+                                                                                 detail::with_own_keys(start_offsets)));
+  co_return detail::each_of<void>(altered, 0);
+}
+
+Future<Each<std::string>> Admin::delete_share_group_offsets(std::string group, std::vector<std::string> topics) {
+  OwnAdmin& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto deleted,
+                  co_await client::delete_share_group_offsets(own.admin(), std::move(group), std::move(topics)));
+  Each<std::string> out;
+  for (const auto& [topic, outcome] : deleted) out.emplace(topic, detail::result_of(outcome));
+  co_return out;
 }
 
 Future<Each<TopicPartition, std::int64_t>> Admin::list_offsets(std::map<TopicPartition, std::int64_t> which) {
-  using Each = detail::OffsetOfEach;
-  return core_->launch<Each>([which = std::move(which)](OwnAdmin& own) -> runtime::Task<Result<Each>> {
-    const auto found = co_await own.admin().list_offsets(detail::with_own_keys(which));
-    co_return detail::each_of<std::int64_t>(found, [](const client::ListedOffset& offset) { return offset.offset; });
-  });
+  OwnAdmin& own = co_await core_->enter();
+  const auto found = co_await own.admin().list_offsets(detail::with_own_keys(which));
+  co_return detail::each_of<std::int64_t>(found, [](const client::ListedOffset& offset) { return offset.offset; });
 }
+
 Future<Each<TopicPartition, std::int64_t>> Admin::delete_records(std::map<TopicPartition, std::int64_t> before) {
-  using Each = detail::OffsetOfEach;
-  return core_->launch<Each>([before = std::move(before)](OwnAdmin& own) -> runtime::Task<Result<Each>> {
-    const auto deleted = co_await own.admin().delete_records(detail::with_own_keys(before));
-    co_return detail::each_of<std::int64_t>(deleted, [](std::int64_t offset) { return offset; });
-  });
+  OwnAdmin& own = co_await core_->enter();
+  const auto deleted = co_await own.admin().delete_records(detail::with_own_keys(before));
+  co_return detail::each_of<std::int64_t>(deleted, [](std::int64_t offset) { return offset; });
 }
 
 Future<> Admin::close() { return core_->close(std::chrono::milliseconds(0)); }

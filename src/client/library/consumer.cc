@@ -10,7 +10,6 @@
 #include "convert.h"
 #include "loop_core.h"
 #include "poll_handover.h"
-#include "polled.h"
 
 namespace dohle::v1 {
 
@@ -56,12 +55,9 @@ class OwnConsumer final : public Tenant {
  public:
   OwnConsumer(runtime::Shard& shard, const client::ClientConfig& client, const client::ConsumerConfig& config,
               std::vector<ConsumerInterceptor> interceptors)
-      : cluster_(shard, client), consumer_(cluster_, config), interceptors_(std::move(interceptors)) {}
+      : Tenant(shard, client), consumer_(cluster_, config), interceptors_(std::move(interceptors)) {}
 
   [[nodiscard]] client::Consumer& consumer() { return consumer_; }
-  [[nodiscard]] client::Cluster& cluster() { return cluster_; }
-  [[nodiscard]] std::int64_t patience_ms() const override { return kPatienceMs; }
-  [[nodiscard]] std::int64_t timeout_ms() const { return cluster_.config().default_api_timeout_ms; }
 
   // For calls that move or commit positions: first returns to the records that the application has not received.
   [[nodiscard]] client::Consumer& rewound() {
@@ -102,17 +98,8 @@ class OwnConsumer final : public Tenant {
   }
 
  private:
-  static constexpr std::int64_t kPatienceMs = 30'000;
-  Task<void> end(std::int64_t timeout_ms) override {
-    // What still waits for a node then fails.
-    const auto timer =
-        cluster_.shard().executor().start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
-    co_await rewound().close();
-    cluster_.shard().executor().cancel_timer(timer);
-    co_await cluster_.close();
-  }
+  Task<void> end(std::int64_t timeout_ms) override { return finish_within(timeout_ms, rewound().close()); }
 
-  client::Cluster cluster_;
   client::Consumer consumer_;
   std::vector<ConsumerInterceptor> interceptors_;
   LastPoll last_poll_;
@@ -192,10 +179,9 @@ void Consumer::assign(std::vector<TopicPartition> partitions) {
 }
 
 Future<> Consumer::unsubscribe() {
-  return core_->launch<void>([](OwnConsumer& own) -> runtime::Task<Result<>> {
-    co_await own.rewound().unsubscribe();
-    co_return Result<>();
-  });
+  OwnConsumer& own = co_await core_->enter();
+  co_await own.rewound().unsubscribe();
+  co_return {};
 }
 
 std::vector<TopicPartition> Consumer::assignment() const {
@@ -207,7 +193,8 @@ void Consumer::enforce_rebalance(std::string reason) {
 }
 
 Future<Records> Consumer::poll(std::chrono::milliseconds timeout) {
-  if (core_->poll_state() == detail::PollState::kRunning) return core_->reject_during_poll<Records>();
+  if (core_->poll_state() == detail::PollState::kRunning)
+    return detail::ready_future<Records>(detail::poll_in_progress());
   return core_->start_poll(timeout.count());
 }
 void Consumer::wakeup() {
@@ -234,13 +221,11 @@ void Consumer::rewind() {
 }
 
 Future<std::int64_t> Consumer::position(TopicPartition partition) {
-  return core_->launch<std::int64_t>(
-      [partition = detail::to_own(partition),
-       state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<std::int64_t>> {
-        const auto position = co_await own.consumer().position(partition, own.timeout_ms());
-        if (!position) co_return detail::error_of(position.error());
-        co_return state == detail::PollState::kReceived ? *position : own.positions(state)[partition].offset;
-      });
+  const detail::PollState state = core_->poll_state();
+  OwnConsumer& own = co_await core_->enter();
+  const dohle::TopicPartition key = detail::to_own(partition);
+  DOHLE_CO_ASSIGN(const std::int64_t position, co_await own.consumer().position(key, own.api_timeout_ms()));
+  co_return state == detail::PollState::kReceived ? position : own.positions(state)[key].offset;
 }
 
 void Consumer::pause(std::vector<TopicPartition> partitions) {
@@ -259,58 +244,48 @@ std::optional<std::int64_t> Consumer::lag(const TopicPartition& partition) const
 }
 
 Future<> Consumer::commit() {
-  return core_->launch<void>([state = core_->poll_state()](OwnConsumer& own) -> runtime::Task<Result<>> {
-    Offsets offsets;
-    for (const auto& [partition, offset] : own.positions(state)) {
-      offsets[detail::to_public(partition)] = detail::to_public(offset);
-    }
-    co_return co_await own.commit(std::move(offsets));
-  });
+  const detail::PollState state = core_->poll_state();
+  OwnConsumer& own = co_await core_->enter();
+  Offsets offsets;
+  for (const auto& [partition, offset] : own.positions(state)) {
+    offsets[detail::to_public(partition)] = detail::to_public(offset);
+  }
+  co_return co_await own.commit(std::move(offsets));
 }
+
 Future<> Consumer::commit(Offsets offsets) {
-  return core_->launch<void>([offsets = std::move(offsets)](OwnConsumer& own) { return own.commit(offsets); });
+  OwnConsumer& own = co_await core_->enter();
+  co_return co_await own.commit(std::move(offsets));
 }
 
 Future<Offsets> Consumer::committed(std::vector<TopicPartition> partitions) {
-  return core_->launch<Offsets>([partitions =
-                                     std::move(partitions)](OwnConsumer& own) -> runtime::Task<Result<Offsets>> {
-    const auto committed = co_await own.consumer().committed(detail::to_own(partitions));
-    if (!committed) co_return detail::error_of(committed.error());
-    co_return detail::all_of<CommittedOffset>(*committed, [](const auto& offset) { return detail::to_public(offset); });
-  });
+  OwnConsumer& own = co_await core_->enter();
+  DOHLE_CO_ASSIGN(const auto committed, co_await own.consumer().committed(detail::to_own(partitions)));
+  co_return detail::all_of<CommittedOffset>(committed, [](const auto& offset) { return detail::to_public(offset); });
 }
 
 namespace {
-using Found = std::map<TopicPartition, OffsetAndTimestamp>;
-runtime::Task<Result<Found>> find_offsets(OwnConsumer& own, std::map<TopicPartition, std::int64_t> timestamps) {
-  std::map<dohle::TopicPartition, std::int64_t> wanted;
-  for (const auto& [partition, timestamp] : timestamps) wanted[detail::to_own(partition)] = timestamp;
-  const auto found = co_await own.consumer().offsets_for(std::move(wanted));
-  co_return detail::all_of<OffsetAndTimestamp>(found, [](const client::ListedOffset& offset) {
-    return OffsetAndTimestamp{offset.offset, offset.timestamp, offset.leader_epoch};
-  });
-}
 
 // Of one of the special timestamps.
 Future<std::map<TopicPartition, std::int64_t>> offsets_at(detail::ConsumerCore& core,
                                                           const std::vector<TopicPartition>& partitions,
                                                           std::int64_t timestamp) {
-  std::map<TopicPartition, std::int64_t> timestamps;
-  for (const auto& partition : partitions) timestamps[partition] = timestamp;
-  using Listed = std::map<TopicPartition, std::int64_t>;
-  return core.launch<Listed>([timestamps = std::move(timestamps)](OwnConsumer& own) -> runtime::Task<Result<Listed>> {
-    const auto found = co_await find_offsets(own, timestamps);
-    if (!found) co_return found.error();
-    Listed out;
-    for (const auto& [partition, offset] : *found) out[partition] = offset.offset;
-    co_return out;
-  });
+  std::map<dohle::TopicPartition, std::int64_t> timestamps;
+  for (const auto& partition : partitions) timestamps[detail::to_own(partition)] = timestamp;
+  OwnConsumer& own = co_await core.enter();
+  const auto found = co_await own.consumer().offsets_for(std::move(timestamps));
+  co_return detail::all_of<std::int64_t>(found, [](const client::ListedOffset& listed) { return listed.offset; });
 }
+
 }  // namespace
 
-Future<Found> Consumer::offsets_for_times(std::map<TopicPartition, std::int64_t> timestamps) {
-  return core_->launch<Found>(
-      [timestamps = std::move(timestamps)](OwnConsumer& own) { return find_offsets(own, timestamps); });
+Future<std::map<TopicPartition, OffsetAndTimestamp>> Consumer::offsets_for_times(
+    std::map<TopicPartition, std::int64_t> timestamps) {
+  OwnConsumer& own = co_await core_->enter();
+  const auto found = co_await own.consumer().offsets_for(detail::with_own_keys(timestamps));
+  co_return detail::all_of<OffsetAndTimestamp>(found, [](const client::ListedOffset& listed) {
+    return OffsetAndTimestamp{listed.offset, listed.timestamp, listed.leader_epoch};
+  });
 }
 Future<std::map<TopicPartition, std::int64_t>> Consumer::beginning_offsets(std::vector<TopicPartition> partitions) {
   return offsets_at(*core_, partitions, client::kEarliestTimestamp);
@@ -320,8 +295,8 @@ Future<std::map<TopicPartition, std::int64_t>> Consumer::end_offsets(std::vector
 }
 
 Future<std::vector<PartitionInfo>> Consumer::partitions_for(std::string topic) {
-  return core_->launch<std::vector<PartitionInfo>>(
-      [topic = std::move(topic)](OwnConsumer& own) { return detail::partitions_of(own.cluster(), topic); });
+  OwnConsumer& own = co_await core_->enter();
+  co_return co_await detail::partitions_of(own.cluster(), std::move(topic));
 }
 GroupMetadata Consumer::group_metadata() const {
   const auto group = core_->ask([](OwnConsumer& own) { return own.consumer().group_metadata(); });

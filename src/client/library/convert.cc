@@ -24,18 +24,14 @@ std::map<dohle::TopicPartition, client::CommittedOffset> to_own(const Offsets& f
   return out;
 }
 
-std::vector<PartitionInfo> to_public(const client::TopicInfo& topic) {
-  std::vector<PartitionInfo> out;
-  for (const auto& partition : topic.partitions) {
-    out.push_back({partition.index, partition.leader, partition.replicas, partition.isr});
-  }
-  return out;
-}
-
 runtime::Task<Result<std::vector<PartitionInfo>>> partitions_of(client::Cluster& cluster, std::string topic) {
   const auto found = co_await cluster.topic(std::move(topic), cluster.config().default_api_timeout_ms, true);
   if (!found) co_return error_of(found.error());
-  co_return to_public(**found);
+  std::vector<PartitionInfo> out;
+  for (const auto& partition : (*found)->partitions) {
+    out.push_back({partition.index, partition.leader, partition.replicas, partition.isr});
+  }
+  co_return out;
 }
 
 client::Properties to_properties(const Settings& settings) { return {settings.begin(), settings.end()}; }

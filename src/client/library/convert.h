@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,7 +13,9 @@
 #include <client/admin.h>
 #include <client/cluster.h>
 #include <client/cluster_metadata.h>
+#include <client/consumer.h>
 #include <client/kafka_error.h>
+#include <dohle/consumer.h>
 #include <dohle/record.h>
 #include <dohle/result.h>
 
@@ -45,7 +48,16 @@ namespace dohle::v1::detail {
   return {from.offset, from.leader_epoch, from.metadata};
 }
 [[nodiscard]] std::map<dohle::TopicPartition, client::CommittedOffset> to_own(const Offsets& from);
-[[nodiscard]] std::vector<PartitionInfo> to_public(const client::TopicInfo& topic);
+template <typename T>
+[[nodiscard]] std::map<dohle::TopicPartition, T> with_own_keys(const std::map<TopicPartition, T>& from) {
+  std::map<dohle::TopicPartition, T> out;
+  for (const auto& [partition, value] : from) out[to_own(partition)] = value;
+  return out;
+}
+// Its headers are added to `headers`, which must not have to grow for them.
+[[nodiscard]] ConsumerRecord to_public(const client::ConsumerRecord& record, std::vector<Header>& headers);
+// With the memory they lie in.
+[[nodiscard]] Records to_public(std::shared_ptr<const client::ConsumerRecords> polled);
 // Of a topic that is asked for, and created where the cluster does that.
 [[nodiscard]] runtime::Task<Result<std::vector<PartitionInfo>>> partitions_of(client::Cluster& cluster,
                                                                               std::string topic);

@@ -56,7 +56,7 @@ class OwnGroupMember final : public Tenant {
  public:
   OwnGroupMember(runtime::Shard& shard, const client::ClientConfig& client, client::GroupConfig config,
                  GroupBehaviour behaviour)
-      : cluster_(shard, client),
+      : Tenant(shard, client),
         behaviour_(std::move(behaviour)),
         protocol_(behaviour_),
         participant_(cluster_, std::move(config), protocol_, listener()) {}
@@ -79,15 +79,8 @@ class OwnGroupMember final : public Tenant {
             .refused = [this, call](const client::KafkaError& error) { call(behaviour_.refused, error_of(error)); }};
   }
 
-  Task<void> end(std::int64_t timeout_ms) override {
-    auto& executor = cluster_.shard().executor();
-    const auto timer = executor.start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
-    co_await participant_.close();
-    executor.cancel_timer(timer);
-    co_await cluster_.close();
-  }
+  Task<void> end(std::int64_t timeout_ms) override { return finish_within(timeout_ms, participant_.close()); }
 
-  client::Cluster cluster_;
   GroupBehaviour behaviour_;
   OwnProtocol protocol_;
   client::GroupParticipant participant_;

@@ -13,8 +13,16 @@ Task<void> Tenant::close(std::int64_t timeout_ms) {
     co_return;
   }
   co_await end(timeout_ms);
+  co_await cluster_.close();
   co_await gate_.wait_empty();
   closed_.set();
+}
+
+Task<void> Tenant::finish_within(std::int64_t timeout_ms, Task<void> work) {
+  runtime::Executor& executor = cluster_.shard().executor();
+  const auto timer = executor.start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
+  co_await std::move(work);
+  executor.cancel_timer(timer);
 }
 
 std::shared_ptr<LoopCore> LoopCore::of(const Loop* loop) {

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <chrono>
+#include <coroutine>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -10,6 +12,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/cluster.h>
 #include <dohle/future.h>
 #include <dohle/loop.h>
 #include <runtime/live/guest_shard.h>
@@ -17,22 +20,34 @@
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
+#include "convert.h"
+
 namespace dohle::v1::detail {
 
 // What a client is on its shard.
 class Tenant {
  public:
+  Tenant(runtime::Shard& shard, const client::ClientConfig& config) : cluster_(shard, config) {}
   virtual ~Tenant() = default;
+  [[nodiscard]] client::Cluster& cluster() { return cluster_; }
+  [[nodiscard]] std::int32_t api_timeout_ms() const {
+    return static_cast<std::int32_t>(cluster_.config().default_api_timeout_ms);
+  }
   // Ends it within about `timeout_ms`; whoever asks later waits for the same end.
   [[nodiscard]] runtime::Task<void> close(std::int64_t timeout_ms);
   [[nodiscard]] bool is_closing() const { return closing_; }
   // What is inside keeps the client from ending.
   [[nodiscard]] runtime::Gate& gate() { return gate_; }
   // For a client that the program has dropped without a word.
-  [[nodiscard]] virtual std::int64_t patience_ms() const = 0;
+  [[nodiscard]] virtual std::int64_t patience_ms() const { return 30'000; }
 
  protected:
-  [[nodiscard]] virtual runtime::Task<void> end(std::int64_t timeout_ms) = 0;
+  // Stops what uses the cluster, which is closed next.
+  [[nodiscard]] virtual runtime::Task<void> end(std::int64_t /*timeout_ms*/) { co_return; }
+  // Awaits `work`. After `timeout_ms`, everything that waits for a node fails.
+  [[nodiscard]] runtime::Task<void> finish_within(std::int64_t timeout_ms, runtime::Task<void> work);
+
+  client::Cluster cluster_;
 
  private:
   bool closing_ = false;
@@ -81,7 +96,9 @@ void guarded(std::string_view what, const F& callback) {
 template <typename T>
 class Pending final : public Outcome<T> {
  public:
-  explicit Pending(std::weak_ptr<LoopCore> loop) : loop_(std::move(loop)) {}
+  // The loop is needed only to wait for a result that is not set yet.
+  explicit Pending(std::weak_ptr<LoopCore> loop = {}) : loop_(std::move(loop)) {}
+  void set_loop(std::weak_ptr<LoopCore> loop) { loop_ = std::move(loop); }
 
   void set(Result<T> result) {
     std::function<void()> go_on;
@@ -162,6 +179,31 @@ class Pending final : public Outcome<T> {
   std::function<void()> go_on_;
 };
 
+template <typename T>
+[[nodiscard]] Future<T> ready_future(Result<T> result) {
+  auto pending = std::make_shared<Pending<T>>();
+  pending->set(std::move(result));
+  return Future<T>(std::move(pending));
+}
+
+[[nodiscard]] inline Error client_closed() { return {ErrorCode::kInvalidRequest, "The client is closed"}; }
+
+// The promise of a coroutine that returns a Future. It starts on the caller's thread, and the first thing that it
+// awaits is ClientCore::enter().
+template <typename T>
+struct CallPromise {
+  std::shared_ptr<Pending<T>> pending = std::make_shared<Pending<T>>();
+  std::optional<runtime::Gate::Pass> pass;  // keeps the tenant alive
+
+  CallPromise() = default;  // not an aggregate, which would be initialized from the call's arguments
+  Future<T> get_return_object() { return Future<T>(pending); }
+  std::suspend_never initial_suspend() noexcept { return {}; }
+  std::suspend_never final_suspend() noexcept { return {}; }
+  [[noreturn]] void unhandled_exception() noexcept { std::terminate(); }
+  void return_value(Result<T> result) { pending->set(std::move(result)); }
+  void return_value(const std::unexpected<client::KafkaError>& failure) { pending->set(error_of(failure.error())); }
+};
+
 // The program's side of a client: hands what is asked of it to the tenant.
 template <typename Own>
 class ClientCore {
@@ -179,19 +221,10 @@ class ClientCore {
   // For work on the shard that holds on to it, as it may be run after the program has dropped the client.
   [[nodiscard]] const std::shared_ptr<Own>& own() { return own_; }
 
-  // `work` (Own& -> Task<Result<T>>) runs on the shard.
-  template <typename T, typename F>
-  [[nodiscard]] Future<T> launch(F work) {
-    return launch<T>(std::make_shared<Pending<T>>(loop_), std::move(work));
-  }
-  template <typename T, typename F>
-  [[nodiscard]] Future<T> launch(std::shared_ptr<Pending<T>> pending, F work) {
-    loop_->start([own = own_, pending, work = std::move(work)]() mutable {
-      if (own->is_closing()) return pending->set(Error{ErrorCode::kInvalidRequest, "The client is closed"});
-      runtime::spawn(carry<T>(own->gate().enter(), own.get(), std::move(pending), std::move(work)));
-    });
-    return Future<T>(std::move(pending));
-  }
+  // `Own& own = co_await core.enter()` continues a call on the shard, or fails its Future if the client is closed. The
+  // caller has its Future by then and may have moved the client, so the rest must not use `this` or reference
+  // parameters.
+  [[nodiscard]] auto enter() { return EnterShard{*this, *own_}; }
   // `work` (Own& -> T) runs on the shard, and the caller waits for it: it does not take long.
   template <typename F>
   auto ask(F work) {
@@ -210,11 +243,25 @@ class ClientCore {
   }
 
  private:
-  template <typename T, typename F>
-  static runtime::Task<void> carry(runtime::Gate::Pass pass, Own* own, std::shared_ptr<Pending<T>> pending, F work) {
-    const auto inside = std::move(pass);
-    pending->set(co_await work(*own));
-  }
+  struct EnterShard {
+    ClientCore& core;
+    Own& own;
+
+    [[nodiscard]] bool await_ready() const { return false; }
+    template <typename T>
+    void await_suspend(std::coroutine_handle<CallPromise<T>> call) {
+      call.promise().pending->set_loop(core.loop_);
+      core.tell([call](Tenant& tenant) {
+        if (tenant.is_closing()) {
+          call.promise().return_value(client_closed());
+          return call.destroy();
+        }
+        call.promise().pass.emplace(tenant.gate().enter());
+        call.resume();
+      });
+    }
+    [[nodiscard]] Own& await_resume() const { return own; }
+  };
   static runtime::Task<void> close_and_tell(std::shared_ptr<Own> own, std::shared_ptr<Pending<void>> pending,
                                             std::int64_t timeout_ms) {
     co_await own->close(timeout_ms);
@@ -226,3 +273,8 @@ class ClientCore {
 };
 
 }  // namespace dohle::v1::detail
+
+template <typename T, typename... Arguments>
+struct std::coroutine_traits<dohle::v1::Future<T>, Arguments...> {
+  using promise_type = dohle::v1::detail::CallPromise<T>;
+};

@@ -31,6 +31,10 @@ enum class PollState : std::uint8_t {
   kDropped,   // it has ended, and its Future is gone
 };
 
+[[nodiscard]] inline Error poll_in_progress() {
+  return {ErrorCode::kInvalidRequest, "Another poll() of this consumer is in progress"};
+}
+
 // The application's side of a consumer. `Own` has poll(result, timeout_ms).
 template <typename Own>
 class PollingCore : public ClientCore<Own> {
@@ -53,19 +57,17 @@ class PollingCore : public ClientCore<Own> {
       result_ = result;
       future_ = owner;
     }
-    const auto work = [result, timeout_ms](Own& own) { return own.poll(result, timeout_ms); };
-    static_cast<void>(this->template launch<Records>(result, work));
+    this->tell([result, timeout_ms](Own& own) { runtime::spawn(run_poll(own, result, timeout_ms)); });
     return Future<Records>(std::shared_ptr<Outcome<Records>>(owner, result.get()));
   }
 
-  template <typename T>
-  [[nodiscard]] Future<T> reject_during_poll() {
-    auto result = std::make_shared<Pending<T>>(this->loop().weak_from_this());
-    result->set(Error{ErrorCode::kInvalidRequest, "Another poll() of this consumer is in progress"});
-    return Future<T>(std::move(result));
+ private:
+  static runtime::Task<void> run_poll(Own& own, std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
+    if (own.is_closing()) co_return result->set(client_closed());
+    const auto pass = own.gate().enter();
+    result->set(co_await own.poll(result, timeout_ms));
   }
 
- private:
   runtime::Monitor monitor_;  // a callback may commit from the consumer's thread
   std::shared_ptr<Pending<Records>> result_;
   std::weak_ptr<const void> future_;  // expires with the application's Future

@@ -1,5 +1,4 @@
-#include "polled.h"
-
+// Converts the records of a poll to the types of the public headers.
 #include <span>
 #include <utility>
 

@@ -45,21 +45,17 @@ class OwnProducer final : public Tenant {
  public:
   OwnProducer(runtime::Shard& shard, const client::ClientConfig& client, const client::ProducerConfig& config,
               std::shared_ptr<Intake> intake)
-      : cluster_(shard, client), producer_(cluster_, config), config_(config), intake_(std::move(intake)) {}
+      : Tenant(shard, client), producer_(cluster_, config), config_(config), intake_(std::move(intake)) {}
 
   [[nodiscard]] client::Producer& producer() { return producer_; }
-  [[nodiscard]] client::Cluster& cluster() { return cluster_; }
   [[nodiscard]] std::int64_t patience_ms() const override { return config_.delivery_timeout_ms; }
 
   // Takes what is in the outbox.
   void collect();
   // The same, now and then, as long as there is something.
   void look_after();
-  Task<Result<>> flush();
-  // Ends the open transaction, with all records that the program has sent before.
-  Task<Result<>> end_transaction(bool commit);
-  // Done when the next record need not wait for memory.
-  Task<Result<>> room();
+  // Done when the producer has taken all records that the program has sent, so the next one need not wait for memory.
+  Task<void> room();
 
  private:
   // Records of a topic that cannot be taken yet; others go past them.
@@ -80,7 +76,6 @@ class OwnProducer final : public Tenant {
   Task<void> send(Queued& queued);
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
 
-  client::Cluster cluster_;
   client::Producer producer_;
   client::ProducerConfig config_;
   std::shared_ptr<Intake> intake_;
@@ -218,20 +213,8 @@ Task<void> OwnProducer::send(Queued& queued) {
   }
 }
 
-Task<Result<>> OwnProducer::room() {
+Task<void> OwnProducer::room() {
   for (collect(); is_behind(); collect()) co_await went_on_.wait();
-  co_return Result<>();
-}
-
-Task<Result<>> OwnProducer::flush() {
-  (void)co_await room();
-  co_await producer_.flush();
-  co_return Result<>();
-}
-
-Task<Result<>> OwnProducer::end_transaction(bool commit) {
-  (void)co_await room();
-  co_return result_of(commit ? co_await producer_.commit_transaction() : co_await producer_.abort_transaction());
 }
 
 Task<void> OwnProducer::end(std::int64_t timeout_ms) {
@@ -253,7 +236,6 @@ Task<void> OwnProducer::end(std::int64_t timeout_ms) {
   }
   if (is_behind()) cluster_.stop().stop();
   co_await producer_.close(std::max<std::int64_t>(deadline_ms - now_ms(), 0));
-  co_await cluster_.close();
 }
 
 using Interceptors = std::vector<ProducerInterceptor>;
@@ -286,6 +268,12 @@ class ProducerCore : public ClientCore<OwnProducer> {
   [[nodiscard]] bool has_room() {
     const auto hold = intake_->monitor.enter();
     return intake_->waiting_bytes < (loop().guest().has_thread() ? limit() : kMuch);
+  }
+
+  Future<> room() {
+    OwnProducer& own = co_await enter();
+    co_await own.room();
+    co_return {};
   }
 
   [[nodiscard]] static Result<RecordMetadata> result_of(const client::Answer<client::RecordMetadata>& answer) {
@@ -421,42 +409,42 @@ Result<> Producer::send(const ProducerRecord& record, Callback callback) {
   });
 }
 
-Future<> Producer::room() {
-  if (!core_->has_room()) return core_->launch<void>([](OwnProducer& own) { return own.room(); });
-  auto pending = std::make_shared<detail::Pending<void>>(core_->loop().weak_from_this());
-  pending->set({});
-  return Future<>(std::move(pending));
-}
+Future<> Producer::room() { return core_->has_room() ? detail::ready_future<void>({}) : core_->room(); }
 
 Future<> Producer::flush() {
-  return core_->launch<void>([](OwnProducer& own) { return own.flush(); });
+  OwnProducer& own = co_await core_->enter();
+  co_await own.room();
+  co_await own.producer().flush();
+  co_return {};
 }
 
 Future<std::vector<PartitionInfo>> Producer::partitions_for(std::string topic) {
-  return core_->launch<std::vector<PartitionInfo>>(
-      [topic = std::move(topic)](OwnProducer& own) { return detail::partitions_of(own.cluster(), topic); });
+  OwnProducer& own = co_await core_->enter();
+  co_return co_await detail::partitions_of(own.cluster(), std::move(topic));
 }
 
 Future<> Producer::init_transactions() {
-  return core_->launch<void>([](OwnProducer& own) -> runtime::Task<Result<>> {
-    co_return detail::result_of(co_await own.producer().init_transactions());
-  });
+  OwnProducer& own = co_await core_->enter();
+  co_return detail::result_of(co_await own.producer().init_transactions());
 }
+
 Result<> Producer::begin_transaction() {
   return core_->ask([](OwnProducer& own) { return detail::result_of(own.producer().begin_transaction()); });
 }
 Future<> Producer::send_offsets_to_transaction(Offsets offsets, GroupMetadata group) {
-  return core_->launch<void>(
-      [offsets = std::move(offsets), group = std::move(group)](OwnProducer& own) -> runtime::Task<Result<>> {
-        client::GroupMetadata member{group.group_id, group.generation, group.member_id, group.group_instance_id};
-        co_return detail::result_of(co_await own.producer().send_offsets(detail::to_own(offsets), std::move(member)));
-      });
+  OwnProducer& own = co_await core_->enter();
+  client::GroupMetadata member{group.group_id, group.generation, group.member_id, group.group_instance_id};
+  co_return detail::result_of(co_await own.producer().send_offsets(detail::to_own(offsets), std::move(member)));
 }
 Future<> Producer::commit_transaction() {
-  return core_->launch<void>([](OwnProducer& own) { return own.end_transaction(true); });
+  OwnProducer& own = co_await core_->enter();
+  co_await own.room();
+  co_return detail::result_of(co_await own.producer().commit_transaction());
 }
 Future<> Producer::abort_transaction() {
-  return core_->launch<void>([](OwnProducer& own) { return own.end_transaction(false); });
+  OwnProducer& own = co_await core_->enter();
+  co_await own.room();
+  co_return detail::result_of(co_await own.producer().abort_transaction());
 }
 
 Metrics Producer::metrics() const {

@@ -9,7 +9,6 @@
 #include "convert.h"
 #include "loop_core.h"
 #include "poll_handover.h"
-#include "polled.h"
 
 namespace dohle::v1 {
 
@@ -20,7 +19,7 @@ class OwnShareConsumer final : public Tenant {
  public:
   OwnShareConsumer(runtime::Shard& shard, const client::ClientConfig& client, const client::ShareConsumerConfig& config,
                    AcknowledgementCallback callback)
-      : cluster_(shard, client), consumer_(cluster_, config), is_explicit_(config.explicit_acknowledgement) {
+      : Tenant(shard, client), consumer_(cluster_, config), is_explicit_(config.explicit_acknowledgement) {
     if (!callback) return;
     // The consumer copies its callback for each call, and the application's may have state.
     consumer_.set_acknowledgement_callback(
@@ -31,7 +30,6 @@ class OwnShareConsumer final : public Tenant {
   }
 
   [[nodiscard]] client::ShareConsumer& consumer() { return consumer_; }
-  [[nodiscard]] std::int64_t patience_ms() const override { return kCloseTimeoutMs; }
 
   runtime::Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
     last_poll_ = {.result = std::move(result), .records = last_poll_.withdraw()};
@@ -48,31 +46,14 @@ class OwnShareConsumer final : public Tenant {
     return state == PollState::kDropped && last_poll_.records.empty();
   }
 
-  runtime::Task<Result<Each<TopicPartition>>> commit(PollState state,
-                                                     std::optional<std::chrono::milliseconds> timeout) {
-    if (!may_commit(state)) co_return Each<TopicPartition>();
-    const std::int64_t timeout_ms = timeout ? timeout->count() : cluster_.config().default_api_timeout_ms;
-    co_return each_of<void>(co_await consumer_.commit_sync(timeout_ms), 0);
-  }
-
-  runtime::Task<Result<>> unsubscribe() {
+  runtime::Task<void> unsubscribe() {
     co_await consumer_.unsubscribe();
     static_cast<void>(last_poll_.withdraw());  // they are released
-    co_return Result<>();
   }
 
  private:
-  static constexpr std::int64_t kCloseTimeoutMs = 30'000;
+  runtime::Task<void> end(std::int64_t timeout_ms) override { return finish_within(timeout_ms, consumer_.close()); }
 
-  runtime::Task<void> end(std::int64_t timeout_ms) override {
-    runtime::Executor& executor = cluster_.shard().executor();
-    const auto timer = executor.start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
-    co_await consumer_.close();
-    executor.cancel_timer(timer);
-    co_await cluster_.close();
-  }
-
-  client::Cluster cluster_;
   client::ShareConsumer consumer_;
   bool is_explicit_;
   LastPoll last_poll_;
@@ -122,11 +103,15 @@ std::vector<std::string> ShareConsumer::subscription() const {
 }
 
 Future<> ShareConsumer::unsubscribe() {
-  return core_->launch<void>([](OwnShareConsumer& own) { return own.unsubscribe(); });
+  OwnShareConsumer& own = co_await core_->enter();
+  co_await own.unsubscribe();
+  co_return {};
 }
 
 Future<Records> ShareConsumer::poll(std::chrono::milliseconds timeout) {
-  if (detail::ShareConsumerCore::is_pending(core_->poll_state())) return core_->reject_during_poll<Records>();
+  if (detail::ShareConsumerCore::is_pending(core_->poll_state())) {
+    return detail::ready_future<Records>(detail::poll_in_progress());
+  }
   return core_->start_poll(timeout.count());
 }
 
@@ -143,8 +128,11 @@ Result<> ShareConsumer::acknowledge(const ConsumerRecord& record, AcknowledgeTyp
 
 Future<Each<TopicPartition>> ShareConsumer::commit_sync(std::optional<std::chrono::milliseconds> timeout) {
   const detail::PollState state = core_->poll_state();
-  if (detail::ShareConsumerCore::is_pending(state)) return core_->reject_during_poll<Each<TopicPartition>>();
-  return core_->launch<Each<TopicPartition>>([=](OwnShareConsumer& own) { return own.commit(state, timeout); });
+  if (detail::ShareConsumerCore::is_pending(state)) co_return detail::poll_in_progress();
+  OwnShareConsumer& own = co_await core_->enter();
+  if (!own.may_commit(state)) co_return Each<TopicPartition>();
+  const std::int64_t timeout_ms = timeout ? timeout->count() : own.api_timeout_ms();
+  co_return detail::each_of<void>(co_await own.consumer().commit_sync(timeout_ms), 0);
 }
 
 void ShareConsumer::commit_async() {

@@ -9,7 +9,6 @@
 
 #include "convert.h"
 #include "loop_core.h"
-#include "polled.h"
 
 namespace dohle::v1 {
 
@@ -82,11 +81,10 @@ class OwnTransformer final : public Tenant {
  public:
   OwnTransformer(runtime::Shard& shard, const client::ClientConfig& client, client::ConsumerConfig consumer,
                  client::ProducerConfig producer, bool id_is_own, client::TransformWork work)
-      : cluster_(shard, client),
+      : Tenant(shard, client),
         transformer_(cluster_, std::move(consumer), std::move(producer), id_is_own, std::move(work)) {}
 
   [[nodiscard]] client::Transformer& transformer() { return transformer_; }
-  [[nodiscard]] std::int64_t patience_ms() const override { return 30'000; }
 
   Task<Result<>> run() {
     if (std::exchange(has_run_, true)) co_return Error{ErrorCode::kInvalidRequest, "A transformer runs once"};
@@ -97,15 +95,10 @@ class OwnTransformer final : public Tenant {
 
  private:
   Task<void> end(std::int64_t timeout_ms) override {
-    const auto timer =
-        cluster_.shard().executor().start_timer(std::chrono::milliseconds(timeout_ms), [this] { cluster_.cut(); });
     transformer_.stop();
-    if (has_run_) co_await ended_.wait();
-    cluster_.shard().executor().cancel_timer(timer);
-    co_await cluster_.close();
+    if (has_run_) co_await finish_within(timeout_ms, ended_.wait());
   }
 
-  client::Cluster cluster_;
   client::Transformer transformer_;
   bool has_run_ = false;
   runtime::Event ended_;
@@ -158,7 +151,8 @@ Transformer::Transformer(Transformer&&) noexcept = default;
 Transformer& Transformer::operator=(Transformer&&) noexcept = default;
 
 Future<> Transformer::run() {
-  return core_->launch<void>([](OwnTransformer& own) { return own.run(); });
+  OwnTransformer& own = co_await core_->enter();
+  co_return co_await own.run();
 }
 void Transformer::stop() {
   core_->loop().post([own = core_->own()] { own->transformer().stop(); });
