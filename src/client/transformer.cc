@@ -129,11 +129,8 @@ class Transformer::Impl {
       done[{std::string(records[i].topic), records[i].partition}] = {records[i].offset + 1, records[i].leader_epoch,
                                                                      ""};
     }
-    if (auto sent = co_await producer_->send_offsets(std::move(done), consumer_.group_metadata()); !sent) {
-      co_return std::unexpected(std::move(sent).error());
-    }
-    auto committed = co_await until_known([this] { return producer_->commit_transaction(); });
-    if (!committed) co_return std::unexpected(std::move(committed).error());
+    DOHLE_CO_TRY(co_await producer_->send_offsets(std::move(done), consumer_.group_metadata()));
+    DOHLE_CO_TRY(co_await until_known([this] { return producer_->commit_transaction(); }));
     co_return *count;
   }
 

@@ -68,7 +68,7 @@ class Consumer::Impl {
   Task<Answer<ConsumerRecords>> poll(std::int64_t timeout_ms);
   Task<Answer<std::int64_t>> position(TopicPartition partition, std::int64_t timeout_ms);
   Task<Answer<>> commit(Offsets offsets, std::int64_t timeout_ms);
-  [[nodiscard]] Offsets positions() const;
+  [[nodiscard]] Offsets positions() const { return fetcher_.positions(); }
   Task<void> close();
 
   void enforce_rebalance(std::string reason) {
@@ -94,10 +94,8 @@ class Consumer::Impl {
   [[nodiscard]] bool in_group() const { return (group_ || member_) && subscribed_; }
   void replace_subscription(std::vector<std::string> topics, RebalanceListener listener);
   void tell_subscription(std::string reason);
-  void note_error(ErrorCode code);
   Task<void> leave_group(std::string reason);
-  Task<Answer<>> work_for_classic_group();
-  Task<Answer<>> follow_coordinator();
+  void take_assignment(const std::vector<TopicPartition>& partitions, const std::vector<TopicPartition>& added);
   [[nodiscard]] std::optional<std::vector<TopicPartition>> find_partitions(const MemberState::Partitions& by_id);
   Task<void> reconcile(const MemberState::Partitions& target);
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
@@ -278,14 +276,27 @@ void Consumer::Impl::lose_everything() {
   if (!owned.empty()) listener_.lost(owned);
 }
 
-Task<Answer<>> Consumer::Impl::work_for_group() { return member_ ? follow_coordinator() : work_for_classic_group(); }
+void Consumer::Impl::take_assignment(const std::vector<TopicPartition>& partitions,
+                                     const std::vector<TopicPartition>& added) {
+  fetcher_.set_partitions(partitions);
+  keep_metadata();
+  ++rebalances_;
+  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
+  listener_.assigned(added);
+}
 
-Task<Answer<>> Consumer::Impl::work_for_classic_group() {
-  group_->heard();
-  if (group_->take_expelled()) lose_everything();
-  if (auto outcome = group_->take_outcome()) {
-    auto finished = co_await finish_join(std::move(*outcome));
-    if (!finished) co_return finished;
+Task<Answer<>> Consumer::Impl::work_for_group() {
+  if (member_) {
+    member_->heard();
+    if (member_->state().take_lost()) {
+      lose_everything();
+      member_->rejoin();
+    }
+    if (auto error = member_->state().take_error()) co_return std::unexpected(std::move(*error));
+  } else {
+    group_->heard();
+    if (group_->take_expelled()) lose_everything();
+    if (auto outcome = group_->take_outcome()) DOHLE_CO_TRY(co_await finish_join(std::move(*outcome)));
   }
   if (matches_ && !topics_found_at_) {
     if (auto error = std::exchange(search_error_, std::nullopt)) co_return std::unexpected(std::move(*error));
@@ -293,11 +304,13 @@ Task<Answer<>> Consumer::Impl::work_for_classic_group() {
     co_return Answer<>{};
   }
   watch_topics();
-  if (group_->needs_join() && !group_->is_joining()) {
+  if (member_ && member_->state().target() != nullptr) {
+    co_await reconcile(*member_->state().target());
+  } else if (group_ && group_->needs_join() && !group_->is_joining()) {
     if (is_committed_before_join()) co_await prepare_join();
-    co_return Answer<>{};
+  } else {
+    auto_commit_now_and_then();
   }
-  auto_commit_now_and_then();
   co_return Answer<>{};
 }
 
@@ -366,43 +379,16 @@ Task<Answer<>> Consumer::Impl::finish_join(GroupMembership::Outcome joined) {
   const GroupIdentity member = group_->identity();
   const auto before = fetcher_.partitions();
   const auto revoked = without(before, *outcome);
-  const auto added = without(*outcome, before);
   co_await let_go(revoked);
-  fetcher_.set_partitions(*outcome);
-  keep_metadata();
   owned_before_ = *outcome;
   assigned_as_ = member;
-  ++rebalances_;
-  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
-  listener_.assigned(added);
+  take_assignment(*outcome, without(*outcome, before));
   // Others wait for what this member has just let go.
   if (!revoked.empty()) group_->request_join("need to revoke partitions and re-join");
   co_return Answer<>{};
 }
 
 // --- the same by the protocol of KIP-848
-
-Task<Answer<>> Consumer::Impl::follow_coordinator() {
-  MemberState& state = member_->state();
-  member_->heard();
-  if (state.take_lost()) {
-    lose_everything();
-    member_->rejoin();
-  }
-  if (auto error = state.take_error()) co_return std::unexpected(std::move(*error));
-  if (matches_ && !topics_found_at_) {
-    if (auto error = std::exchange(search_error_, std::nullopt)) co_return std::unexpected(std::move(*error));
-    look_for_topics();
-    co_return Answer<>{};
-  }
-  watch_topics();
-  if (const auto* target = state.target()) {
-    co_await reconcile(*target);
-  } else {
-    auto_commit_now_and_then();
-  }
-  co_return Answer<>{};
-}
 
 // By their names; nothing while the metadata has not all of the topics, which is asked for then.
 std::optional<std::vector<TopicPartition>> Consumer::Impl::find_partitions(const MemberState::Partitions& by_id) {
@@ -428,17 +414,12 @@ Task<void> Consumer::Impl::reconcile(const MemberState::Partitions& target) {
   if (!partitions) co_return;
   const auto before = fetcher_.partitions();
   const auto revoked = without(before, *partitions);
-  const auto added = without(*partitions, before);
   if (!revoked.empty() && !is_committed_before_join()) co_return;
   before_join_ = BeforeJoin::kNothing;
   const std::uint64_t life = member_->state().life();
   co_await let_go(revoked);
   if (member_->state().life() != life) co_return;  // the group went on meanwhile: all is lost
-  fetcher_.set_partitions(*partitions);
-  keep_metadata();
-  ++rebalances_;
-  next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
-  listener_.assigned(added);
+  take_assignment(*partitions, without(*partitions, before));
   member_->reconciled(wanted);
 }
 
@@ -446,11 +427,6 @@ GroupIdentity Consumer::Impl::membership() const {
   if (group_) return group_->identity();
   if (!member_ || member_->state().epoch() < 0) return {};
   return {member_->state().member_id(), member_->state().epoch(), "", false};
-}
-
-void Consumer::Impl::note_error(ErrorCode code) {
-  if (member_) return member_->note_error(code);
-  group_->note_error(code);
 }
 
 Task<void> Consumer::Impl::leave_group(std::string reason) {
@@ -464,16 +440,10 @@ Task<Answer<ConsumerRecords>> Consumer::Impl::poll(std::int64_t timeout_ms) {
   last_poll_ = cluster_.now();
   const std::int64_t deadline_ms = now_ms() + timeout_ms;
   for (;;) {
-    if (in_group()) {
-      auto worked = co_await work_for_group();
-      if (!worked) co_return std::unexpected(std::move(worked).error());
-    }
+    if (in_group()) DOHLE_CO_TRY(co_await work_for_group());
     if (auto error = fetcher_.take_error()) co_return std::unexpected(std::move(*error));
     ConsumerRecords out;
-    if (before_join_ != BeforeJoin::kCommitting) {
-      const auto taken = fetcher_.take(config_.max_poll_records, out);
-      if (!taken) co_return std::unexpected(taken.error());
-    }
+    if (before_join_ != BeforeJoin::kCommitting) DOHLE_CO_TRY(fetcher_.take(config_.max_poll_records, out));
     fetcher_.work();
     if (!out.empty()) co_return out;
     const std::int64_t left_ms = deadline_ms - now_ms();
@@ -500,15 +470,6 @@ Task<Answer<std::int64_t>> Consumer::Impl::position(TopicPartition partition, st
 }
 
 // --- offsets
-
-Offsets Consumer::Impl::positions() const {
-  Offsets out;
-  for (const auto& partition : fetcher_.partitions()) {
-    const auto position = fetcher_.position(partition);
-    if (position) out[partition] = {position->offset, position->leader_epoch, ""};
-  }
-  return out;
-}
 
 void Consumer::Impl::auto_commit_now_and_then() {
   if (!config_.enable_auto_commit || auto_committing_ || now_ms() < next_auto_commit_ms_) return;
@@ -592,7 +553,7 @@ Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
         cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
       }
       if (code == ErrorCode::kUnknownTopicId) (void)co_await refresh_topics_of(offsets);
-      if (subscribed_) note_error(code);
+      if (subscribed_) member_ ? member_->note_error(code) : group_->note_error(code);
       // The member is one still; a heartbeat is about to bring the epoch that it has by now.
       if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {
         co_return failure(ErrorCode::kCoordinatorLoadInProgress, "The member's epoch has changed");

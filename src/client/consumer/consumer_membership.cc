@@ -14,8 +14,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::int64_t kIntervalBeforeTheFirstAnswerMs = 5'000;
-
 MemberState::Config config_of(const ConsumerConfig& config, const ClientConfig& client) {
   MemberState::Config out;
   out.group_id = *config.group_id;
@@ -35,19 +33,14 @@ ConsumerMembership::ConsumerMembership(Cluster& cluster, const ConsumerConfig& c
       wake_(std::move(wake)),
       state_(config_of(config, cluster.config()), cluster.shard().random().uuid().to_string()),
       backoff_(retry_backoff(cluster)),
-      interval_ms_(kIntervalBeforeTheFirstAnswerMs),
       last_poll_(cluster.now()) {}
 
 ConsumerMembership::~ConsumerMembership() { DOHLE_CHECK(gate_.count() == 0); }
 
-void ConsumerMembership::start() {
-  if (!std::exchange(running_, true)) runtime::spawn(run());
-  alarm_.ring();
-}
-
 void ConsumerMembership::subscribe(std::set<std::string> topics, std::optional<std::string> pattern) {
   state_.subscribe(std::move(topics), std::move(pattern));
-  start();
+  if (!std::exchange(running_, true)) runtime::spawn(run());
+  alarm_.ring();
 }
 
 void ConsumerMembership::reconciled(MemberState::Partitions partitions) {
@@ -110,11 +103,10 @@ Task<void> ConsumerMembership::beat() {
   const auto reply = co_await ask(std::move(heartbeat));
   if (state_.life() != life) co_return;
   if (reply) {
-    interval_ms_ = std::max<std::int64_t>(reply->body.heartbeat_interval_ms, 1);
     state_.take(reply->body);
     backoff_.reset();
     backs_off_ = false;
-    next_ = cluster_.now() + std::chrono::milliseconds(interval_ms_);
+    next_ = cluster_.now() + std::chrono::milliseconds(std::max(reply->body.heartbeat_interval_ms, 1));
   } else {
     const auto next = state_.fail(reply.error());
     if (next == MemberState::Next::kFindCoordinator) cluster_.forget_coordinator(CoordinatorType::kGroup, group_id_);

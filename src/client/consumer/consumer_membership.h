@@ -50,7 +50,6 @@ class ConsumerMembership {
   runtime::Task<Answer<Reply<protocol::ConsumerGroupHeartbeatResponse>>> ask(
       protocol::ConsumerGroupHeartbeatRequest request);
   runtime::Task<void> expire();
-  void start();
 
   Cluster& cluster_;
   std::string group_id_;
@@ -59,7 +58,6 @@ class ConsumerMembership {
   MemberState state_;
   Backoff backoff_;
   Alarm alarm_;
-  std::int64_t interval_ms_ = 0;  // the coordinator says
   runtime::MonotonicTime next_{};
   bool backs_off_ = false;
   runtime::MonotonicTime last_poll_;

@@ -39,6 +39,14 @@ void Fetcher::outdate(State& state) {
   state.fetching_from = kNoNode;
 }
 
+void Fetcher::drop_position(State& state) {
+  state.position.reset();
+  state.unvalidated = false;
+  state.reset_to.reset();
+  state.fetched.reset();
+  outdate(state);
+}
+
 Fetcher::State* Fetcher::still(const Asked& asked) {
   const auto found = states_.find(asked.partition);
   return found == states_.end() || found->second.change != asked.change ? nullptr : &found->second;
@@ -53,34 +61,25 @@ void Fetcher::seek(const TopicPartition& partition, std::int64_t offset, std::in
   const auto found = states_.find(partition);
   if (found == states_.end()) return;
   notice_topic_id(partition, found->second);
+  drop_position(found->second);
   found->second.position = ConsumerPosition{offset, leader_epoch};
   found->second.is_from_commit = false;
   found->second.obsolete_end = 0;
   found->second.unvalidated = leader_epoch >= 0 && found->second.leader_epoch > leader_epoch;
-  found->second.reset_to.reset();
-  found->second.fetched.reset();
-  outdate(found->second);
 }
 
 void Fetcher::seek_by(const TopicPartition& partition, std::int64_t timestamp) {
   const auto found = states_.find(partition);
   if (found == states_.end()) return;
-  found->second.position.reset();
+  drop_position(found->second);
   found->second.is_from_commit = false;
-  found->second.unvalidated = false;
   found->second.reset_to = timestamp;
-  found->second.fetched.reset();
-  outdate(found->second);
 }
 
 void Fetcher::rewind() {
   for (auto& [partition, state] : states_) {
-    state.position.reset();
-    state.unvalidated = false;
-    state.reset_to.reset();
-    state.fetched.reset();
+    drop_position(state);
     state.not_before = {};
-    outdate(state);
   }
 }
 
@@ -99,6 +98,14 @@ std::vector<TopicPartition> Fetcher::paused() const {
 std::optional<ConsumerPosition> Fetcher::position(const TopicPartition& partition) const {
   const auto found = states_.find(partition);
   return found == states_.end() ? std::nullopt : found->second.position;
+}
+
+Offsets Fetcher::positions() const {
+  Offsets out;
+  for (const auto& [partition, state] : states_) {
+    if (state.position) out[partition] = {state.position->offset, state.position->leader_epoch, ""};
+  }
+  return out;
 }
 
 std::optional<std::int64_t> Fetcher::lag(const TopicPartition& partition) const {
@@ -213,12 +220,9 @@ protocol::FetchRequest Fetcher::fetch_request(std::vector<Asked> asked, bool by_
   request.isolation_level = static_cast<std::int8_t>(config_.isolation_level);
   request.rack_id = Text(cluster_.config().client_rack);
   for (const auto& one : asked) {
-    if (request.topics.empty() || request.topics.back().topic.get() != one.partition.topic) {
-      auto& topic = request.topics.emplace_back();
-      topic.topic = Text(one.partition.topic);
-      if (by_id) topic.topic_id = cluster_.metadata().topic(one.partition.topic)->id;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
+    auto& topic = topic_entry(request.topics, one.partition.topic);
+    if (by_id && topic.partitions.empty()) topic.topic_id = cluster_.metadata().topic(one.partition.topic)->id;
+    auto& partition = topic.partitions.emplace_back();
     partition.partition = one.partition.partition;
     partition.current_leader_epoch = one.leader_epoch;
     partition.fetch_offset = one.offset;

@@ -54,6 +54,8 @@ class Fetcher {
   void set_paused(const TopicPartition& partition, bool paused);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   [[nodiscard]] std::optional<ConsumerPosition> position(const TopicPartition& partition) const;
+  // Of all partitions that have one.
+  [[nodiscard]] Offsets positions() const;
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
   // The id of the topic that the position belongs to; zero if it is not known.
   [[nodiscard]] Uuid topic_id(const TopicPartition& partition) const;
@@ -129,6 +131,8 @@ class Fetcher {
   [[nodiscard]] Answer<> take_from(const std::vector<TopicPartition>& ready, std::size_t max_records,
                                    ConsumerRecords& out);
   void outdate(State& state);
+  // Forgets the position, and all that was fetched or requested for it.
+  void drop_position(State& state);
   // The state that a question was about, unless it has changed since.
   [[nodiscard]] State* still(const Asked& asked);
   // `asked` is sorted.
@@ -146,8 +150,6 @@ class Fetcher {
   runtime::Task<void> list_offsets(std::int32_t leader, std::vector<Asked> asked);
   void take_listed(const Asked& asked, const protocol::ListOffsetsResponse::ListOffsetsPartitionResponse& answer);
   runtime::Task<void> validate(std::int32_t leader, std::vector<Asked> asked);
-  runtime::Task<Answer<Reply<protocol::OffsetForLeaderEpochResponse>>> ask_end_offsets(std::int32_t leader,
-                                                                                       const std::vector<Asked>& asked);
   void take_end_offset(const Asked& asked, const protocol::OffsetForLeaderEpochResponse::EpochEndOffset& answer);
   void end_question(const std::vector<Asked>& asked, const std::optional<KafkaError>& error);
 

@@ -213,8 +213,8 @@ void Fetcher::take_listed(const Asked& asked,
 
 // --- after a change of leader
 
-Task<Answer<Reply<protocol::OffsetForLeaderEpochResponse>>> Fetcher::ask_end_offsets(std::int32_t leader,
-                                                                                     const std::vector<Asked>& asked) {
+Task<void> Fetcher::validate(std::int32_t leader, std::vector<Asked> asked) {
+  const auto pass = gate_.enter();
   protocol::OffsetForLeaderEpochRequest request;
   request.replica_id = kConsumerReplicaId;
   for (const auto& one : asked) {
@@ -225,12 +225,7 @@ Task<Answer<Reply<protocol::OffsetForLeaderEpochResponse>>> Fetcher::ask_end_off
     partition.current_leader_epoch = state->leader_epoch;
     partition.leader_epoch = state->position->leader_epoch;
   }
-  co_return co_await cluster_.send(leader, std::move(request), {.min_version = kFirstEndOffsetsForConsumers});
-}
-
-Task<void> Fetcher::validate(std::int32_t leader, std::vector<Asked> asked) {
-  const auto pass = gate_.enter();
-  const auto reply = co_await ask_end_offsets(leader, asked);
+  const auto reply = co_await cluster_.send(leader, std::move(request), {.min_version = kFirstEndOffsetsForConsumers});
   if (!reply && reply.error().code == ErrorCode::kUnsupportedVersion) {
     // An old node cannot say: its offsets are taken as they are.
     for (const auto& one : asked) {
@@ -271,11 +266,8 @@ void Fetcher::take_end_offset(const Asked& asked,
     return;
   }
   log::info("client", "{}", what);
-  outdate(*state);
-  state->fetched.reset();
+  drop_position(*state);
   state->not_before = {};
-  state->unvalidated = false;
-  state->position.reset();
   if (known) {
     state->position = ConsumerPosition{answer.end_offset, answer.leader_epoch};
   } else {

@@ -173,8 +173,7 @@ Task<Answer<GroupMembership::Step>> GroupMembership::join_once(std::uint64_t tic
 Task<Answer<GroupProtocol::Assignments>> GroupMembership::lead(const protocol::JoinGroupResponse& joined) {
   std::vector<GroupProtocol::Member> members;
   for (const auto& member : joined.members) {
-    std::optional<std::string> instance;
-    if (member.group_instance_id) instance = member.group_instance_id->str();
+    std::optional<std::string> instance = member.group_instance_id.transform(&Text::str);
     members.push_back({member.member_id.str(), std::move(instance), member.metadata.get()});
   }
   return protocol_.lead(identity_.protocol, std::move(members));

@@ -67,15 +67,7 @@ void PartitionReader::resume(const std::vector<TopicPartition>& partitions) {
   impl_->alarm.ring();
 }
 
-Offsets PartitionReader::positions() const {
-  Offsets out;
-  for (const TopicPartition& partition : impl_->fetcher.partitions()) {
-    if (const auto position = impl_->fetcher.position(partition)) {
-      out[partition] = {position->offset, position->leader_epoch, ""};
-    }
-  }
-  return out;
-}
+Offsets PartitionReader::positions() const { return impl_->fetcher.positions(); }
 
 runtime::Task<Answer<ConsumerRecords>> PartitionReader::poll(std::int64_t timeout_ms) {
   return impl_->poll<ConsumerRecords>(

@@ -1,7 +1,6 @@
 #include <client/client_config.h>
 
-#include <charconv>
-
+#include <base/ascii.h>
 #include <base/config_keys.h>
 #include <base/properties.h>
 #include <base/property_lists.h>
@@ -21,11 +20,9 @@ Result<runtime::Endpoint> parse_server(std::string_view text) {
   std::string_view host = text.substr(0, colon);
   if (const auto scheme = host.find("://"); scheme != std::string_view::npos) host.remove_prefix(scheme + 3);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-  const std::string_view port_text = text.substr(colon + 1);
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  if (error != std::errc{} || end != port_text.data() + port_text.size() || host.empty()) return bad();
-  return runtime::Endpoint{std::string(host), port};
+  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
+  if (!port || host.empty()) return bad();
+  return runtime::Endpoint{std::string(host), *port};
 }
 
 }  // namespace

@@ -82,17 +82,12 @@ bool Accumulator::begin_epoch(Queue& queue) {
   const bool same_id = queue.producer_id == producer_id_;
   if (config_->transactional_id) {
     if (same_id && queue.producer_epoch == producer_epoch_) return false;
-    queue.producer_epoch = producer_epoch_;
-    queue.producer_id = producer_id_;
-    queue.next_sequence = 0;
-    queue.spent = queue.established = false;
-    return true;
-  }
-  if (same_id && queue.producer_epoch == std::numeric_limits<std::int16_t>::max()) {
+  } else if (same_id && queue.producer_epoch == std::numeric_limits<std::int16_t>::max()) {
     producer_id_ = kNoProducerId;
     return false;
   }
-  queue.producer_epoch = same_id ? static_cast<std::int16_t>(queue.producer_epoch + 1) : producer_epoch_;
+  const bool raises_epoch = same_id && !config_->transactional_id;
+  queue.producer_epoch = raises_epoch ? static_cast<std::int16_t>(queue.producer_epoch + 1) : producer_epoch_;
   queue.producer_id = producer_id_;
   queue.next_sequence = 0;
   queue.spent = queue.established = false;

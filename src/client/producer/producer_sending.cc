@@ -28,10 +28,6 @@ constexpr std::int64_t kLongestNapMs = 60'000;
 // What may go better next time; also when a node has left the metadata in between.
 bool may_go_better(ErrorCode code) { return protocol::is_retriable(code) || code == ErrorCode::kBrokerNotAvailable; }
 
-std::string message_of(ErrorCode code, const std::string& message) {
-  return message.empty() ? std::string(protocol::message(code)) : message;
-}
-
 // A request is this much of what is due for a node.
 struct Parcel {
   std::vector<BatchPtr> batches;
@@ -301,7 +297,7 @@ void Producer::Impl::take_verdict(BatchPtr batch, ErrorCode code, const std::str
       [[fallthrough]];  // What came before is not in the log, because it was given up or because the log lost its tail.
     case ErrorCode::kUnknownProducerId: {
       // A transaction has one epoch: nothing can be numbered anew within it.
-      if (transactions_) return give_up(std::move(batch), {code, message_of(code, message)});
+      if (transactions_) return give_up(std::move(batch), failure(code, message).error());
       const std::int64_t when_ms = retry_time_ms(*batch);
       accumulator_.renumber(std::move(batch), when_ms);
       return;
@@ -309,8 +305,7 @@ void Producer::Impl::take_verdict(BatchPtr batch, ErrorCode code, const std::str
     case ErrorCode::kMessageTooLarge:
     case ErrorCode::kRecordListTooLarge:
       if (batch->record_count() > 1) return accumulator_.split(std::move(batch));
-      retry_or_fail(std::move(batch), code, message);
-      return;
+      [[fallthrough]];
     default:
       retry_or_fail(std::move(batch), code, message);
   }
@@ -342,7 +337,7 @@ void Producer::Impl::retry_or_fail(BatchPtr batch, ErrorCode code, const std::st
     accumulator_.retry(std::move(batch), when_ms);
     return;
   }
-  give_up(std::move(batch), {code, message_of(code, message)});
+  give_up(std::move(batch), failure(code, message).error());
 }
 
 void Producer::Impl::give_up(BatchPtr batch, const KafkaError& error) {
