@@ -16,13 +16,27 @@
 
 #include "backend/byte_store.h"
 #include "backend/memory_budget.h"
-#include "core/drop_reason.h"
 #include "core/operator_times.h"
 #include "core/record_collector.h"
 #include "core/task_config.h"
 #include "core/time_math.h"
 
 namespace dohle::v1::streams::detail {
+
+// Why a task drops a record without calling an exception handler.
+enum class DropReason : std::uint8_t {
+  kNullKey,
+  kNullValue,
+  kNullJoinKey,
+  kNullArgument,
+  kNegativeTimestamp,
+  kLate,
+  kExpired,
+  kOutOfOrder,
+  kStaleResponse,
+};
+
+inline constexpr std::size_t kDropReasonCount = static_cast<std::size_t>(DropReason::kStaleResponse) + 1;
 
 // Totals since the task was opened.
 struct TaskMetrics {

@@ -27,11 +27,10 @@ class Counting final : public Function {
   bool is_merger_;
 };
 
-class StreamAggregate final : public Operator {
+class StreamAggregate final : public TableUpdater {
  public:
   StreamAggregate(Aggregation aggregation, TableOutput output)
-      : aggregation_(std::move(aggregation)), output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
+      : TableUpdater(std::move(output)), aggregation_(std::move(aggregation)) {}
 
   void process_raw(const RawRecord& record) override {
     if (record.key == nullptr || record.value == nullptr) return drop_null(record);
@@ -47,16 +46,13 @@ class StreamAggregate final : public Operator {
 
  private:
   Aggregation aggregation_;
-  TableOutput output_;
-  TableWriter writer_;
 };
 
 // Reads ChangeBytes from a repartition topic.
-class TableAggregate final : public Operator {
+class TableAggregate final : public TableUpdater {
  public:
   TableAggregate(Aggregation aggregation, CodecPtr value, TableOutput output)
-      : aggregation_(std::move(aggregation)), value_(std::move(value)), output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
+      : TableUpdater(std::move(output)), aggregation_(std::move(aggregation)), value_(std::move(value)) {}
 
   void process_raw(const RawRecord& record) override {
     if (record.key == nullptr || record.value == nullptr) fail_record("A table update needs a key and a value");
@@ -86,8 +82,6 @@ class TableAggregate final : public Operator {
  private:
   Aggregation aggregation_;
   CodecPtr value_;
-  TableOutput output_;
-  TableWriter writer_;
 };
 
 }  // namespace

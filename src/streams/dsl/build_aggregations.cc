@@ -90,13 +90,10 @@ void prepare_aggregation(Aggregation& aggregation, StoreDefinition& store, const
   }
 }
 
-GroupNode* new_grouping(Flow flow, const Repartitioning& options, bool needs_repartition) {
+GroupNode* new_grouping(const Flow& flow, const Repartitioning& options, bool needs_repartition) {
   flow.dsl->check_name(options.name);
   flow.dsl->given_names.insert(options.name);
-  flow.key = inherit(options.key, flow.key);
-  flow.value = inherit(options.value, flow.value);
-  DslGraph& dsl = *flow.dsl;
-  GroupNode& group = dsl.new_group(std::move(flow));
+  GroupNode& group = flow.dsl->new_group(with_types(flow, options.key, options.value));
   group.topic_name = options.name;
   group.needs_repartition = needs_repartition;
   return &group;
@@ -107,7 +104,6 @@ GroupNode* new_grouping(Flow flow, const Repartitioning& options, bool needs_rep
 GroupNode* add_group(StreamNode& input, const FunctionPtr& selector, const Repartitioning& options) {
   const StreamNode* keyed =
       selector ? add_stateless(input, Stateless::kSelectKey, selector, options.key, {}, Named(options.name)) : &input;
-  // NOLINTNEXTLINE(cppcoreguidelines-slicing): only the flow is taken from the node
   return new_grouping(*keyed, options, keyed->needs_repartition);
 }
 
@@ -186,11 +182,7 @@ TableNode* add_table_aggregate(GroupNode& group, Aggregation aggregation, Materi
 
   if (group.repartition == nullptr || group.topic_name.empty()) {
     const std::string topic = (group.topic_name.empty() ? options.store.name : group.topic_name) + "-repartition";
-    group.repartition = dsl.add_step(source, {group.step}, [=, &group](TopologyGraph& graph, const Step& step) {
-      graph.add_repartition_topic(topic);
-      graph.add_sink(sink, {topic, group.key, change_type(group.value)}, step.parent_names());
-      graph.add_source(step.name, {{topic}, group.key, data_type<std::string_view>()});
-    });
+    group.repartition = dsl.add_bytes_topic({group.step}, sink, source, {topic, group.key, change_type(group.value)});
   }
   dsl.reuse(*group.repartition);
   TableNode& table = new_aggregate(group, {}, std::move(options), is_queryable);

@@ -110,11 +110,15 @@ Step* DslGraph::add_table_processor(std::string name, std::vector<Step*> parents
                   });
 }
 
-StreamNode& DslGraph::new_stream(Flow flow, bool needs_repartition) {
-  return streams_.emplace_back(StreamNode{std::move(flow), needs_repartition});
+Step* DslGraph::add_bytes_topic(std::vector<Step*> parents, const std::string& sink_name,
+                                const std::string& source_name, SinkDefinition sink) {
+  const auto write = [sink_name, sink = std::move(sink)](TopologyGraph& graph, const Step& step) {
+    graph.add_repartition_topic(sink.topic);
+    graph.add_sink(sink_name, sink, step.parent_names());
+    graph.add_source(step.name, {{sink.topic}, sink.key, data_type<std::string_view>()});
+  };
+  return add_step(source_name, std::move(parents), write);
 }
-
-TableNode& DslGraph::new_table(Flow flow) { return tables_.emplace_back(TableNode{std::move(flow)}); }
 
 Topology DslGraph::build(const Settings& settings) const {
   Topology topology;
@@ -156,6 +160,13 @@ DataType inherit(const DataType& wanted, const DataType& inherited) {
   return !wanted.is_explicit && inherited.codec && *inherited.id == *wanted.id ? inherited : wanted;
 }
 
+Flow with_types(const Flow& flow, const DataType& key, const DataType& value) {
+  Flow output = flow;
+  output.key = inherit(key, flow.key);
+  output.value = inherit(value, flow.value);
+  return output;
+}
+
 Flow after(const Flow& input, Step* step) {
   Flow output = input;
   output.step = step;
@@ -191,10 +202,8 @@ Flow repartition(const Flow& input, const std::string& prefix, const Repartition
   const std::string base = is_generated_stream_name(prefix) ? "" : topic;
   const std::string sink = dsl.name_or_generate(base, "KSTREAM-SINK-", "-sink");
   const std::string filter = dsl.name_or_generate(base, "KSTREAM-FILTER-", "-filter");
-  Flow output = input;
+  Flow output = with_types(input, options.key, options.value);
   output.name = dsl.name_or_generate(base, "KSTREAM-SOURCE-", "-source");
-  output.key = inherit(options.key, input.key);
-  output.value = inherit(options.value, input.value);
   output.sources = {output.name};
   output.step = existing;
   if (existing != nullptr) return output;

@@ -99,6 +99,9 @@ class DslGraph {
   // The processor that writes `table`, and is connected to its store. `factory` gets the final TableOutput.
   Step* add_table_processor(std::string name, std::vector<Step*> parents, const TableNode& table,
                             std::function<ProcessorFactory(const TableOutput&)> factory);
+  // A sink to a repartition topic, and a source that reads its values as bytes. The step has the source's name.
+  Step* add_bytes_topic(std::vector<Step*> parents, const std::string& sink_name, const std::string& source_name,
+                        SinkDefinition sink);
   // Moves a step that is used again to the end of the order.
   void reuse(Step& step) { step.order = next_order_++; }
   void add_store(StoreDefinition store) { stores_.push_back(std::move(store)); }
@@ -110,9 +113,11 @@ class DslGraph {
   // Fails unless `flow` belongs to this builder.
   void require_own(const Flow& flow);
 
-  StreamNode& new_stream(Flow flow, bool needs_repartition);
-  TableNode& new_table(Flow flow);
-  GroupNode& new_group(Flow flow) { return groups_.emplace_back(GroupNode{std::move(flow)}); }
+  StreamNode& new_stream(const Flow& flow, bool needs_repartition) {
+    return streams_.emplace_back(StreamNode{flow, needs_repartition});
+  }
+  TableNode& new_table(const Flow& flow) { return tables_.emplace_back(TableNode{flow}); }
+  GroupNode& new_group(const Flow& flow) { return groups_.emplace_back(GroupNode{flow}); }
   SplitNode& new_split(const StreamNode& input) { return splits_.emplace_back(SplitNode{input}); }
 
   [[nodiscard]] Topology build(const Settings& settings) const;
@@ -138,6 +143,8 @@ class DslGraph {
 
 // `wanted`, with the serde of `inherited` if it has the same type and none was given.
 [[nodiscard]] DataType inherit(const DataType& wanted, const DataType& inherited);
+// `flow` with these types, each as inherit() completes it.
+[[nodiscard]] Flow with_types(const Flow& flow, const DataType& key, const DataType& value);
 // `input` as it leaves `step`.
 [[nodiscard]] Flow after(const Flow& input, Step* step);
 [[nodiscard]] std::set<std::string> sources_of_both(const Flow& a, const Flow& b);

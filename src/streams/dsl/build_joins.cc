@@ -21,10 +21,7 @@ Flow join_input(StreamNode& input, const Repartitioning& options, std::string_vi
     input.join_repartition = output.step;
     return output;
   }
-  Flow output = static_cast<const Flow&>(input);
-  output.key = inherit(options.key, input.key);
-  output.value = inherit(options.value, input.value);
-  return output;
+  return with_types(input, options.key, options.value);
 }
 
 // The result has the key of `left`, and is co-partitioned with `right` if that is given.
@@ -78,17 +75,6 @@ void add_join_stores(const StreamJoinSide& side, const Flow& left, const Flow& r
   store.name = side.right_store;
   store.value = right.value;
   dsl.add_store(store);
-}
-
-// A topic of a foreign-key join. Returns its source.
-Step* add_foreign_key_topic(DslGraph& dsl, std::vector<Step*> parents, const std::string& sink_name,
-                            const std::string& source_name, SinkDefinition sink) {
-  return dsl.add_step(source_name, std::move(parents),
-                      [sink_name, sink = std::move(sink)](TopologyGraph& graph, const Step& step) {
-                        graph.add_repartition_topic(sink.topic);
-                        graph.add_sink(sink_name, sink, step.parent_names());
-                        graph.add_source(step.name, {{sink.topic}, sink.key, data_type<std::string_view>()});
-                      });
 }
 
 std::optional<std::int32_t> primary_partition(std::string_view /*topic*/, const RawRecord& response,
@@ -207,7 +193,7 @@ TableNode* add_table_join(TableNode& left, TableNode& right, const Join& join, M
     graph.add_processor(left_name, table_join(join, true, right_view, {"", sends_old, left.is_versioned}), {left.name});
     graph.add_processor(right_name, table_join(join, false, left_view, {"", sends_old, right.is_versioned}),
                         {right.name});
-    graph.add_processor(name, table_join_merge(table.output), {left_name, right_name});
+    graph.add_processor(name, factory_of<TableUpdater>(table.output), {left_name, right_name});
     if (!store.name.empty()) graph.connect(name, store.name);
     for (const std::string& read : right_view.stores) graph.connect(left_name, read);
     for (const std::string& read : left_view.stores) graph.connect(right_name, read);
@@ -256,12 +242,12 @@ TableNode* add_foreign_key_join(TableNode& left, TableNode& right, const Functio
                  .key = data_type<std::string_view>(),
                  .value = data_type<std::string_view>()});
   Step* step = add(subscribe, left.step, ForeignKeyStep::kSubscribe, {});
-  step = add_foreign_key_topic(dsl, {step}, sink, source,
-                               {topic, right.key, routed_bytes_type(), other_partitioner, {}, true});
+  step =
+      dsl.add_bytes_topic({step}, sink, source, {topic, right.key, routed_bytes_type(), other_partitioner, {}, true});
   step = add(receive, step, ForeignKeyStep::kStore, {store});
   step = add(respond, step, ForeignKeyStep::kRespond, settings.right.stores);
-  step = add_foreign_key_topic(
-      dsl, {step, add(notify, right.step, ForeignKeyStep::kNotify, {store})}, response_sink, response_source,
+  step = dsl.add_bytes_topic(
+      {step, add(notify, right.step, ForeignKeyStep::kNotify, {store})}, response_sink, response_source,
       {response_topic, left.key, routed_bytes_type(), partitioner ? partitioner : primary_partition});
   Flow resolved = after(left, add(resolve, step, ForeignKeyStep::kResolve, settings.left.stores));
   resolved.sources.insert(response_source);

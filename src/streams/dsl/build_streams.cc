@@ -18,10 +18,7 @@ std::string_view stateless_prefix(Stateless kind) {
 }
 
 StreamNode* mapped(const StreamNode& input, Step* step, const DataType& key, const DataType& value, bool changes_key) {
-  Flow output = after(input, step);
-  output.key = inherit(key, input.key);
-  output.value = inherit(value, input.value);
-  return &input.dsl->new_stream(std::move(output), input.needs_repartition || changes_key);
+  return &input.dsl->new_stream(with_types(after(input, step), key, value), input.needs_repartition || changes_key);
 }
 
 StreamNode* with_role(StreamNode* stream, Step::Role role) {
@@ -47,14 +44,13 @@ StreamNode* add_stream(DslGraph& dsl, const std::string& name, SourceDefinition 
         source.offset_reset != AutoOffsetReset::kDefault) {
       dsl.fail(fmt::format("'{}' reads the topics of '{}' with other types or options", node, first->name));
     }
-    // NOLINTNEXTLINE(cppcoreguidelines-slicing): only the flow is taken from the node
     return &dsl.new_stream(*first, false);
   }
   Flow output{&dsl, nullptr, node, source.key, source.value, {node}};
   output.step = dsl.add_step(node, {}, [source = std::move(source)](TopologyGraph& graph, const Step& step) {
     graph.add_source(step.name, source);
   });
-  return first = &dsl.new_stream(std::move(output), false);
+  return first = &dsl.new_stream(output, false);
 }
 
 StreamNode* add_stateless(StreamNode& input, Stateless kind, const FunctionPtr& function, const DataType& key,
@@ -74,8 +70,7 @@ StreamNode* add_merge(StreamNode& input, StreamNode& other, const Named& named) 
   Flow output = after(input, dsl.add_processor(dsl.name_or_generate(named.name(), "KSTREAM-MERGE-"),
                                                {input.step, other.step}, pass_through()));
   output.sources = sources_of_both(input, other);
-  return with_role(&dsl.new_stream(std::move(output), input.needs_repartition || other.needs_repartition),
-                   Step::Role::kMerge);
+  return with_role(&dsl.new_stream(output, input.needs_repartition || other.needs_repartition), Step::Role::kMerge);
 }
 
 StreamNode* add_repartition(StreamNode& input, const Repartitioning& options) {

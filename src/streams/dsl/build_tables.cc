@@ -19,7 +19,6 @@ TableNode& new_derived_table(TableNode& input, Materialization& options, const N
   if (options.is_given && !has_store) dsl.skip_number();
   if (store.kind == StoreKind::kVersioned && !has_store)
     dsl.fail("a versioned store after a filter or mapper needs a name");
-  // NOLINTNEXTLINE(cppcoreguidelines-slicing): only the flow is taken from the node
   TableNode& table = dsl.new_table(input);
   table.name = dsl.name_or_generate(named.name(), prefix);
   table.key = store.key = inherit(store.key, input.key);
@@ -87,7 +86,7 @@ TableNode* add_table(DslGraph& dsl, const std::string& name, SourceDefinition so
   input.step = dsl.add_step(table_name, {}, [=, source = std::move(source)](TopologyGraph& graph, const Step& step) {
     graph.add_global_store(store, source_name, source, step.name, table_source({store.name}));
   });
-  TableNode& table = dsl.new_table(std::move(input));
+  TableNode& table = dsl.new_table(input);
   table.queryable_name = store.name;
   table.view = [store] { return store_view(store); };
   return &table;

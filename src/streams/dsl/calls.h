@@ -135,6 +135,18 @@ class TableWriter {
   bool forwards_at_once_ = true;
 };
 
+// Writes the updates that it receives to a table without windows. Subclasses compute the updates first.
+class TableUpdater : public Operator {
+ public:
+  explicit TableUpdater(TableOutput output) : output_(std::move(output)) {}
+  void init() override { writer_.open(node(), output_); }
+  void process_raw(const RawRecord& update) override { writer_.write(update); }
+
+ protected:
+  TableOutput output_;
+  TableWriter writer_;
+};
+
 // A factory of operators that are constructed from copies of `arguments`.
 template <typename T, typename... Arguments>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the factory keeps them

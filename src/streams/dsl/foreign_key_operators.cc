@@ -12,9 +12,10 @@ namespace {
 
 using Instruction = Subscription::Instruction;
 
-class ForeignKeyOperator : public Operator {
+// One node of the join.
+class ForeignKeyOperator final : public Operator {
  public:
-  explicit ForeignKeyOperator(ForeignKeyJoin settings) : join_(std::move(settings)) {}
+  ForeignKeyOperator(ForeignKeyStep step, ForeignKeyJoin join) : step_(step), join_(std::move(join)) {}
 
   // Serdes see the subscription topic with a suffix, so that a schema registry keeps their subjects apart.
   void init() override {
@@ -23,12 +24,27 @@ class ForeignKeyOperator : public Operator {
     foreign_key_topic_ = prefix + join_.subscription_topic + "-fk";
     hash_topic_ = prefix + join_.subscription_topic + "-vh";
     response_topic_ = prefix + join_.response_topic;
-    open();
+    if (step_ == ForeignKeyStep::kStore || step_ == ForeignKeyStep::kNotify) store_ = &node().store(join_.store);
+    if (step_ == ForeignKeyStep::kRespond) lookup_ = join_.right.open(node(), Reading::kPublished);
+    if (step_ == ForeignKeyStep::kResolve) lookup_ = join_.left.open(node(), Reading::kPublished);
   }
 
- protected:
-  virtual void open() {}
+  void process_raw(const RawRecord& record) override {
+    switch (step_) {
+      case ForeignKeyStep::kSubscribe:
+        return subscribe(record);
+      case ForeignKeyStep::kStore:
+        return store_subscription(record);
+      case ForeignKeyStep::kRespond:
+        return respond_to_subscription(record);
+      case ForeignKeyStep::kNotify:
+        return notify_subscribers(record);
+      case ForeignKeyStep::kResolve:
+        return resolve_response(record);
+    }
+  }
 
+ private:
   static std::string_view bytes_of(const RawRecord& record) {
     if (record.value == nullptr) fail_record("A record of a foreign-key join has no value");
     return *static_cast<const std::string_view*>(record.value);
@@ -49,18 +65,7 @@ class ForeignKeyOperator : public Operator {
     forward({key.get(), &response, timestamp_ms, task().record->headers});
   }
 
-  ForeignKeyJoin join_;
-  std::string primary_key_topic_;
-  std::string foreign_key_topic_;
-  std::string hash_topic_;
-  std::string response_topic_;
-};
-
-class Subscribe final : public ForeignKeyOperator {
- public:
-  using ForeignKeyOperator::ForeignKeyOperator;
-
-  void process_raw(const RawRecord& update) override {
+  void subscribe(const RawRecord& update) const {
     if (join_.is_left_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
     if (update.value == nullptr && update.old_value == nullptr) return;
     Computed old_key;
@@ -88,14 +93,8 @@ class Subscribe final : public ForeignKeyOperator {
     send(new_key.get(),
          has_moved || join_.join.kind == kLeft ? Instruction::kRespondAlways : Instruction::kRespondIfFound);
   }
-};
 
-class StoreSubscription final : public ForeignKeyOperator {
- public:
-  using ForeignKeyOperator::ForeignKeyOperator;
-  void open() override { store_ = &node().store(join_.store); }
-
-  void process_raw(const RawRecord& record) override {
+  void store_subscription(const RawRecord& record) const {
     const Subscription subscription = Subscription::decode(bytes_of(record));
     if (record.key != nullptr) {
       const Scratch key;
@@ -109,16 +108,7 @@ class StoreSubscription final : public ForeignKeyOperator {
     forward(record);
   }
 
- private:
-  StateStore* store_ = nullptr;
-};
-
-class RespondToSubscription final : public ForeignKeyOperator {
- public:
-  using ForeignKeyOperator::ForeignKeyOperator;
-  void open() override { lookup_ = join_.right.open(node(), Reading::kPublished); }
-
-  void process_raw(const RawRecord& record) override {
+  void respond_to_subscription(const RawRecord& record) const {
     const Subscription subscription = Subscription::decode(bytes_of(record));
     if (subscription.instruction == Instruction::kDelete) return;
     const auto found = [&](const void* value, std::int64_t timestamp_ms) {
@@ -130,16 +120,7 @@ class RespondToSubscription final : public ForeignKeyOperator {
     record.key != nullptr ? lookup_(record.key, kEndOfTimeMs, found) : found(nullptr, kNoTimeMs);
   }
 
- private:
-  TableLookup lookup_;
-};
-
-class NotifySubscribers final : public ForeignKeyOperator {
- public:
-  using ForeignKeyOperator::ForeignKeyOperator;
-  void open() override { store_ = &node().store(join_.store); }
-
-  void process_raw(const RawRecord& update) override {
+  void notify_subscribers(const RawRecord& update) const {
     if (update.key == nullptr) return drop(DropReason::kNullKey);
     if (join_.is_right_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
     const Scratch prefix;
@@ -150,16 +131,7 @@ class NotifySubscribers final : public ForeignKeyOperator {
     }
   }
 
- private:
-  StateStore* store_ = nullptr;
-};
-
-class ResolveResponse final : public ForeignKeyOperator {
- public:
-  using ForeignKeyOperator::ForeignKeyOperator;
-  void open() override { lookup_ = join_.left.open(node(), Reading::kPublished); }
-
-  void process_raw(const RawRecord& record) override {
+  void resolve_response(const RawRecord& record) const {
     if (record.key == nullptr) return drop(DropReason::kNullKey);
     const SubscriptionResponse response = SubscriptionResponse::decode(bytes_of(record));
     lookup_(record.key, kEndOfTimeMs, [&](const void* left, std::int64_t /*timestamp_ms*/) {
@@ -176,26 +148,20 @@ class ResolveResponse final : public ForeignKeyOperator {
     });
   }
 
- private:
+  ForeignKeyStep step_;
+  ForeignKeyJoin join_;
+  StateStore* store_ = nullptr;  // of the subscriptions
   TableLookup lookup_;
+  std::string primary_key_topic_;
+  std::string foreign_key_topic_;
+  std::string hash_topic_;
+  std::string response_topic_;
 };
 
 }  // namespace
 
 ProcessorFactory foreign_key_step(ForeignKeyStep step, const ForeignKeyJoin& join) {
-  switch (step) {
-    case ForeignKeyStep::kSubscribe:
-      return factory_of<Subscribe>(join);
-    case ForeignKeyStep::kStore:
-      return factory_of<StoreSubscription>(join);
-    case ForeignKeyStep::kRespond:
-      return factory_of<RespondToSubscription>(join);
-    case ForeignKeyStep::kNotify:
-      return factory_of<NotifySubscribers>(join);
-    case ForeignKeyStep::kResolve:
-      break;
-  }
-  return factory_of<ResolveResponse>(join);
+  return factory_of<ForeignKeyOperator>(step, join);
 }
 
 }  // namespace dohle::v1::streams::detail

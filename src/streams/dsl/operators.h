@@ -30,8 +30,7 @@ namespace dohle::v1::streams::detail {
 [[nodiscard]] ProcessorFactory suppress_operator(const std::string& store, const BufferConfig& limits,
                                                  std::int64_t wait_ms, const WindowedAccess* access);
 [[nodiscard]] TableView suppressed_view(const std::string& store, const TableView& input);
-
-// transform_operators.cc. `stores` are those that the transformer uses.
+// `stores` are those that the transformer uses.
 [[nodiscard]] ProcessorFactory table_transform(const TransformerFactory& factory, const TableOutput& output);
 [[nodiscard]] TableView transformed_view(const TransformerFactory& factory, const std::vector<std::string>& stores,
                                          const TableView& input);
@@ -69,7 +68,6 @@ struct LookupJoin {
 [[nodiscard]] ProcessorFactory lookup_join(const LookupJoin& join);
 [[nodiscard]] ProcessorFactory table_join(const Join& join, bool is_left, const TableView& other,
                                           const TableOutput& output);
-[[nodiscard]] ProcessorFactory table_join_merge(const TableOutput& output);
 [[nodiscard]] TableView joined_view(const Join& join, const TableView& left, const TableView& right);
 
 // foreign_key_operators.cc. Subscriptions and responses travel as RoutedBytes, and arrive as std::string_view.

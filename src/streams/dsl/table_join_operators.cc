@@ -162,17 +162,6 @@ class TableJoin final : public Operator {
   TableLookup lookup_;
 };
 
-class TableJoinMerge final : public Operator {
- public:
-  explicit TableJoinMerge(TableOutput output) : output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
-  void process_raw(const RawRecord& update) override { writer_.write(update); }
-
- private:
-  TableOutput output_;
-  TableWriter writer_;
-};
-
 }  // namespace
 
 ProcessorFactory lookup_join(const LookupJoin& join) { return factory_of<StreamTableJoin>(join); }
@@ -180,8 +169,6 @@ ProcessorFactory lookup_join(const LookupJoin& join) { return factory_of<StreamT
 ProcessorFactory table_join(const Join& join, bool is_left, const TableView& other, const TableOutput& output) {
   return factory_of<TableJoin>(join, is_left, other, output);
 }
-
-ProcessorFactory table_join_merge(const TableOutput& output) { return factory_of<TableJoinMerge>(output); }
 
 TableView joined_view(const Join& join, const TableView& left, const TableView& right) {
   const auto open = [join, open_left = left.open, open_right = right.open](TaskNode& node,

@@ -1,5 +1,6 @@
 // The operators that have one table as their input or output.
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -12,10 +13,9 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-class TableSource final : public Operator {
+class TableSource final : public TableUpdater {
  public:
-  explicit TableSource(TableOutput output) : output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
+  using TableUpdater::TableUpdater;
 
   void process_raw(const RawRecord& record) override {
     if (record.key == nullptr) return drop(DropReason::kNullKey);
@@ -24,10 +24,6 @@ class TableSource final : public Operator {
     const Loaded old(*writer_.store(), key.text());
     writer_.write(key.text(), {}, {record.key, record.value, record.timestamp_ms, record.headers, old.get()});
   }
-
- private:
-  TableOutput output_;
-  TableWriter writer_;
 };
 
 // A row after filter() or map_values(). `scratch` holds a mapped value.
@@ -39,11 +35,10 @@ const void* transform_row(Stateless kind, const Function& function, const void* 
   return scratch.is_true() == (kind == Stateless::kFilter) ? value : nullptr;
 }
 
-class TableOperator final : public Operator {
+class TableOperator final : public TableUpdater {
  public:
   TableOperator(Stateless kind, FunctionPtr function, TableOutput output)
-      : kind_(kind), function_(std::move(function)), output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
+      : TableUpdater(std::move(output)), kind_(kind), function_(std::move(function)) {}
 
   void process_raw(const RawRecord& update) override {
     Computed new_value;
@@ -68,8 +63,45 @@ class TableOperator final : public Operator {
  private:
   Stateless kind_;
   FunctionPtr function_;
-  TableOutput output_;
-  TableWriter writer_;
+};
+
+std::unique_ptr<RawTransformer> attached_transformer(const TransformerFactory& factory, TaskNode& node) {
+  std::unique_ptr<RawTransformer> transformer = factory();
+  if (!transformer) fail_record("The supplier of a ValueTransformer for " + node.name() + " returned null");
+  transformer->attach(node);
+  return transformer;
+}
+
+class TableTransform final : public TableUpdater {
+ public:
+  TableTransform(TransformerFactory factory, TableOutput output)
+      : TableUpdater(std::move(output)), factory_(std::move(factory)) {}
+  void init() override {
+    TableUpdater::init();
+    transformer_ = attached_transformer(factory_, node());
+  }
+  void close() override { transformer_->close(); }
+
+  void process_raw(const RawRecord& update) override {
+    Box new_value;
+    Box old_value;
+    Loaded stored;
+    RawRecord result = update;
+    transformer_->transform_raw(update.key, update.value, new_value);
+    result.value = new_value.get();
+    if (StateStore* store = writer_.store(); output_.sends_old_values && store != nullptr) {
+      stored.load(*store, key_in(*store, update.key).text());
+      result.old_value = stored.get();
+    } else if (output_.sends_old_values) {
+      transformer_->transform_raw(update.key, update.old_value, old_value);
+      result.old_value = old_value.get();
+    }
+    writer_.write(result);
+  }
+
+ private:
+  TransformerFactory factory_;
+  std::unique_ptr<RawTransformer> transformer_;
 };
 
 class TableRegrouping final : public Operator {
@@ -192,6 +224,30 @@ TableView computed_view(Stateless kind, const FunctionPtr& function, const Table
     };
   };
   return {input.stores, open, input.history_ms};
+}
+
+ProcessorFactory table_transform(const TransformerFactory& factory, const TableOutput& output) {
+  return factory_of<TableTransform>(factory, output);
+}
+
+// As in Java, each reader has a transformer of its own.
+TableView transformed_view(const TransformerFactory& factory, const std::vector<std::string>& stores,
+                           const TableView& input) {
+  const auto open = [factory, open_input = input.open](TaskNode& node, Reading reading) -> TableLookup {
+    const std::shared_ptr<RawTransformer> transformer = attached_transformer(factory, node);
+    node.resources().on_close.emplace_back([transformer] { transformer->close(); });
+    return [transformer, lookup = open_input(node, reading)](const void* key, std::int64_t as_of_ms,
+                                                             ValueReceiver receive) {
+      lookup(key, as_of_ms, [&](const void* value, std::int64_t timestamp_ms) {
+        Box result;
+        transformer->transform_raw(key, value, result);
+        receive(result.get(), result.get() != nullptr ? timestamp_ms : kNoTimeMs);
+      });
+    };
+  };
+  TableView view{input.stores, open, input.history_ms};
+  view.stores.insert(view.stores.end(), stores.begin(), stores.end());
+  return view;
 }
 
 ProcessorFactory table_regrouping(const FunctionPtr& selector, KeyEquality equal, bool is_input_versioned) {
