@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <dohle/result.h>
 #include <dohle/streams/stores.h>
@@ -42,6 +43,16 @@ class ByteStore {
   // Drops expired segments, whose keys begin with their time. Called about once per segment interval.
   virtual void remove_range(KeyRange range) = 0;
   virtual void scan(KeyRange range, bool backward, const Visitor& visit) = 0;
+
+  // `max_keys` is at least 1.
+  [[nodiscard]] std::vector<std::string> first_keys(KeyRange range, std::size_t max_keys) {
+    std::vector<std::string> keys;
+    scan(range, false, [&](std::string_view key, std::string_view /*value*/) {
+      keys.emplace_back(key);
+      return keys.size() < max_keys;
+    });
+    return keys;
+  }
 };
 
 // The stores of one task.

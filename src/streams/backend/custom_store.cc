@@ -65,15 +65,6 @@ class CustomStoreAdapter final : public ByteStore {
     }
   }
 
-  std::vector<std::string> first_keys(KeyRange range, std::size_t max_keys) {
-    std::vector<std::string> keys;
-    CustomStoreAdapter::scan(range, false, [&](std::string_view key, std::string_view /*value*/) {
-      keys.emplace_back(key);
-      return keys.size() < max_keys;
-    });
-    return keys;
-  }
-
   const std::string name_;
   std::unique_ptr<CustomStore> store_;
 };

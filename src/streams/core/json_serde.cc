@@ -1,11 +1,11 @@
 #include <dohle/streams/json.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <optional>
 
+#include <base/ascii.h>
 #include <base/json.h>
 #include <fmt/format.h>
 
@@ -14,10 +14,14 @@ namespace {
 
 const dohle::Json& json_at(const void* node) { return *static_cast<const dohle::Json*>(node); }
 
+// Nothing unless it is a number that fits into T.
 template <typename T>
-bool parse_whole(std::string_view text, T& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size();
+std::optional<T> number_as(const dohle::Json& json) {
+  if (json.is_integer()) {
+    if (std::is_unsigned_v<T> && json.as_integer() < 0) return std::nullopt;
+    return static_cast<T>(json.as_integer());
+  }
+  return json.kind() == dohle::Json::Kind::kNumber ? parse_number<T>(json.as_string()) : std::nullopt;
 }
 
 // JSON has no numbers that are not finite; these are Jackson's strings for them.
@@ -50,22 +54,15 @@ bool JsonValue::boolean() const {
 }
 
 std::int64_t JsonValue::integer(std::int64_t min, std::int64_t max) const {
-  const dohle::Json& json = json_at(node_);
-  std::int64_t value = json.as_integer();
-  const bool is_integer =
-      json.is_integer() || (json.kind() == dohle::Json::Kind::kNumber && parse_whole(json.as_string(), value));
-  require(is_integer && value >= min && value <= max, "an integer that fits its field");
-  return value;
+  const auto value = number_as<std::int64_t>(json_at(node_));
+  require(value && *value >= min && *value <= max, "an integer that fits its field");
+  return *value;
 }
 
 std::uint64_t JsonValue::unsigned_integer(std::uint64_t max) const {
-  const dohle::Json& json = json_at(node_);
-  auto value = static_cast<std::uint64_t>(json.as_integer());
-  const bool is_unsigned = json.is_integer()
-                               ? json.as_integer() >= 0
-                               : json.kind() == dohle::Json::Kind::kNumber && parse_whole(json.as_string(), value);
-  require(is_unsigned && value <= max, "an integer that fits its field");
-  return value;
+  const auto value = number_as<std::uint64_t>(json_at(node_));
+  require(value && *value <= max, "an integer that fits its field");
+  return *value;
 }
 
 double JsonValue::number(double max) const {
@@ -76,10 +73,9 @@ double JsonValue::number(double max) const {
   if (text == "Infinity" || text == "-Infinity") return text[0] == '-' ? -HUGE_VAL : HUGE_VAL;
   // The shortest text of the largest float is a little larger than it.
   constexpr double kRounding = 1 + 1e-7;
-  double value = 0;
-  require(json.kind() == dohle::Json::Kind::kNumber && parse_whole(text, value) && std::abs(value) / kRounding <= max,
-          "a number that fits its field");
-  return std::clamp(value, -max, max);
+  const auto value = number_as<double>(json);
+  require(value && std::abs(*value) / kRounding <= max, "a number that fits its field");
+  return std::clamp(*value, -max, max);
 }
 
 const std::string& JsonValue::text() const {

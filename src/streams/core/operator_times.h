@@ -12,18 +12,22 @@
 
 namespace dohle::v1::streams::detail {
 
+// Adds the times of `from` to `into`, and keeps the later one where both have a key.
+template <typename Key>
+void merge_latest(std::map<Key, std::int64_t>& into, const std::map<Key, std::int64_t>& from) {
+  for (const auto& [key, time_ms] : from) {
+    std::int64_t& known_ms = into.try_emplace(key, time_ms).first->second;
+    known_ms = std::max(known_ms, time_ms);
+  }
+}
+
 class OperatorTimes {
  public:
   // By the CRC-32C of the name.
   using Values = std::map<std::uint32_t, std::int64_t>;
 
   // For each input, before any claim(). They differ if an input was committed by an earlier topology.
-  void restore(const Values& committed) {
-    for (const auto& [key, time_ms] : committed) {
-      std::int64_t& known_ms = committed_.try_emplace(key, time_ms).first->second;
-      known_ms = std::max(known_ms, time_ms);
-    }
-  }
+  void restore(const Values& committed) { merge_latest(committed_, committed); }
 
   // A time that lives as long as this object. It starts at its committed value, or at `default_ms` if there is none, as
   // after a commit by Java. `name` should be that of a store, which survives a change of the topology. Operators that

@@ -15,13 +15,6 @@
 namespace dohle::v1::streams {
 namespace detail {
 
-bool is_legal_name(std::string_view name) {
-  constexpr std::size_t kMaxTopicName = 249;
-  constexpr std::string_view kLegal = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-  return !name.empty() && name.size() <= kMaxTopicName && name != "." && name != ".." &&
-         name.find_first_not_of(kLegal) == std::string_view::npos;
-}
-
 void TopologyGraph::fail(std::string message) {
   if (!error_) error_ = Error{ErrorCode::kStreamsInvalidTopology, "Invalid topology: " + std::move(message)};
 }
@@ -63,7 +56,7 @@ void TopologyGraph::add_source(const std::string& name, SourceDefinition source)
   }
   if (source.topics.empty() && !pattern) fail(fmt::format("source '{}' has no topic", name));
   for (const std::string& topic : source.topics) {
-    if (!is_legal_name(topic)) fail(fmt::format("'{}' is not a legal topic name", topic));
+    if (!is_valid_topic_name(topic)) fail(fmt::format("'{}' is not a legal topic name", topic));
     if (!source_topics_.insert(topic).second) fail(fmt::format("topic '{}' is read by two sources", topic));
   }
   require_serdes(source.key, source.value, "source '" + name + "'");
@@ -98,7 +91,7 @@ void TopologyGraph::add_processor(const std::string& name, ProcessorFactory fact
 }
 
 void TopologyGraph::add_sink(const std::string& name, SinkDefinition sink, const std::vector<std::string>& parents) {
-  if (!sink.topic_extractor && !is_legal_name(sink.topic)) {
+  if (!sink.topic_extractor && !is_valid_topic_name(sink.topic)) {
     fail(fmt::format("'{}' is not a legal topic name", sink.topic));
   }
   require_serdes(sink.key, sink.value, "sink '" + name + "'");
@@ -106,7 +99,7 @@ void TopologyGraph::add_sink(const std::string& name, SinkDefinition sink, const
 }
 
 void TopologyGraph::add_store(const StoreDefinition& store) {
-  if (!is_legal_name(store.name)) fail(fmt::format("'{}' is not a legal store name", store.name));
+  if (!is_valid_topic_name(store.name)) fail(fmt::format("'{}' is not a legal store name", store.name));
   if (store.retention_ms < 0 || store.window_size_ms < 0 || store.window_size_ms > store.retention_ms) {
     fail(fmt::format("store '{}' has a retention of {} ms, which is negative or shorter than its windows", store.name,
                      store.retention_ms));

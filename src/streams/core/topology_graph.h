@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <base/java_regex.h>
+#include <base/topic_name.h>
 #include <dohle/streams/topology.h>
 
 namespace dohle::v1::streams::detail {
@@ -102,9 +103,6 @@ class TopologyGraph {
   std::optional<Error> error_;
   bool is_optimized_ = false;
 };
-
-// Whether Kafka accepts it as the name of a topic.
-[[nodiscard]] bool is_legal_name(std::string_view name);
 
 // The order in which a java.util.HashSet, created with `capacity`, iterates after these insertions.
 [[nodiscard]] std::vector<std::string> in_java_set_order(const std::vector<std::string>& names,

@@ -73,7 +73,7 @@ void add_topics_of(const NodeDefinition& node, const TopicDefaults& defaults, To
 
 Result<> check_names(const std::vector<InternalTopic>& topics) {
   for (const InternalTopic& topic : topics) {
-    if (!is_legal_name(topic.name)) {
+    if (!is_valid_topic_name(topic.name)) {
       return Error{ErrorCode::kStreamsInvalidTopology,
                    "'" + topic.name + "' is not a legal name for an internal topic"};
     }
@@ -154,7 +154,7 @@ Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topolo
     if (name == "application.id") plan->application_id = trimmed(value);
     if (name.starts_with("topic.")) defaults.overrides[name.substr(6)] = trimmed(value);
   }
-  if (!is_legal_name(plan->application_id)) {
+  if (!is_valid_topic_name(plan->application_id)) {
     return Error{ErrorCode::kInvalidConfig, "application.id must be set, to letters, digits, '.', '_' and '-'"};
   }
   const ConfigKey retention = config_key("windowstore.changelog.additional.retention.ms",

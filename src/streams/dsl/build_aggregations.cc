@@ -71,7 +71,8 @@ TableNode& new_aggregate(const Flow& input, const Windowing& windows, Materializ
 
 Step* add_aggregate_step(const std::string& name, const Flow& input, const TableNode& table, const Windowing& windows,
                          const Aggregation& aggregation) {
-  if (!windows.late_topic.empty() && (!is_legal_name(windows.late_topic) || !input.key.codec || !input.value.codec)) {
+  if (!windows.late_topic.empty() &&
+      (!is_valid_topic_name(windows.late_topic) || !input.key.codec || !input.value.codec)) {
     input.dsl->fail(fmt::format("'{}' needs a legal topic name and serdes for its late records", name));
   }
   return input.dsl->add_table_processor(

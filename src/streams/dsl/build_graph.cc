@@ -69,7 +69,7 @@ bool DslGraph::name_store(StoreDefinition& store, std::string_view prefix) {
 }
 
 void DslGraph::check_name(const std::string& name) {
-  if (name.empty() || is_legal_name(name)) return;
+  if (name.empty() || is_valid_topic_name(name)) return;
   fail(fmt::format("'{}' is not a legal name; use up to 249 letters, digits, '.', '_' and '-'", name));
 }
 

@@ -6,6 +6,8 @@
 #include <map>
 #include <string>
 
+#include <base/log.h>
+
 #include "backend/byte_store.h"
 #include "core/time_math.h"
 
@@ -46,6 +48,14 @@ class CatchUpTime {
 };
 
 // Deletes all rows of a store that may have missed tombstones, with a warning. Its offsets are left to the caller.
-[[nodiscard]] Result<> clear_outdated_store(ByteStore& rows, const std::string& store, const std::string& topic);
+[[nodiscard]] inline Result<> clear_outdated_store(ByteStore& rows, const std::string& store,
+                                                   const std::string& topic) try {
+  log::warn("streams", "Rebuilding store {}, which may be further behind topic {} than its delete.retention.ms", store,
+            topic);
+  rows.remove_range({});
+  return {};
+} catch (const TaskFailure& failure) {
+  return failure.error;
+}
 
 }  // namespace dohle::v1::streams::detail

@@ -34,7 +34,7 @@ runtime::Task<Result<>> create_topics(client::Cluster& cluster, std::vector<Inte
   for (const auto& topic : reply->body.topics) {
     const auto code = static_cast<ErrorCode>(topic.error_code);
     if (topic.error_code == 0 || code == ErrorCode::kTopicAlreadyExists) continue;
-    const auto cause = client::failure(topic.error_code, topic.error_message.value_or(Text()).str());
+    const auto cause = client::outcome_of(topic);
     co_return Error{code, fmt::format("Cannot create topic {}: {}", topic.name.get(), cause.error().message)};
   }
   co_return Result<>();
@@ -85,11 +85,8 @@ ClassicMember::ClassicMember(Instance& instance, std::size_t thread, client::Clu
 }
 
 runtime::Task<void> ClassicMember::run() {
-  constexpr std::int64_t kMaxWatchIntervalMs = 5000;
   constexpr std::int64_t kJoinBackoffMs = 500;
   const auto pass = gate_.enter();
-  const std::int64_t interval_ms =
-      std::clamp<std::int64_t>(cluster_.config().metadata_max_age_ms, 100, kMaxWatchIntervalMs);
   while (!is_closed_ && !error_) {
     if (must_resign_) lose_membership();
     if (must_leave_) {
@@ -98,7 +95,7 @@ runtime::Task<void> ClassicMember::run() {
       continue;
     }
     if (!is_lost_ && !participant_) join();
-    co_await sleep(interval_ms);
+    co_await sleep(topic_watch_interval(cluster_).count());
     if (!is_closed_ && !is_waiting() && participant_ && participant_->identity().leads) runtime::spawn(watch_topics());
   }
 }

@@ -1,6 +1,8 @@
 // Between the client's types and those of tasks.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <span>
 #include <vector>
@@ -22,6 +24,17 @@ using Partition = dohle::TopicPartition;  // the client's
 
 // Whether starting again from the last commit, with a new producer, may get past `error`.
 [[nodiscard]] bool is_recoverable(const Error& error);
+
+// Whether the cluster's metadata has `topic` with another id than `id`.
+[[nodiscard]] inline bool was_recreated(const client::Cluster& cluster, std::string_view topic, dohle::Uuid id) {
+  const client::TopicInfo* known = cluster.metadata().topic(topic);
+  return known != nullptr && known->error == protocol::ErrorCode::kNone && known->id != id;
+}
+
+// How often a thread looks for changes of its topics.
+[[nodiscard]] inline std::chrono::milliseconds topic_watch_interval(const client::Cluster& cluster) {
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(cluster.config().metadata_max_age_ms, 100, 5000));
+}
 
 // The result of one poll, as a task takes it.
 class PolledRecords {

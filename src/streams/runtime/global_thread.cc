@@ -209,12 +209,9 @@ Result<> GlobalThread::start_task() {
 
 // In the background, so that a broker that is slow to respond does not hold up the known partitions.
 runtime::Task<void> GlobalThread::watch_partitions() {
-  constexpr std::int64_t kMaxIntervalMs = 5000;
   const auto pass = gate_.enter();
-  const std::chrono::milliseconds interval(
-      std::clamp<std::int64_t>(cluster_.config().metadata_max_age_ms, 100, kMaxIntervalMs));
   client::Admin admin(cluster_);
-  while (co_await runtime::sleep_for(interval, &cluster_.stop())) {
+  while (co_await runtime::sleep_for(topic_watch_interval(cluster_), &cluster_.stop())) {
     for (const std::int32_t id : subtopologies_) {
       const Subtopology& subtopology = instance_.plan->subtopologies[id];
       if (!co_await require_topics(cluster_, subtopology.source_topics)) continue;
@@ -248,8 +245,7 @@ void GlobalThread::add_new_partitions() {
 // The stream threads are reading the stores, so these cannot be rebuilt before a restart.
 Result<> GlobalThread::check_topics() const {
   for (const auto& [partition, source] : sources_) {
-    const client::TopicInfo* topic = cluster_.metadata().topic(partition.topic);
-    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone || topic->id == source.topic_id) continue;
+    if (!was_recreated(cluster_, partition.topic, source.topic_id)) continue;
     return Error{
         ErrorCode::kInconsistentTopicId,
         fmt::format("Topic {} of a global store was re-created; a restart rebuilds the store", partition.topic), true};

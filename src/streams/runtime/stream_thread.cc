@@ -132,10 +132,9 @@ runtime::Task<Result<>> StreamThread::poll() {
 bool StreamThread::find_recreated_inputs() {
   std::vector<std::string> topics;
   for (const auto& [partition, input] : inputs_) {
-    const client::TopicInfo* topic = consumer_cluster_.metadata().topic(partition.topic);
-    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone) continue;
-    if (topic->id == (*input.first->offsets)->input_ids.at(partition.topic)) continue;
-    if (topic->partition(partition.partition) != nullptr) input.first->must_commit = true;
+    if (!was_recreated(consumer_cluster_, partition.topic, (*input.first->offsets)->input_ids.at(partition.topic)))
+      continue;
+    if (consumer_cluster_.metadata().partition(partition.topic, partition.partition)) input.first->must_commit = true;
     purgeable_.erase(partition);
     topics.push_back(partition.topic);
   }
@@ -218,8 +217,8 @@ runtime::Task<Result<>> StreamThread::confirm_ownership() {
 
 runtime::Task<Result<>> StreamThread::commit_offsets(client::Offsets offsets) {
   if (member_.is_lost()) co_return Error{ErrorCode::kUnknownMemberId, "The thread is no longer a member of the group"};
-  if (output_->is_transactional())
-    co_return co_await output_->commit_transaction(std::move(offsets), member_.metadata());
+  if (TaskOutput& producer = output_->changelogs(); producer.is_transactional())
+    co_return co_await producer.commit_transaction(std::move(offsets), member_.metadata());
   const auto committed = co_await member_.commit(std::move(offsets));
   co_return committed ? Result<>() : to_error(committed.error());
 }

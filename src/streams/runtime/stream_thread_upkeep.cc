@@ -63,11 +63,8 @@ runtime::Task<void> StreamThread::maintain() {
 
 // Notices changes of topics that change no assignment and fail no request, as long as a task has nothing to write.
 runtime::Task<void> StreamThread::follow_topics() {
-  constexpr std::int64_t kMaxIntervalMs = 5000;
   const auto pass = gate_.enter();
-  const std::chrono::milliseconds interval(
-      std::clamp<std::int64_t>(config_.admin.metadata_max_age_ms, 100, kMaxIntervalMs));
-  while (co_await runtime::sleep_for(interval, &stop_)) {
+  while (co_await runtime::sleep_for(topic_watch_interval(admin_cluster_), &stop_)) {
     std::vector<std::shared_ptr<OwnedTask>> running;
     std::vector<std::string> topics;
     for (const auto& [id, owned] : tasks_) {
@@ -97,9 +94,8 @@ bool StreamThread::has_outdated_topics(const OwnedTask& owned) {
     return !inputs_.contains(input) && cluster.partition(input.topic, input.partition) != nullptr;
   };
   const auto is_recreated = [&](const Changelog& changelog) {
-    const client::TopicInfo* topic = cluster.topic(changelog.partition.topic);
-    return topic != nullptr && topic->error == protocol::ErrorCode::kNone &&
-           topic->id != (*owned.offsets)->changelog_ids.at(topic->name);
+    const std::string& topic = changelog.partition.topic;
+    return was_recreated(admin_cluster_, topic, (*owned.offsets)->changelog_ids.at(topic));
   };
   return std::ranges::any_of(owned.inputs, is_added) || std::ranges::any_of(owned.changelogs, is_recreated);
 }

@@ -116,10 +116,7 @@ runtime::Task<Result<>> look_up_inherited_times(client::Admin& admin, TaskId id,
     if (std::ranges::none_of(metadata.summary.stores, [&](const auto& store) { return missing.contains(store.id); })) {
       continue;
     }
-    for (const auto& [key, time_ms] : metadata.operator_times_ms) {
-      std::int64_t& known_ms = out.inherited_times_ms.try_emplace(key, time_ms).first->second;
-      known_ms = std::max(known_ms, time_ms);
-    }
+    merge_latest(out.inherited_times_ms, metadata.operator_times_ms);
   }
   co_return Result<>();
 }

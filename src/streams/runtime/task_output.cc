@@ -207,8 +207,7 @@ runtime::Task<Result<>> TaskOutput::flush() {
 
 Result<> TaskOutput::check_topic_ids(const std::map<std::string, dohle::Uuid>& expected) {
   for (const auto& [name, id] : expected) {
-    const client::TopicInfo* topic = cluster_.metadata().topic(name);
-    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone || topic->id == id) continue;
+    if (!was_recreated(cluster_, name, id)) continue;
     return Error{ErrorCode::kUnknownTopicId, fmt::format("Topic {} has been re-created", name)};
   }
   return {};

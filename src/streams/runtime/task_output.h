@@ -38,8 +38,6 @@ class TaskOutput final : public RecordCollector {
   [[nodiscard]] runtime::Task<Result<>> open();
   // Must be awaited before destruction. May be called again, to wait for the first call.
   [[nodiscard]] runtime::Task<void> close(std::int64_t timeout_ms);
-  // Makes everything that waits for a broker fail.
-  void disconnect() { cluster_.cut(); }
 
   Result<> send(const OutputRecord& record) override;
   Result<std::int32_t> partition_count(std::string_view topic) override;

@@ -142,10 +142,6 @@ runtime::Task<bool> ThreadOutput::learn_size_limits(client::Admin& admin) {
   co_return context_.size_limits != known;
 }
 
-runtime::Task<Result<>> ThreadOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {
-  return changelogs().commit_transaction(std::move(offsets), std::move(group));
-}
-
 std::int64_t ThreadOutput::sent_records() const {
   return main_->sent_records() + (separate_ ? separate_->sent_records() : 0);
 }

@@ -46,11 +46,8 @@ class ThreadOutput final : public RecordCollector {
   // reject the record in send(). False if it has learned nothing.
   [[nodiscard]] runtime::Task<bool> learn_size_limits(client::Admin& admin);
 
-  // Whether offsets are committed by commit_transaction().
-  [[nodiscard]] bool is_transactional() const { return changelogs().is_transactional(); }
   [[nodiscard]] bool is_in_transaction() const { return changelogs().is_in_transaction(); }
-  [[nodiscard]] runtime::Task<Result<>> commit_transaction(client::Offsets offsets, client::GroupMetadata group);
-  // The producer that writes the changelogs.
+  // The producer that writes the changelogs. If it is transactional, it also commits the offsets.
   [[nodiscard]] TaskOutput& changelogs() const { return separate_ ? *separate_ : *main_; }
   [[nodiscard]] std::int64_t sent_records() const;
 

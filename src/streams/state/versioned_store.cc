@@ -109,12 +109,7 @@ class VersionedStore final : public StateStore {
   // The first keys of the range.
   std::vector<std::string> keys_in(KeyRange range) {
     constexpr std::size_t kLimit = 1024;
-    std::vector<std::string> keys;
-    rows().scan(range, false, [&](std::string_view row, std::string_view /*value*/) {
-      keys.emplace_back(row);
-      return keys.size() < kLimit;
-    });
-    return keys;
+    return rows().first_keys(range, kLimit);
   }
 
   void expire() {

@@ -157,10 +157,7 @@ Result<> Task::start(std::int64_t now_ms, const Offsets& committed) {
       input->partition_time_ms = metadata.partition_time_ms;
       context_.stream_time_ms = std::max(context_.stream_time_ms, metadata.partition_time_ms);
       context_.operator_times.restore(metadata.operator_times_ms);
-      for (const auto& [name, time_ms] : metadata.processor_times_ms) {
-        std::int64_t& known_ms = context_.processor_times_ms.emplace(name, time_ms).first->second;
-        known_ms = std::max(known_ms, time_ms);
-      }
+      merge_latest(context_.processor_times_ms, metadata.processor_times_ms);
     }
     is_caching_ = context_.budget.allows_caching() &&
                   std::ranges::any_of(stores_, [](const StateStore* store) { return store->definition().caching; });

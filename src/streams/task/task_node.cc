@@ -20,7 +20,7 @@ class Sink final : public Operator {
   void process_raw(const RawRecord& record) override {
     if (sink_.topic_extractor) {
       topic_ = sink_.topic_extractor(record);
-      if (!is_legal_name(topic_)) fail_record(fmt::format("'{}' is not a legal topic name", topic_));
+      if (!is_valid_topic_name(topic_)) fail_record(fmt::format("'{}' is not a legal topic name", topic_));
     }
     const Serialized key(*sink_.key.codec, topic_, record.key);
     const Serialized value(*sink_.value.codec, topic_, record.value);
