@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <base/config_keys.h>
+#include <base/map_keys.h>
 #include <client/requests.h>
 #include <fmt/core.h>
 
@@ -124,7 +125,7 @@ Task<Answer<Reply<protocol::MetadataResponse>>> Admin::describe_topics(std::opti
 
 Task<Answer<std::vector<std::int32_t>>> Admin::brokers() {
   DOHLE_CO_TRY(co_await refresh_metadata(std::vector<std::string>{}));
-  co_return keys_of(cluster_->metadata().nodes);
+  co_return map_keys(cluster_->metadata().nodes);
 }
 
 Task<Answer<std::vector<Reply<protocol::DescribeConfigsResponse>>>> Admin::describe_configs(
@@ -141,7 +142,7 @@ template <typename T>
 Task<std::map<std::int32_t, std::vector<TopicPartition>>> Admin::by_leader(std::vector<TopicPartition> partitions,
                                                                            PerPartition<T>& out) {
   std::map<std::int32_t, std::vector<TopicPartition>> leaders;
-  if (auto refreshed = co_await cluster_->refresh_metadata(keys_of(by_topic(partitions))); !refreshed) {
+  if (auto refreshed = co_await cluster_->refresh_metadata(map_keys(by_topic(partitions))); !refreshed) {
     fail_all(partitions, refreshed.error(), out);
     co_return leaders;
   }
@@ -206,7 +207,7 @@ Task<PerPartition<ListedOffset>> Admin::list_offsets(std::map<TopicPartition, st
     const auto value = [](const auto& got) { return ListedOffset{got.offset, got.timestamp, got.leader_epoch}; };
     return ask_leader(leader, partitions, std::move(request), value, deadline, out);
   };
-  co_return co_await ask_leaders<ListedOffset>(keys_of(timestamps), ask);
+  co_return co_await ask_leaders<ListedOffset>(map_keys(timestamps), ask);
 }
 
 Task<PerPartition<std::int64_t>> Admin::delete_records(std::map<TopicPartition, std::int64_t> before) {
@@ -221,7 +222,7 @@ Task<PerPartition<std::int64_t>> Admin::delete_records(std::map<TopicPartition, 
     const auto value = [](const auto& got) { return got.low_watermark; };
     return ask_leader(leader, partitions, std::move(request), value, deadline, out);
   };
-  co_return co_await ask_leaders<std::int64_t>(keys_of(before), ask);
+  co_return co_await ask_leaders<std::int64_t>(map_keys(before), ask);
 }
 
 Task<PerNode<Reply<protocol::DescribeLogDirsResponse>>> Admin::describe_log_dirs(

@@ -496,7 +496,7 @@ Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) 
 }
 
 Task<Answer<>> Consumer::Impl::refresh_topics_of(const Offsets& offsets) {
-  return cluster_.refresh_metadata(keys_of(by_topic(keys_of(offsets))));
+  return cluster_.refresh_metadata(map_keys(by_topic(map_keys(offsets))));
 }
 
 // Keeps the offsets of a deleted topic away from a new one of that name. Returns whether they can be committed by topic

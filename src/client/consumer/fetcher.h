@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include <base/map_keys.h>
 #include <client/admin.h>
 #include <client/cluster.h>
 #include <client/consumer.h>
@@ -41,7 +42,7 @@ class Fetcher {
 
   // Exactly these from now on; what is known of those that stay is kept.
   void set_partitions(const std::vector<TopicPartition>& partitions);
-  [[nodiscard]] std::vector<TopicPartition> partitions() const { return keys_of(states_); }
+  [[nodiscard]] std::vector<TopicPartition> partitions() const { return map_keys(states_); }
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);

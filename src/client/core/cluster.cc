@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <client/requests.h>
 #include <fmt/core.h>
 
 #include <base/log.h>
@@ -124,7 +123,8 @@ Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, Wanted wanted, std:
 }
 
 std::vector<std::int32_t> Cluster::candidates() const {
-  std::vector<std::int32_t> nodes = keys_of(metadata_.nodes);
+  std::vector<std::int32_t> nodes;
+  for (const auto& [id, node] : metadata_.nodes) nodes.push_back(id);
   if (nodes.empty()) {
     for (std::size_t i = 0; i < config_.bootstrap_servers.size(); ++i) nodes.push_back(bootstrap_node(i));
   }
@@ -159,8 +159,9 @@ Task<Answer<std::int32_t>> Cluster::any_node() {
   // The least busy of those that are connected; else any, beginning anywhere.
   std::optional<std::int32_t> best;
   for (const std::int32_t node : nodes) {
-    if (!is_connected(node)) continue;
-    if (!best || connections_.at(node)->in_flight() < connections_.at(*best)->in_flight()) best = node;
+    const auto found = connections_.find(node);
+    if (found == connections_.end() || !found->second->is_connected()) continue;
+    if (!best || found->second->in_flight() < connections_.at(*best)->in_flight()) best = node;
   }
   if (best) co_return *best;
   std::rotate(nodes.begin(), nodes.begin() + static_cast<std::ptrdiff_t>(shard_->random().below(nodes.size())),
@@ -216,7 +217,9 @@ Task<Answer<Reply<typename Request::Response>>> Cluster::ask_for_metadata(Reques
     co_return failure(ErrorCode::kNetworkException, "The node's cluster id has changed");
   }
   if constexpr (requires { reply->body.error_message; }) {
-    DOHLE_CO_TRY(outcome_of(reply->body));
+    if (code != ErrorCode::kNone && reply->body.error_message) {
+      co_return failure(code, reply->body.error_message->str());
+    }
   }
   if (code != ErrorCode::kNone) co_return failure(code);
   // A node that has just started may not know its cluster yet.
@@ -270,7 +273,11 @@ Task<Answer<>> Cluster::refresh_controllers() {
 
 Task<Answer<std::int32_t>> Cluster::controller() {
   if (!config_.bootstrap_controllers) co_return co_await any_node();
-  if (!metadata_.nodes.contains(metadata_.controller)) DOHLE_CO_TRY(co_await refresh_metadata({}));
+  if (!metadata_.nodes.contains(metadata_.controller)) {
+    if (auto refreshed = co_await refresh_metadata({}); !refreshed) {
+      co_return std::unexpected(std::move(refreshed).error());
+    }
+  }
   if (metadata_.nodes.contains(metadata_.controller)) co_return metadata_.controller;
   co_return failure(ErrorCode::kBrokerNotAvailable, "There is no active controller");
 }
@@ -296,7 +303,9 @@ Task<Answer<const TopicInfo*>> Cluster::topic(std::string name, std::int64_t tim
   };
   if (const TopicInfo* topic = known(); topic != nullptr && !metadata_is_old()) co_return topic;
   co_return co_await retry(timeout_ms, [&]() -> Task<Answer<const TopicInfo*>> {
-    DOHLE_CO_TRY(co_await refresh_metadata(std::vector{name}, allow_auto_create));
+    if (auto refreshed = co_await refresh_metadata(std::vector{name}, allow_auto_create); !refreshed) {
+      co_return std::unexpected(std::move(refreshed).error());
+    }
     if (const TopicInfo* topic = known()) co_return topic;
     const TopicInfo* topic = metadata_.topic(name);
     if (topic != nullptr && topic->error != ErrorCode::kNone) co_return failure(number(topic->error));
@@ -317,7 +326,9 @@ Task<Answer<std::int32_t>> Cluster::coordinator(CoordinatorType type, std::strin
   if (!reply) co_return std::unexpected(std::move(reply).error());
   if (reply->body.coordinators.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
   const auto& found = reply->body.coordinators.front();
-  DOHLE_CO_TRY(outcome_of(found));
+  if (found.error_code != 0) {
+    co_return failure(found.error_code, found.error_message ? found.error_message->str() : "");
+  }
   const std::int32_t way = coordinator_way(found.node_id);
   coordinator_nodes_[way] = {found.host.str(), static_cast<std::uint16_t>(found.port)};
   coordinators_[{type, key}] = way;

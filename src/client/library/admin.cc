@@ -7,6 +7,7 @@
 #include <client/assignor.h>
 #include <client/cluster.h>
 #include <client/share_admin.h>
+#include <protocol/admin_requests.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
@@ -149,10 +150,7 @@ Future<std::map<std::string, ConfigEntry>> Admin::describe_configs(Resource reso
   OwnAdmin& own = co_await core_->enter();
   constexpr std::int8_t kDefaultSource = 5;
   protocol::DescribeConfigsRequest request;
-  auto& wanted = request.resources.emplace_back();
-  wanted.resource_type = static_cast<std::int8_t>(resource.type);
-  wanted.resource_name = Text(resource.name);
-  wanted.configuration_keys.reset();
+  protocol::add_resource(request, static_cast<protocol::ConfigScope>(resource.type), resource.name);
   DOHLE_CO_ASSIGN(const auto replies, co_await own.admin().describe_configs(std::move(request)));
   std::map<std::string, ConfigEntry> out;
   for (const auto& reply : replies) {
@@ -169,18 +167,13 @@ Future<std::map<std::string, ConfigEntry>> Admin::describe_configs(Resource reso
 
 Future<> Admin::alter_configs(Resource resource, std::map<std::string, std::optional<std::string>> changes) {
   OwnAdmin& own = co_await core_->enter();
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kDelete = 1;
-  protocol::IncrementalAlterConfigsRequest request;
-  auto& changed = request.resources.emplace_back();
-  changed.resource_type = static_cast<std::int8_t>(resource.type);
-  changed.resource_name = Text(resource.name);
+  std::vector<protocol::ConfigUpdate> updates;
   for (const auto& [key, value] : changes) {
-    auto& config = changed.configs.emplace_back();
-    config.name = Text(key);
-    config.config_operation = value ? kSet : kDelete;
-    if (value) config.value = Text(*value);
+    using enum protocol::ConfigEditType;
+    updates.push_back({key, value.value_or(""), value ? kSet : kDelete});
   }
+  protocol::IncrementalAlterConfigsRequest request;
+  protocol::add_updates(request, static_cast<protocol::ConfigScope>(resource.type), resource.name, updates);
   DOHLE_CO_ASSIGN(const auto replies, co_await own.admin().incremental_alter_configs(std::move(request)));
   for (const auto& reply : replies) {
     for (const auto& response : reply.body.responses) {

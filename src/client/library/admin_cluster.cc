@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <protocol/messages/elect_leaders_request.h>
+#include <protocol/admin_requests.h>
 #include <protocol/messages/elect_leaders_response.h>
 #include <protocol/messages/leave_group_request.h>
 #include <protocol/messages/leave_group_response.h>
@@ -54,14 +54,10 @@ Future<Each<std::string>> Admin::remove_group_members(std::string group, std::ve
 
 Future<Each<TopicPartition>> Admin::elect_leaders(Election election, std::vector<TopicPartition> partitions) {
   OwnAdmin& own = co_await core_->enter();
-  protocol::ElectLeadersRequest request;
-  request.election_type = static_cast<std::int8_t>(election);
-  request.timeout_ms = own.api_timeout_ms();
-  if (partitions.empty()) request.topic_partitions.reset();
   std::ranges::sort(partitions);
-  for (const auto& partition : partitions) {
-    client::topic_entry(*request.topic_partitions, partition.topic).partitions.push_back(partition.partition);
-  }
+  auto request = protocol::election_request(detail::to_own(partitions), own.api_timeout_ms());
+  request.election_type = static_cast<std::int8_t>(election);
+  if (partitions.empty()) request.topic_partitions.reset();
   DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call(std::move(request)));
   DOHLE_CO_TRY(outcome_of(reply->error_code));
   Each<TopicPartition> out;

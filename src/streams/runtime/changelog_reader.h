@@ -38,7 +38,7 @@ class ChangelogReader {
   runtime::Task<void> run();
   [[nodiscard]] Result<> apply(const PolledRecords& polled);
   void report(const Source& source);
-  void assign() { consumer_.assign(client::keys_of(sources_)); }
+  void assign() { consumer_.assign(map_keys(sources_)); }
 
   Instance& instance_;
   const std::function<void()> wake_;

@@ -202,7 +202,7 @@ void GlobalThread::start_reading(const Partition& partition, Source& source) {
 }
 
 Result<> GlobalThread::start_task() {
-  consumer_.assign(client::keys_of(sources_));
+  consumer_.assign(map_keys(sources_));
   for (auto& [partition, source] : sources_) start_reading(partition, source);
   return task_->start(shard_.clock().wall_ms(), {});
 }
@@ -237,7 +237,7 @@ void GlobalThread::add_new_partitions() {
   for (const auto& [partition, source] : std::exchange(added_sources_, {})) {
     if (!sources_.emplace(partition, source).second) continue;
     log::info("streams", "Reading the new partition {} of global topic {}", partition.partition, partition.topic);
-    consumer_.assign(client::keys_of(sources_));
+    consumer_.assign(map_keys(sources_));
     start_reading(partition, sources_.at(partition));
   }
 }

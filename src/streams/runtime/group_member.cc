@@ -311,7 +311,7 @@ runtime::Task<void> GroupMember::update_ownership(const Response& response) {
       for (const std::int32_t partition : row.partitions) ownership.standby[{row.topic.str(), partition}].insert(host);
     }
   }
-  std::vector<std::string> topics = client::keys_of(ownership.partition_counts);
+  std::vector<std::string> topics = map_keys(ownership.partition_counts);
   // On failure the epoch stays, so the next heartbeat brings the endpoints again.
   if (!topics.empty() && !co_await cluster_.refresh_metadata(std::move(topics))) co_return;
   for (auto& [name, count] : ownership.partition_counts) {

@@ -55,7 +55,7 @@ class StreamThread {
   [[nodiscard]] Result<> start(OwnedTask& owned);
   Result<> close(OwnedTask& owned, Release how);
   runtime::Task<void> abandon_work();
-  void assign_inputs() { consumer_.assign(client::keys_of(inputs_)); }
+  void assign_inputs() { consumer_.assign(map_keys(inputs_)); }
 
   // In the background: stream_thread_upkeep.cc.
   runtime::Task<void> watch();

@@ -79,7 +79,7 @@ runtime::Task<void> StreamThread::follow_topics() {
     for (const auto& owned : running) must_restart_tasks_ = must_restart_tasks_ || has_outdated_topics(*owned);
 
     // A limit that has been lowered is learned when a broker rejects a record.
-    std::vector<std::string> limited = client::keys_of(output_context_.size_limits);
+    std::vector<std::string> limited = map_keys(output_context_.size_limits);
     for (const auto& [topic, bytes] : co_await topic_settings(admin_, std::move(limited), "max.message.bytes")) {
       std::size_t& limit = output_context_.size_limits[topic];
       limit = std::max(limit, static_cast<std::size_t>(bytes));

@@ -10,6 +10,7 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <protocol/admin_requests.h>
 
 #include "core/time_math.h"
 #include "task/commit_metadata.h"
@@ -124,16 +125,11 @@ runtime::Task<Result<>> look_up_inherited_times(client::Admin& admin, TaskId id,
 // These settings, by topic. What the brokers do not return is left out.
 runtime::Task<std::map<std::string, Settings>> describe_topics(client::Admin& admin, std::vector<std::string> topics,
                                                                std::vector<std::string> names) {
-  constexpr std::int8_t kTopicResource = 2;
   std::map<std::string, Settings> configs;
   if (topics.empty()) co_return configs;
   protocol::DescribeConfigsRequest request;
-  for (std::string& topic : topics) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = Text(std::move(topic));
-    resource.configuration_keys = std::vector<Text>(names.begin(), names.end());
-  }
+  const std::vector<Text> keys(names.begin(), names.end());
+  for (const std::string& topic : topics) protocol::add_resource(request, protocol::ConfigScope::kTopic, topic, keys);
   const auto replies = co_await admin.describe_configs(std::move(request));
   if (!replies) co_return configs;
   for (const auto& reply : *replies) {

@@ -63,7 +63,7 @@ class TaskOutput final : public RecordCollector {
   [[nodiscard]] Result<> check_topic_ids(const std::map<std::string, dohle::Uuid>& expected);
   void forget(const Partition& changelog) { acknowledged_[changelog] = 0; }
   // Those that it has written to, or tried to.
-  [[nodiscard]] std::vector<std::string> topics() const { return client::keys_of(cluster_.metadata().topics); }
+  [[nodiscard]] std::vector<std::string> topics() const { return map_keys(cluster_.metadata().topics); }
   [[nodiscard]] std::int64_t sent_records() const { return sent_records_; }
 
  private:

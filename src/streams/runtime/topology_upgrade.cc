@@ -59,7 +59,7 @@ using RecordTest = std::function<bool(const client::ConsumerRecord&)>;
 runtime::Task<Result<bool>> has_record(client::Admin& admin, Ranges ranges, RecordTest test) {
   std::erase_if(ranges, [](const auto& entry) { return entry.second.start >= entry.second.end; });
   if (ranges.empty()) co_return false;
-  const std::vector<Partition> partitions = client::keys_of(ranges);
+  const std::vector<Partition> partitions = map_keys(ranges);
   client::ConsumerConfig config;
   config.isolation_level = client::IsolationLevel::kReadCommitted;
   config.fetch_max_wait_ms = 100;

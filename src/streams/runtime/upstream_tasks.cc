@@ -101,7 +101,7 @@ runtime::Task<Result<std::int64_t>> await_upstream(client::Admin& admin, const I
     if (!ends) co_return ends.error();
     if (ends->empty()) continue;  // a pattern without matches
     for (int attempt = 1;; ++attempt) {
-      const auto committed = co_await admin.list_group_offsets(plan.application_id, client::keys_of(*ends));
+      const auto committed = co_await admin.list_group_offsets(plan.application_id, map_keys(*ends));
       if (!committed) co_return to_error(committed.error());
       if (const auto held = held_at_ends(*ends, *committed, admin.cluster().metadata())) {
         if (!level.is_in_cycle) held_ms = std::min(held_ms, *held);

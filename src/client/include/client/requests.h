@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,13 +13,6 @@
 #include <client/admin.h>
 
 namespace dohle::client {
-
-// The keys of a map, in its order.
-template <typename Map>
-[[nodiscard]] std::vector<typename Map::key_type> keys_of(const Map& map) {
-  const auto keys = std::views::keys(map);
-  return {keys.begin(), keys.end()};
-}
 
 // The partition indexes of each topic, in the order of `partitions`.
 [[nodiscard]] inline auto by_topic(const std::vector<TopicPartition>& partitions) {
