@@ -154,7 +154,7 @@ TEST_F(ThreadParts, NothingIsSentWithoutTheLease) {
 
 TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
   open_output();
-  EXPECT_FALSE(output_->is_transactional());
+  EXPECT_FALSE(output_->changelogs().is_transactional());
   process_record();
   server_.advance(seconds(5));
   EXPECT_THAT(cluster_->partitions[1].values(), ::testing::IsEmpty());
