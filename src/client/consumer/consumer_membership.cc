@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
+#include <client/requests.h>
 
 namespace dohle::client {
 
@@ -12,8 +13,6 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {
-
-constexpr std::int64_t kIntervalBeforeTheFirstAnswerMs = 5'000;
 
 MemberState::Config config_of(const ConsumerConfig& config, const ClientConfig& client) {
   MemberState::Config out;
@@ -33,20 +32,15 @@ ConsumerMembership::ConsumerMembership(Cluster& cluster, const ConsumerConfig& c
       max_poll_interval_ms_(config.max_poll_interval_ms),
       wake_(std::move(wake)),
       state_(config_of(config, cluster.config()), cluster.shard().random().uuid().to_string()),
-      backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()),
-      interval_ms_(kIntervalBeforeTheFirstAnswerMs),
+      backoff_(retry_backoff(cluster)),
       last_poll_(cluster.now()) {}
 
 ConsumerMembership::~ConsumerMembership() { DOHLE_CHECK(gate_.count() == 0); }
 
-void ConsumerMembership::start() {
-  if (!std::exchange(running_, true)) runtime::spawn(run());
-  alarm_.ring();
-}
-
 void ConsumerMembership::subscribe(std::set<std::string> topics, std::optional<std::string> pattern) {
   state_.subscribe(std::move(topics), std::move(pattern));
-  start();
+  if (!std::exchange(running_, true)) runtime::spawn(run());
+  alarm_.ring();
 }
 
 void ConsumerMembership::reconciled(MemberState::Partitions partitions) {
@@ -96,13 +90,10 @@ Task<void> ConsumerMembership::run() {
 
 Task<Answer<Reply<protocol::ConsumerGroupHeartbeatResponse>>> ConsumerMembership::ask(
     protocol::ConsumerGroupHeartbeatRequest request) {
-  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, group_id_);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
   const std::int16_t min_version = request.subscribed_topic_regex ? 1 : 0;
-  auto reply = co_await cluster_.send(*coordinator, std::move(request), {.min_version = min_version});
-  if (!reply) co_return reply;
-  if (reply->body.error_code == 0) co_return reply;
-  co_return failure(reply->body.error_code, reply->body.error_message ? reply->body.error_message->str() : "");
+  auto reply = co_await send_to_group(cluster_, group_id_, std::move(request), {.min_version = min_version});
+  if (reply) DOHLE_CO_TRY(outcome_of(reply->body));
+  co_return reply;
 }
 
 Task<void> ConsumerMembership::beat() {
@@ -112,11 +103,10 @@ Task<void> ConsumerMembership::beat() {
   const auto reply = co_await ask(std::move(heartbeat));
   if (state_.life() != life) co_return;
   if (reply) {
-    interval_ms_ = std::max<std::int64_t>(reply->body.heartbeat_interval_ms, 1);
     state_.take(reply->body);
     backoff_.reset();
     backs_off_ = false;
-    next_ = cluster_.now() + std::chrono::milliseconds(interval_ms_);
+    next_ = cluster_.now() + std::chrono::milliseconds(std::max(reply->body.heartbeat_interval_ms, 1));
   } else {
     const auto next = state_.fail(reply.error());
     if (next == MemberState::Next::kFindCoordinator) cluster_.forget_coordinator(CoordinatorType::kGroup, group_id_);

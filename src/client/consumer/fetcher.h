@@ -11,12 +11,14 @@
 #include <string>
 #include <vector>
 
+#include <base/map_keys.h>
 #include <client/admin.h>
 #include <client/cluster.h>
 #include <client/consumer.h>
 #include <client/consumer_config.h>
 #include <client/metrics.h>
 #include <client/partition_reader.h>
+#include <client/requests.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_response.h>
@@ -36,12 +38,11 @@ class Fetcher {
         config_(config),
         admin_(cluster),
         wake_(std::move(wake)),
-        refresh_backoff_(cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms,
-                         cluster.shard().random()) {}
+        refresh_backoff_(retry_backoff(cluster)) {}
 
   // Exactly these from now on; what is known of those that stay is kept.
   void set_partitions(const std::vector<TopicPartition>& partitions);
-  [[nodiscard]] std::vector<TopicPartition> partitions() const;
+  [[nodiscard]] std::vector<TopicPartition> partitions() const { return map_keys(states_); }
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);
@@ -54,6 +55,8 @@ class Fetcher {
   void set_paused(const TopicPartition& partition, bool paused);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   [[nodiscard]] std::optional<ConsumerPosition> position(const TopicPartition& partition) const;
+  // Of all partitions that have one.
+  [[nodiscard]] Offsets positions() const;
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
   // The id of the topic that the position belongs to; zero if it is not known.
   [[nodiscard]] Uuid topic_id(const TopicPartition& partition) const;
@@ -129,6 +132,8 @@ class Fetcher {
   [[nodiscard]] Answer<> take_from(const std::vector<TopicPartition>& ready, std::size_t max_records,
                                    ConsumerRecords& out);
   void outdate(State& state);
+  // Forgets the position, and all that was fetched or requested for it.
+  void drop_position(State& state);
   // The state that a question was about, unless it has changed since.
   [[nodiscard]] State* still(const Asked& asked);
   // `asked` is sorted.
@@ -146,8 +151,6 @@ class Fetcher {
   runtime::Task<void> list_offsets(std::int32_t leader, std::vector<Asked> asked);
   void take_listed(const Asked& asked, const protocol::ListOffsetsResponse::ListOffsetsPartitionResponse& answer);
   runtime::Task<void> validate(std::int32_t leader, std::vector<Asked> asked);
-  runtime::Task<Answer<Reply<protocol::OffsetForLeaderEpochResponse>>> ask_end_offsets(std::int32_t leader,
-                                                                                       const std::vector<Asked>& asked);
   void take_end_offset(const Asked& asked, const protocol::OffsetForLeaderEpochResponse::EpochEndOffset& answer);
   void end_question(const std::vector<Asked>& asked, const std::optional<KafkaError>& error);
 

@@ -194,13 +194,6 @@ runtime::Task<Result<>> GlobalThread::open() {
   co_return result ? start_task() : result;
 }
 
-void GlobalThread::assign_sources() {
-  std::vector<Partition> partitions;
-  partitions.reserve(sources_.size());
-  for (const auto& [partition, source] : sources_) partitions.push_back(partition);
-  consumer_.assign(std::move(partitions));
-}
-
 void GlobalThread::start_reading(const Partition& partition, Source& source) {
   source.input = task_->add_input(source.subtopology->nodes.front(), partition.topic);
   task_->set_position(source.input, source.next_offset, is_loaded_ ? 0 : -1);
@@ -209,19 +202,16 @@ void GlobalThread::start_reading(const Partition& partition, Source& source) {
 }
 
 Result<> GlobalThread::start_task() {
-  assign_sources();
+  consumer_.assign(map_keys(sources_));
   for (auto& [partition, source] : sources_) start_reading(partition, source);
   return task_->start(shard_.clock().wall_ms(), {});
 }
 
 // In the background, so that a broker that is slow to respond does not hold up the known partitions.
 runtime::Task<void> GlobalThread::watch_partitions() {
-  constexpr std::int64_t kMaxIntervalMs = 5000;
   const auto pass = gate_.enter();
-  const std::chrono::milliseconds interval(
-      std::clamp<std::int64_t>(cluster_.config().metadata_max_age_ms, 100, kMaxIntervalMs));
   client::Admin admin(cluster_);
-  while (co_await runtime::sleep_for(interval, &cluster_.stop())) {
+  while (co_await runtime::sleep_for(topic_watch_interval(cluster_), &cluster_.stop())) {
     for (const std::int32_t id : subtopologies_) {
       const Subtopology& subtopology = instance_.plan->subtopologies[id];
       if (!co_await require_topics(cluster_, subtopology.source_topics)) continue;
@@ -247,7 +237,7 @@ void GlobalThread::add_new_partitions() {
   for (const auto& [partition, source] : std::exchange(added_sources_, {})) {
     if (!sources_.emplace(partition, source).second) continue;
     log::info("streams", "Reading the new partition {} of global topic {}", partition.partition, partition.topic);
-    assign_sources();
+    consumer_.assign(map_keys(sources_));
     start_reading(partition, sources_.at(partition));
   }
 }
@@ -255,8 +245,7 @@ void GlobalThread::add_new_partitions() {
 // The stream threads are reading the stores, so these cannot be rebuilt before a restart.
 Result<> GlobalThread::check_topics() const {
   for (const auto& [partition, source] : sources_) {
-    const client::TopicInfo* topic = cluster_.metadata().topic(partition.topic);
-    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone || topic->id == source.topic_id) continue;
+    if (!was_recreated(cluster_, partition.topic, source.topic_id)) continue;
     return Error{
         ErrorCode::kInconsistentTopicId,
         fmt::format("Topic {} of a global store was re-created; a restart rebuilds the store", partition.topic), true};

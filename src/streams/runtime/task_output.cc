@@ -126,12 +126,6 @@ std::optional<std::string> TaskOutput::size_problem(const OutputRecord& record) 
 
 bool TaskOutput::is_too_large(const OutputRecord& record) { return size_problem(record).has_value(); }
 
-std::vector<std::string> TaskOutput::topics() const {
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : cluster_.metadata().topics) names.push_back(name);
-  return names;
-}
-
 // Nothing if the record has to wait.
 std::optional<client::Answer<>> TaskOutput::try_send(const OutputRecord& record) {
   client::ProducerRecord out = to_producer_record(record);
@@ -213,8 +207,7 @@ runtime::Task<Result<>> TaskOutput::flush() {
 
 Result<> TaskOutput::check_topic_ids(const std::map<std::string, dohle::Uuid>& expected) {
   for (const auto& [name, id] : expected) {
-    const client::TopicInfo* topic = cluster_.metadata().topic(name);
-    if (topic == nullptr || topic->error != protocol::ErrorCode::kNone || topic->id == id) continue;
+    if (!was_recreated(cluster_, name, id)) continue;
     return Error{ErrorCode::kUnknownTopicId, fmt::format("Topic {} has been re-created", name)};
   }
   return {};

@@ -38,8 +38,6 @@ class TaskOutput final : public RecordCollector {
   [[nodiscard]] runtime::Task<Result<>> open();
   // Must be awaited before destruction. May be called again, to wait for the first call.
   [[nodiscard]] runtime::Task<void> close(std::int64_t timeout_ms);
-  // Makes everything that waits for a broker fail.
-  void disconnect() { cluster_.cut(); }
 
   Result<> send(const OutputRecord& record) override;
   Result<std::int32_t> partition_count(std::string_view topic) override;
@@ -65,7 +63,7 @@ class TaskOutput final : public RecordCollector {
   [[nodiscard]] Result<> check_topic_ids(const std::map<std::string, dohle::Uuid>& expected);
   void forget(const Partition& changelog) { acknowledged_[changelog] = 0; }
   // Those that it has written to, or tried to.
-  [[nodiscard]] std::vector<std::string> topics() const;
+  [[nodiscard]] std::vector<std::string> topics() const { return map_keys(cluster_.metadata().topics); }
   [[nodiscard]] std::int64_t sent_records() const { return sent_records_; }
 
  private:
