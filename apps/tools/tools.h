@@ -31,6 +31,8 @@ int run_acls(const Arguments& arguments);
 int run_delegation_tokens(const Arguments& arguments);
 int run_client_metrics(const Arguments& arguments);
 int run_doctor(const Arguments& arguments);
+int run_config_doctor(const Arguments& arguments);
+int run_connection_doctor(const Arguments& arguments);
 int run_verifiable_producer(const Arguments& arguments);
 int run_verifiable_consumer(const Arguments& arguments);
 int run_e2e_latency(const Arguments& arguments);

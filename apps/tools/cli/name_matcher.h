@@ -13,5 +13,7 @@ using NameMatcher = std::function<bool(std::string_view name)>;
 
 // The whole name has to match. A name on which the pattern exceeds a limit of JavaRegex is logged and not selected.
 [[nodiscard]] Checked<NameMatcher> name_matcher(const std::string& pattern);
+// For Kafka's include pattern, in which a comma also means "or".
+[[nodiscard]] Checked<NameMatcher> topic_matcher(std::string_view pattern);
 
 }  // namespace dohle::app

@@ -1,7 +1,6 @@
 #include "cli/options.h"
 
 #include <algorithm>
-#include <limits>
 #include <numeric>
 #include <utility>
 
@@ -17,13 +16,6 @@ constexpr std::size_t kOptionColumn = 39;
 constexpr std::size_t kHelpColumn = 40;
 
 bool looks_like_option(std::string_view text) { return text.size() > 1 && text[0] == '-'; }
-
-bool is_a(Takes kind, std::string_view text) {
-  if (kind != Takes::kInt && kind != Takes::kLong) return true;
-  const auto value = parse_number(text);
-  return value && (kind == Takes::kLong || (*value >= std::numeric_limits<std::int32_t>::min() &&
-                                            *value <= std::numeric_limits<std::int32_t>::max()));
-}
 
 // Words in lines of at most `width`; all but the first are indented by two.
 std::vector<std::string> wrap(std::string_view text, std::size_t width) {
@@ -139,6 +131,12 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
   return dohle::parse_number<std::int64_t>(text);
 }
 
+bool is_valid_argument(Takes kind, std::string_view text) {
+  if (kind != Takes::kInt && kind != Takes::kLong) return true;
+  const auto value = parse_number(text);
+  return value && (kind == Takes::kLong || std::in_range<std::int32_t>(*value));
+}
+
 std::optional<std::string> ParsedOptions::text(std::string_view name) const {
   const auto found = values_.find(name);
   if (found == values_.end() || found->second.empty()) return std::nullopt;
@@ -208,7 +206,7 @@ std::expected<ParsedOptions, std::string> OptionParser::parse(const Arguments& a
       if (!more) return std::unexpected(without_argument(name));
       value = arguments[++i];
     }
-    if (!is_a(option->takes, value)) return std::unexpected(not_a_number(*option, value));
+    if (!is_valid_argument(option->takes, value)) return std::unexpected(not_a_number(*option, value));
     if (!option->repeated && !values.empty()) {
       return std::unexpected(fmt::format("Found multiple arguments for option {}, but you asked for only one", name));
     }

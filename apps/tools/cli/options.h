@@ -81,5 +81,7 @@ class OptionParser {
 [[nodiscard]] std::string join(const std::vector<std::string>& parts, std::string_view separator);
 // The whole text as a decimal number.
 [[nodiscard]] std::optional<std::int64_t> parse_number(std::string_view text);
+// False if `kind` is an integer type and `text` is not in its range.
+[[nodiscard]] bool is_valid_argument(Takes kind, std::string_view text);
 
 }  // namespace dohle::app

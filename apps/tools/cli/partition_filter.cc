@@ -9,7 +9,7 @@ namespace dohle::app {
 Checked<PartitionFilter::Rule> PartitionFilter::parse_rule(const std::string& text) {
   const auto colon = text.find(':');
   const std::string topic = text.substr(0, colon);
-  DOHLE_ASSIGN(auto pattern, TopicPattern::parse(topic.empty() ? ".*" : topic));
+  DOHLE_ASSIGN(auto pattern, topic_matcher(topic.empty() ? ".*" : topic));
   Rule rule{.topic = std::move(pattern), .only = {}};
   const std::string range = colon == std::string::npos ? "" : text.substr(colon + 1);
   if (range.empty()) return rule;
@@ -36,7 +36,7 @@ Checked<PartitionFilter> PartitionFilter::parse_rules(std::string_view text) {
 }
 
 Checked<PartitionFilter> PartitionFilter::of(std::string_view topic, std::string_view partitions) {
-  DOHLE_ASSIGN(auto pattern, TopicPattern::parse(topic));
+  DOHLE_ASSIGN(auto pattern, topic_matcher(topic));
   Rule rule{.topic = std::move(pattern), .only = {}};
   for (const std::string& one : split(partitions, ',')) {
     const auto index = parse_number(one);
@@ -53,8 +53,7 @@ Checked<PartitionFilter> PartitionFilter::of(std::string_view topic, std::string
 }
 
 bool PartitionFilter::allows(std::string_view topic, std::int32_t partition) const {
-  return std::ranges::any_of(rules_,
-                             [&](const Rule& rule) { return rule.topic.matches(topic) && rule.allows(partition); });
+  return std::ranges::any_of(rules_, [&](const Rule& rule) { return rule.topic(topic) && rule.allows(partition); });
 }
 
 }  // namespace dohle::app

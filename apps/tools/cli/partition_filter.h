@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/tool.h"
+#include "cli/name_matcher.h"
 
 namespace dohle::app {
 
@@ -21,7 +21,7 @@ class PartitionFilter {
 
  private:
   struct Rule {
-    TopicPattern topic;
+    NameMatcher topic;
     std::int64_t from = 0;
     std::int64_t to = INT64_MAX;  // exclusive
     std::set<std::int64_t> only;  // empty: all

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <limits>
 #include <optional>
 
 #include <fmt/core.h>
@@ -62,7 +61,7 @@ class SubcommandParser::Reader {
     } else {
       value = arguments_[++at];
     }
-    if (!is_number(found->takes, value)) {
+    if (!is_valid_argument(found->takes, value)) {
       return std::unexpected(fmt::format("argument {}: could not convert '{}' to {} (For input string: \"{}\")",
                                          spelling(*found), value, found->takes == Takes::kInt ? "Integer" : "Long",
                                          value));
@@ -88,14 +87,6 @@ class SubcommandParser::Reader {
   }
 
  private:
-  // True where no number is asked for.
-  static bool is_number(Takes takes, std::string_view text) {
-    if (takes != Takes::kInt && takes != Takes::kLong) return true;
-    const auto number = parse_number(text);
-    if (takes == Takes::kLong) return number.has_value();
-    return number && *number >= std::numeric_limits<std::int32_t>::min() &&
-           *number <= std::numeric_limits<std::int32_t>::max();
-  }
   // A name may be cut short as long as only one begins with it.
   [[nodiscard]] const Argument* find_long(std::string_view name) const {
     if (const Argument* exact = find_exactly(place_, name)) return exact;

@@ -8,7 +8,6 @@
 
 #include <base/log.h>
 #include <base/properties.h>
-#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
@@ -16,15 +15,12 @@
 
 #include "cli/closing.h"
 #include "cli/config_providers.h"
-#include "cli/name_matcher.h"
 
 namespace dohle::app {
 
 using runtime::Task;
 
 namespace {
-
-constexpr const char* kKafkaVersion = "4.4.0";
 
 void print_complaint(const Complaint& complaint, const OptionParser& parser) {
   const std::string text =
@@ -87,8 +83,6 @@ Task<void> tell_silence(client::Cluster* cluster) {
   if (node || cluster->closed()) co_return;
   fmt::print(stderr, "{}; trying for {} s (default.api.timeout.ms).\n", node.error().message, limit_s);
 }
-
-constexpr int kSignalExit = 128;
 
 // Values of the form ${provider:key} come from elsewhere, as in every client of Kafka.
 Checked<client::Properties> with_variables(client::Properties properties) {
@@ -157,6 +151,13 @@ Checked<> require(const ParsedOptions& options, const std::vector<std::string_vi
   return {};
 }
 
+Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names) {
+  for (const auto name : names) {
+    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
+  }
+  return {};
+}
+
 Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   if (options.count(names) == 1) return {};
   std::vector<std::string> shown;
@@ -179,7 +180,7 @@ Checked<std::string_view> spelling(const ParsedOptions& options, std::string_vie
   if (options.has(name)) {
     return complain_with_usage(fmt::format("Options --{} and --{} cannot be specified together.", name, old_name));
   }
-  fmt::print("{}\n", warning);
+  fmt::print("{}\n", fmt::format(fmt::runtime(warning), old_name, name));
   return old_name;
 }
 
@@ -271,17 +272,8 @@ Checked<int> with_admin(const client::Properties& properties, const std::functio
   });
 }
 
-Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
-  std::string text;
-  for (const char c : trimmed_setting(pattern)) {
-    if (c != ' ') text += c == ',' ? '|' : c;
-  }
-  const auto unquoted = text.find_first_not_of("\"'");
-  text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
-  DOHLE_ASSIGN(auto matches, name_matcher(text));
-  TopicPattern out;
-  out.matches_ = std::move(matches);
-  return out;
+std::string name_of(const TopicPartition& partition) {
+  return fmt::format("{}-{}", partition.topic, partition.partition);
 }
 
 client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message) {

@@ -20,6 +20,11 @@
 
 namespace dohle::app {
 
+// The release of Apache Kafka that the tools report as their version.
+inline constexpr const char* kKafkaVersion = "4.4.0";
+// A tool that a signal has stopped exits with this plus the signal's number.
+inline constexpr int kSignalExit = 128;
+
 // Why a tool cannot go on: told on standard error, exit code 1.
 struct Complaint {
   std::string message;
@@ -40,15 +45,19 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 
 // The checks of Kafka's tools, with their sentences.
 [[nodiscard]] Checked<> require(const ParsedOptions& options, const std::vector<std::string_view>& names);
+// In the words of argparse.
+[[nodiscard]] Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names);
 [[nodiscard]] Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names);
 // None of `others` together with `name`.
 [[nodiscard]] Checked<> forbid(const ParsedOptions& options, std::string_view name,
                                const std::vector<std::string_view>& others);
 
-// The spelling to read: `old_name` when it is the one that was used, which is warned of on standard output with
-// `warning`. Both at once are refused.
-[[nodiscard]] Checked<std::string_view> spelling(const ParsedOptions& options, std::string_view name,
-                                                 std::string_view old_name, std::string_view warning);
+// Returns `old_name` if that option was used, and prints `warning`, formatted with the old and the new name. Otherwise
+// returns `name`. Fails if both were used.
+[[nodiscard]] Checked<std::string_view> spelling(
+    const ParsedOptions& options, std::string_view name, std::string_view old_name,
+    std::string_view warning =
+        "Option --{} has been deprecated and will be removed in a future version. Use --{} instead.");
 
 // key=value each; a missing value is an empty one.
 [[nodiscard]] client::Properties key_values(const std::vector<std::string>& texts);
@@ -74,15 +83,8 @@ struct Session {
 [[nodiscard]] Checked<int> with_admin(const client::Properties& properties,
                                       const std::function<runtime::Task<int>(client::Admin&)>& work);
 
-// Names of topics by Kafka's include pattern: a regular expression where a comma means "or".
-class TopicPattern {
- public:
-  [[nodiscard]] static Checked<TopicPattern> parse(std::string_view pattern);
-  [[nodiscard]] bool matches(std::string_view topic) const { return matches_(topic); }
-
- private:
-  std::function<bool(std::string_view)> matches_;
-};
+// "topic-0"
+[[nodiscard]] std::string name_of(const TopicPartition& partition);
 
 // The error of an answer's item; the broker's own sentence when it gave one.
 [[nodiscard]] client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message);

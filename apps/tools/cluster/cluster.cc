@@ -122,10 +122,7 @@ Checked<int> run(std::string_view command, const ParsedOptions& options) {
   if (options.count({"config", "command-config"}) == 2) {
     return complain("--config and --command-config cannot be specified together.");
   }
-  DOHLE_ASSIGN(const auto config,
-               spelling(options, "command-config", "config",
-                        "Option --config has been deprecated and will be removed in a future version. Use "
-                        "--command-config instead."));
+  DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "config"));
   DOHLE_ASSIGN(const auto properties, admin_properties(options, config));
   if (options.has("include-fenced-brokers") && options.has("bootstrap-controller")) {
     return complain("The option --include-fenced-brokers is only supported with --bootstrap-server option");

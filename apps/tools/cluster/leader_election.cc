@@ -8,7 +8,6 @@
 
 #include "cli/json_file.h"
 #include "cli/tool.h"
-#include "groups/offset_json.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -168,10 +167,7 @@ Task<int> elect(Admin& admin, Election election) {
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto election, election_of(options));
-  DOHLE_ASSIGN(const auto config,
-               spelling(options, "command-config", "admin.config",
-                        "Option --admin.config has been deprecated and will be removed in a future version. Use "
-                        "--command-config instead."));
+  DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "admin.config"));
   DOHLE_ASSIGN(auto properties, file_properties(options, config));
   properties.erase("bootstrap.controllers");
   properties["bootstrap.servers"] = options.text("bootstrap-server", "");

@@ -17,7 +17,6 @@
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
 
-#include "groups/offset_json.h"
 #include "cli/subcommands.h"
 #include "tools.h"
 
@@ -35,7 +34,6 @@ using ProducerState = protocol::DescribeProducersResponse::ProducerState;
 using Description = protocol::DescribeTransactionsResponse::TransactionState;
 
 constexpr std::size_t kPartitionsAtOnce = 500;
-constexpr std::string_view kKafkaVersion = "4.4.0";
 
 SubcommandParser parser() {
   const Argument topic{"topic", 0, Takes::kText, "The topic's name.", false, true};

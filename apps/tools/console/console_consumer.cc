@@ -31,7 +31,6 @@ namespace {
 
 constexpr std::int64_t kLongestPollMs = 60'000;
 constexpr std::uint64_t kRandomGroups = 100'000;
-constexpr int kSignalExit = 128;
 constexpr auto kLongestClosing = std::chrono::seconds(5);
 constexpr auto kLongestClosingAlone = std::chrono::milliseconds(500);
 
@@ -78,7 +77,7 @@ Checked<> check(const ParsedOptions& options) {
 Checked<std::string_view> spelling_of(const ParsedOptions& options, const ConsumerPlugin& plugin, std::string_view name,
                                       std::string_view old_name) {
   if (plugin.make) return options.has(name) ? name : old_name;
-  return console_tool::current_or_deprecated(options, name, old_name);
+  return spelling(options, name, old_name, console_tool::kOptionDeprecated);
 }
 
 Checked<> set_offset_reset(const ParsedOptions& options, Properties& properties) {

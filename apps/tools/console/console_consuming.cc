@@ -37,13 +37,6 @@ std::vector<Option> consumer_options(std::string_view more_properties, std::vect
   return out;
 }
 
-Checked<std::string_view> current_or_deprecated(const ParsedOptions& options, std::string_view name,
-                                                std::string_view old_name) {
-  return spelling(options, name, old_name,
-                  fmt::format("Option --{} is deprecated and will be removed in a future version. Use --{} instead.",
-                              old_name, name));
-}
-
 Checked<Properties> client_properties(const ParsedOptions& options, std::string_view config_option,
                                       std::string_view property_option, std::string_view old_config_option) {
   DOHLE_ASSIGN(Properties out, file_properties(options, config_option));

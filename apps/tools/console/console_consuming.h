@@ -13,12 +13,11 @@
 namespace dohle::app::console_tool {
 
 inline constexpr std::string_view kDefaultFormatter = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
+inline constexpr std::string_view kOptionDeprecated =
+    "Option --{} is deprecated and will be removed in a future version. Use --{} instead.";
 
 // The options that both tools have, followed by `own`. `more_properties` extends the help of --formatter-property.
 [[nodiscard]] std::vector<Option> consumer_options(std::string_view more_properties, std::vector<Option> own);
-// As spelling(), with the warning of these tools.
-[[nodiscard]] Checked<std::string_view> current_or_deprecated(const ParsedOptions& options, std::string_view name,
-                                                              std::string_view old_name);
 
 // The consumer's properties from the file and the pairs of these two options, with --bootstrap-server and --group.
 // All group ids that are given must agree; `old_config_option` is named in that error.

@@ -25,7 +25,6 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kLineReader = "org.apache.kafka.tools.LineMessageReader";
-constexpr int kSignalExit = 128;
 
 constexpr const char* kReaderProperties =
     "key=value for the line reader: parse.key=false, parse.headers=false, ignore.error=false, key.separator=\\t, "
@@ -69,7 +68,7 @@ constexpr std::string_view kDeprecated =
 Checked<std::string_view> spelling_of(const ParsedOptions& options, const ProducerPlugin& plugin, std::string_view name,
                                       std::string_view old_name) {
   if (plugin.make) return options.has(name) ? name : old_name;
-  return spelling(options, name, old_name, fmt::format(fmt::runtime(kDeprecated), old_name, name));
+  return spelling(options, name, old_name, kDeprecated);
 }
 
 // An option that is given wins over the property, the property over the option's default.
@@ -216,8 +215,7 @@ Task<void> close_and_exit(Producer* producer, int signal) {
 }
 
 Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
-  DOHLE_TRY(require(options, {"topic"}));
-  DOHLE_TRY(require(options, {"bootstrap-server"}));
+  DOHLE_TRY(require(options, {"topic", "bootstrap-server"}));
   DOHLE_ASSIGN(const auto properties, producer_properties(options, plugin));
   DOHLE_ASSIGN(const auto reader_option, spelling_of(options, plugin, "reader-property", "property"));
   if (options.has("max-partition-memory-bytes")) {

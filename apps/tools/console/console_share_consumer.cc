@@ -20,7 +20,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kExitAfterSignal = 128;
 constexpr auto kCloseTimeout = std::chrono::seconds(5);
 
 OptionParser share_parser() {
@@ -79,7 +78,7 @@ class SharePrinter {
       }
       if (const auto code = print(**records)) co_return *code;
     }
-    co_return signal_ == 0 ? 0 : kExitAfterSignal + signal_;
+    co_return signal_ == 0 ? 0 : kSignalExit + signal_;
   }
 
   // Acknowledges the records only after they are written; closing releases the others. Returns an exit code to stop.
@@ -120,7 +119,7 @@ class SharePrinter {
 // In this tool's complaint the deprecated option comes first.
 Checked<std::string_view> share_spelling(const ParsedOptions& options, std::string_view name,
                                          std::string_view old_name) {
-  if (options.count({name, old_name}) < 2) return current_or_deprecated(options, name, old_name);
+  if (options.count({name, old_name}) < 2) return spelling(options, name, old_name, kOptionDeprecated);
   return complain_with_usage(fmt::format("Options --{} and --{} cannot be specified together.", old_name, name));
 }
 

@@ -1,5 +1,4 @@
-#include "doctor/config_doctor.h"
-
+// dohle doctor --config: what Dohle makes of a Kafka node's properties file and environment.
 #include <algorithm>
 #include <cstdio>
 #include <string>
@@ -18,6 +17,7 @@
 
 #include "cli/config_providers.h"
 #include "doctor/expiry_report.h"
+#include "tools.h"
 
 namespace dohle::app {
 namespace {

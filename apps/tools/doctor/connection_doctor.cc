@@ -1,5 +1,4 @@
-#include "doctor/connection_doctor.h"
-
+// dohle doctor --bootstrap-server: says in a sentence why a client cannot use a cluster.
 #include <cctype>
 #include <optional>
 #include <string>
@@ -18,6 +17,7 @@
 #include "cli/tool.h"
 #include "doctor/expiry_report.h"
 #include "doctor/tiering_doctor.h"
+#include "tools.h"
 
 namespace dohle::app {
 namespace {

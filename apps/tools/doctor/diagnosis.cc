@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 #include <metadata/features.h>
 
+#include "cli/tool.h"
 #include "doctor/coordinator_census.h"
 #include "doctor/trial_load.h"
 #include "storage/directory_lock.h"
@@ -21,10 +22,6 @@ using storage::StoredLog;
 namespace {
 
 constexpr std::string_view kMetadataTopic = "__cluster_metadata";
-
-std::string name_of(const TopicPartition& partition) {
-  return fmt::format("{}-{}", partition.topic, partition.partition);
-}
 
 class Examination {
  public:

@@ -6,8 +6,6 @@
 #include <runtime/live/system.h>
 
 #include "cli/tool.h"
-#include "doctor/config_doctor.h"
-#include "doctor/connection_doctor.h"
 #include "doctor/diagnosis.h"
 #include "tools.h"
 

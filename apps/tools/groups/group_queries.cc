@@ -25,10 +25,6 @@ std::string capitalized(std::string text) {
   return text;
 }
 
-std::string name_of(const TopicPartition& partition) {
-  return fmt::format("{}-{}", partition.topic, partition.partition);
-}
-
 KafkaError invalid(std::string message) { return {ErrorCode::kInvalidRequest, std::move(message)}; }
 
 // "topic:0,1"

@@ -9,10 +9,6 @@
 
 namespace dohle::app {
 
-std::string name_of(const TopicPartition& partition) {
-  return fmt::format("{}-{}", partition.topic, partition.partition);
-}
-
 namespace {
 
 // A comma behind the last element, which people leave when they copy lines, says nothing.

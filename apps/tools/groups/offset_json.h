@@ -19,6 +19,4 @@ using Before = std::map<TopicPartition, std::int64_t>;
 // offset (offset_table.h). What is wrong is named with its line.
 [[nodiscard]] Checked<Before> parse_offset_json(std::string_view text);
 
-[[nodiscard]] std::string name_of(const TopicPartition& partition);
-
 }  // namespace dohle::app

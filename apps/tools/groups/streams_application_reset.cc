@@ -335,13 +335,8 @@ Task<int> reset(Admin& admin, const ParsedOptions& options, Job job) {
 
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
-  const bool is_old = options.has("config-file");
-  if (is_old) {
-    std::puts(
-        "Option --config-file has been deprecated and will be removed in a future version. Use --command-config "
-        "instead.");
-  }
-  DOHLE_ASSIGN(auto properties, admin_properties(options, is_old ? "config-file" : "command-config"));
+  DOHLE_ASSIGN(const auto file_option, spelling(options, "command-config", "config-file"));
+  DOHLE_ASSIGN(auto properties, admin_properties(options, file_option));
   properties["bootstrap.servers"] = options.text("bootstrap-server", "localhost:9092");
   const auto now_ms = runtime::make_system_clock()->wall_ms();
   DOHLE_ASSIGN(const auto job, job_of(options, now_ms));

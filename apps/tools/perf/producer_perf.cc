@@ -1,8 +1,8 @@
 // kafka-producer-perf-test: sends records as fast as it may and tells how fast that was.
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 
+#include <base/ascii.h>
 #include <client/producer.h>
 #include <fmt/core.h>
 #include <runtime/live/system.h>
@@ -119,9 +119,7 @@ Checked<> check_payload(const ParsedOptions& options) {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  for (const std::string_view name : {"topic", "num-records", "throughput"}) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
-  }
+  DOHLE_TRY(require_arguments(options, {"topic", "num-records", "throughput"}));
   if (auto checked = check_payload(options); !checked) return checked;
   for (const std::string_view name : {"num-records", "record-size", "reporting-interval", "record-key-range"}) {
     if (options.has(name) && options.number(name, 0) <= 0) {
@@ -163,10 +161,9 @@ Checked<Job> job_of(const ParsedOptions& options) {
   job.record_size = options.number("record-size", 0);
   job.payloads = std::move(payloads);
   const std::string throughput = options.text("throughput", "");
-  const auto [end, error] = std::from_chars(throughput.data(), throughput.data() + throughput.size(), job.throughput);
-  if (error != std::errc{} || end != throughput.data() + throughput.size()) {
-    return complain_with_usage("--throughput must be a number: " + throughput);
-  }
+  const auto rate = dohle::parse_number<double>(throughput);
+  if (!rate) return complain_with_usage("--throughput must be a number: " + throughput);
+  job.throughput = *rate;
   job.interval_ms = options.number("reporting-interval", kReportEveryMs);
   const std::string keys = options.text("key-distribution", "none");
   job.keys = keys == "range" ? Keys::kRange : keys == "random" ? Keys::kRandom : Keys::kNone;
@@ -177,19 +174,12 @@ Checked<Job> job_of(const ParsedOptions& options) {
 }
 
 Checked<Properties> properties_of(const ParsedOptions& options) {
-  constexpr std::string_view kWarning =
-      "Option --{} has been deprecated and will be removed in a future version. Use --{} instead.";
-  DOHLE_ASSIGN(const auto property,
-               spelling(options, "command-property", "producer-props",
-                        fmt::format(fmt::runtime(kWarning), "producer-props", "command-property")));
-  DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "producer.config",
-                                           fmt::format(fmt::runtime(kWarning), "producer.config", "command-config")));
+  DOHLE_ASSIGN(const auto property, spelling(options, "command-property", "producer-props"));
+  DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "producer.config"));
   for (const std::string& text : options.all(property)) {
     if (std::ranges::count(text, '=') != 1) return complain("Invalid property: " + text);
   }
-  auto merged = merged_properties(options, config, property);
-  if (!merged) return merged;
-  Properties out = std::move(*merged);
+  DOHLE_ASSIGN(Properties out, merged_properties(options, config, property));
   if (const auto id = options.text("transactional-id")) {
     out["transactional.id"] = *id;
   } else if (options.has("transaction-duration-ms") && !out.contains("transactional.id")) {

@@ -16,7 +16,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kSignalExit = 128;
 constexpr std::int64_t kPollMs = 1'000;
 
 OptionParser parser() {
@@ -42,9 +41,7 @@ OptionParser parser() {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  for (const std::string_view name : {"topic", "group-id", "bootstrap-server"}) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
-  }
+  DOHLE_TRY(require_arguments(options, {"topic", "group-id", "bootstrap-server"}));
   if (options.count({"consumer.config", "command-config"}) == 2) {
     return complain_with_usage("Options --consumer.config and --command-config are mutually exclusive.");
   }
@@ -53,13 +50,8 @@ Checked<> check(const ParsedOptions& options) {
 
 // What the command line says counts.
 Checked<Properties> properties_of(const ParsedOptions& options) {
-  const bool is_old = options.has("consumer.config");
-  if (is_old) {
-    std::puts(
-        "Option --consumer.config has been deprecated and will be removed in a future version. Use --command-config "
-        "instead.");
-  }
-  auto loaded = file_properties(options, is_old ? "consumer.config" : "command-config");
+  DOHLE_ASSIGN(const auto file_option, spelling(options, "command-config", "consumer.config"));
+  auto loaded = file_properties(options, file_option);
   if (!loaded) return loaded;
   Properties& out = *loaded;
   out["group.protocol"] = options.text("group-protocol", "classic");

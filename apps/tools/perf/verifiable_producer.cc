@@ -18,8 +18,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kSignalExit = 128;
-
 OptionParser parser() {
   return {
       "This tool produces increasing integers to the specified topic and prints JSON metadata to stdout on each "
@@ -47,9 +45,7 @@ struct Job {
 };
 
 Checked<> check(const ParsedOptions& options) {
-  for (const std::string_view name : {"topic", "bootstrap-server"}) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
-  }
+  DOHLE_TRY(require_arguments(options, {"topic", "bootstrap-server"}));
   const std::int64_t acks = options.number("acks", -1);
   if (acks < -1 || acks > 1) {
     return complain_with_usage(fmt::format("argument --acks: invalid choice: '{}' (choose from {{0,1,-1}})", acks));
@@ -61,13 +57,8 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<Properties> properties_of(const ParsedOptions& options) {
-  const bool is_old = options.has("producer.config");
-  if (is_old) {
-    std::puts(
-        "Option --producer.config has been deprecated and will be removed in a future version. Use --command-config "
-        "instead.");
-  }
-  auto loaded = file_properties(options, is_old ? "producer.config" : "command-config");
+  DOHLE_ASSIGN(const auto file_option, spelling(options, "command-config", "producer.config"));
+  auto loaded = file_properties(options, file_option);
   if (!loaded) return loaded;
   // What the file says counts.
   loaded->try_emplace("bootstrap.servers", options.text("bootstrap-server", ""));

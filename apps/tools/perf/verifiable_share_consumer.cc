@@ -22,7 +22,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kExitAfterSignal = 128;
 constexpr std::int64_t kPollTimeoutMs = 1'000;
 constexpr auto kCloseTimeout = std::chrono::seconds(30);
 constexpr std::int8_t kGroupResource = 32;
@@ -107,7 +106,7 @@ class Verifier {
     consumer_ = nullptr;
     event("shutdown_complete");
     if (signal_ == 0) event("shutdown_requested");  // Kafka's tool prints it on every exit
-    co_return signal_ == 0 ? 0 : kExitAfterSignal + signal_;
+    co_return signal_ == 0 ? 0 : kSignalExit + signal_;
   }
 
   void on_signal(int signal) {
@@ -219,9 +218,7 @@ class Verifier {
 };
 
 Checked<int> run(const ParsedOptions& options) {
-  for (const std::string_view name : {"topic", "group-id", "bootstrap-server"}) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
-  }
+  DOHLE_TRY(require_arguments(options, {"topic", "group-id", "bootstrap-server"}));
   DOHLE_ASSIGN(Plan plan, read_plan(options));
   DOHLE_ASSIGN(client::Properties properties, file_properties(options, "command-config"));
   properties["group.id"] = options.text("group-id", "");

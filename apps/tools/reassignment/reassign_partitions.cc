@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 #include <metadata/replica_placer.h>
 
-#include "groups/offset_json.h"
 #include "reassignment/reassign_partitions_actions.h"
 #include "reassignment/reassign_partitions_text.h"
 #include "tools.h"

@@ -8,8 +8,6 @@
 #include <fmt/ranges.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
 
-#include "groups/offset_json.h"
-
 namespace dohle::app {
 
 using client::Admin;

@@ -6,7 +6,6 @@
 #include <fmt/core.h>
 #include <rebalance/balancer_client.h>
 
-#include "groups/offset_json.h"
 #include "reassignment/reassign_partitions_actions.h"
 #include "reassignment/reassign_partitions_wait.h"
 

@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include "cli/json_file.h"
-#include "groups/offset_json.h"
 
 namespace dohle::app {
 

@@ -3,8 +3,6 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "groups/offset_json.h"
-
 namespace dohle::app {
 
 namespace {

@@ -15,6 +15,7 @@
 #include <protocol/messages/describe_topic_partitions_request.h>
 #include <protocol/messages/describe_topic_partitions_response.h>
 
+#include "cli/name_matcher.h"
 #include "cli/tool.h"
 #include "tools.h"
 #include "topics/topic_text.h"
@@ -128,13 +129,13 @@ int fail_with(std::string message) { return fail_with(KafkaError{ErrorCode::kInv
 
 // What --topic and --exclude-internal let through, by name.
 Task<Answer<std::vector<std::string>>> matching_topics(Admin& admin, const ParsedOptions& options) {
-  const auto pattern = TopicPattern::parse(options.text("topic", ".*"));
+  const auto pattern = topic_matcher(options.text("topic", ".*"));
   if (!pattern) co_return client::failure(ErrorCode::kInvalidRequest, pattern.error().message);
   DOHLE_CO_TRY(co_await admin.refresh_metadata());
   std::vector<std::string> out;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (options.has("exclude-internal") && is_internal_topic(name)) continue;
-    if (!options.has("topic") || pattern->matches(name)) out.push_back(name);
+    if (!options.has("topic") || (*pattern)(name)) out.push_back(name);
   }
   if (out.empty() && !options.text("topic", "").empty() && !options.has("if-exists") && !options.has("list")) {
     co_return client::failure(ErrorCode::kUnknownTopicOrPartition,
