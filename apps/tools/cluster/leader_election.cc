@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include <base/ascii.h>
 #include <fmt/core.h>
 #include <protocol/messages/elect_leaders_request.h>
 #include <protocol/messages/elect_leaders_response.h>
@@ -47,8 +48,7 @@ struct Election {
 };
 
 Checked<std::int8_t> type_of(const ParsedOptions& options) {
-  std::string text = options.text("election-type", "");
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string text = ascii_lower(options.text("election-type", ""));
   if (text == "preferred") return kPreferred;
   if (text == "unclean") return kUnclean;
   return complain(fmt::format("Cannot parse argument '{}' of option election-type", options.text("election-type", "")));

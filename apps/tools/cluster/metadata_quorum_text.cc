@@ -134,16 +134,11 @@ namespace {
 
 constexpr std::string_view kAsk = "Is this a valid controller configuration file?";
 
-const std::string* find(const client::Properties& properties, std::string_view key) {
-  const auto found = properties.find(key);
-  return found == properties.end() ? nullptr : &found->second;
-}
-
 std::vector<std::string> list_of(const client::Properties& properties, std::string_view key) {
   std::vector<std::string> out;
-  const std::string* text = find(properties, key);
-  if (text == nullptr) return out;
-  for (const std::string& item : split(*text, ',')) out.emplace_back(trimmed_setting(item));
+  const auto text = properties.find(key);
+  if (text == properties.end()) return out;
+  for (const std::string& item : split(text->second, ',')) out.emplace_back(trimmed_setting(item));
   return out;
 }
 
@@ -168,7 +163,7 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
 }
 
 Checked<std::string> metadata_directory(const client::Properties& properties) {
-  if (const std::string* own = find(properties, "metadata.log.dir")) return *own;
+  if (properties.contains("metadata.log.dir")) return properties.at("metadata.log.dir");
   const auto directories = list_of(properties, "log.dirs");
   if (!directories.empty()) return directories.front();
   return complain(fmt::format("Neither metadata.log.dir nor log.dirs were found. {}", kAsk));
@@ -179,20 +174,19 @@ Checked<std::string> metadata_directory(const client::Properties& properties) {
 std::string NewController::Listener::text() const { return listener_text(name, host, port); }
 
 Checked<NewController> new_controller(const client::Properties& properties) {
-  const std::string* id = find(properties, "node.id");
-  if (id == nullptr) return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
-  const auto number = parse_number(trimmed_setting(*id));
+  if (!properties.contains("node.id"))
+    return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
+  const auto number = parse_number(setting_text(properties, "node.id"));
   if (!number || *number > std::numeric_limits<std::int32_t>::max()) {
-    return complain(fmt::format("node.id must be a number, and is {}", *id));
+    return complain(fmt::format("node.id must be a number, and is {}", properties.at("node.id")));
   }
   if (*number < 0) return complain(fmt::format("node.id was negative in configuration file. {}", kAsk));
-  const std::string* roles = find(properties, "process.roles");
-  if (roles == nullptr || roles->find("controller") == std::string::npos) {
+  if (!setting_text(properties, "process.roles").contains("controller")) {
     return complain(fmt::format("process.roles did not contain 'controller' in configuration file. {}", kAsk));
   }
   DOHLE_ASSIGN(auto directory, metadata_directory(properties));
   DOHLE_ASSIGN(const auto listeners, advertised(properties));
-  if (find(properties, "controller.listener.names") == nullptr) {
+  if (!properties.contains("controller.listener.names")) {
     return complain(fmt::format("controller.listener.names was not found. {}", kAsk));
   }
   NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/ascii.h>
 #include <client/consumer.h>
 #include <fmt/core.h>
 #include <runtime/live/system.h>
@@ -117,8 +118,7 @@ Checked<std::int64_t> offset_of(const ParsedOptions& options) {
     return options.has("from-beginning") ? client::kEarliestTimestamp : client::kLatestTimestamp;
   }
   const std::string text = options.text("offset", "");
-  std::string lower = text;
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string lower = ascii_lower(text);
   if (lower == "earliest") return client::kEarliestTimestamp;
   if (lower == "latest") return client::kLatestTimestamp;
   const auto number = parse_number(text);

@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 #include <cmath>
+#include <utility>
 
 #include <base/bytes.h>
 #include <base/check.h>
@@ -14,8 +15,6 @@ namespace dohle::app {
 namespace {
 
 constexpr std::string_view kToolsConsumer = "org.apache.kafka.tools.consumer.";
-
-std::string_view text_of(Bytes bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
 template <typename T>
 std::optional<std::string> integer(Bytes bytes) {
@@ -39,7 +38,7 @@ std::optional<std::string> boolean(Bytes bytes) {
   return bytes[0] == 1 ? "true" : "false";
 }
 
-std::optional<std::string> plain(Bytes bytes) { return std::string(text_of(bytes)); }
+std::optional<std::string> plain(Bytes bytes) { return std::string(as_text(bytes)); }
 
 std::string timestamp_text(const client::ConsumerRecord& record) {
   switch (record.timestamp_type) {
@@ -128,7 +127,7 @@ Checked<> MessageFormatter::put(std::optional<Bytes> bytes, const std::optional<
   if (!bytes) {
     out += null_literal_;
   } else if (!deserializer) {
-    out += text_of(*bytes);
+    out += as_text(*bytes);
   } else if (const auto text = deserializer->text(*bytes)) {
     out += *text;
   } else {
@@ -147,43 +146,25 @@ Checked<> MessageFormatter::put_headers(const client::ConsumerRecord& record, st
   return {};
 }
 
-// Columns end with the key separator, except the last one. Kafka's tools drop the epoch before they print, and
-// only records of a share consumer have a delivery count.
-void MessageFormatter::put_facts(const client::ConsumerRecord& record, std::string& out) const {
-  const auto column = [&](bool shown, const std::string& text, bool more) {
-    if (shown) out.append(text).append(more ? key_separator_ : line_separator_);
-  };
-  const std::string time = timestamp_text(record);
-  bool more = print_headers_ || print_key_ || print_value_;
-  const bool after_epoch = more;
-  const bool after_delivery = print_epoch_ || after_epoch;
-  const bool after_offset = print_delivery_ || after_delivery;
-  const bool after_partition = print_offset_ || after_offset;
-  more = print_partition_ || after_partition;
-  column(print_timestamp_, time.empty() ? "NO_TIMESTAMP" : time, more);
-  column(print_partition_, fmt::format("Partition:{}", record.partition), after_partition);
-  column(print_offset_, fmt::format("Offset:{}", record.offset), after_offset);
-  column(print_delivery_,
-         record.delivery_count > 0 ? fmt::format("Delivery:{}", record.delivery_count) : "Delivery:NOT_PRESENT",
-         after_delivery);
-  column(print_epoch_, "Epoch:NOT_PRESENT", after_epoch);
-}
-
 Checked<> MessageFormatter::write(const client::ConsumerRecord& record, std::string& out) const {
   if (kind_ == Kind::kNoOp) return {};
-  put_facts(record, out);
-  if (print_headers_) {
-    if (auto done = put_headers(record, out); !done) return done;
-    out += print_key_ || print_value_ ? key_separator_ : line_separator_;
+  bool has_column = false;
+  const auto column = [&]() -> std::string& { return std::exchange(has_column, true) ? out += key_separator_ : out; };
+  if (print_timestamp_) {
+    const std::string time = timestamp_text(record);
+    column() += time.empty() ? "NO_TIMESTAMP" : time;
   }
-  if (print_key_) {
-    if (auto done = put(record.key, key_, out); !done) return done;
-    out += print_value_ ? key_separator_ : line_separator_;
+  if (print_partition_) column() += fmt::format("Partition:{}", record.partition);
+  if (print_offset_) column() += fmt::format("Offset:{}", record.offset);
+  // Only records of a share consumer have a delivery count, and Kafka's tools drop the epoch before they print.
+  if (print_delivery_) {
+    column() += record.delivery_count > 0 ? fmt::format("Delivery:{}", record.delivery_count) : "Delivery:NOT_PRESENT";
   }
-  if (print_value_) {
-    if (auto done = put(record.value, value_, out); !done) return done;
-    out += line_separator_;
-  }
+  if (print_epoch_) column() += "Epoch:NOT_PRESENT";
+  if (print_headers_) DOHLE_TRY(put_headers(record, column()));
+  if (print_key_) DOHLE_TRY(put(record.key, key_, column()));
+  if (print_value_) DOHLE_TRY(put(record.value, value_, column()));
+  if (has_column) out += line_separator_;
   return {};
 }
 
@@ -191,8 +172,8 @@ std::string MessageFormatter::log_line(const client::ConsumerRecord& record) con
   if (kind_ != Kind::kLogging) return {};
   std::string out = timestamp_text(record);
   if (!out.empty()) out += ", ";
-  out += "key:" + (record.key ? std::string(text_of(*record.key)) + ", " : "null ");
-  return out + "value:" + (record.value ? std::string(text_of(*record.value)) : "null");
+  out += "key:" + (record.key ? std::string(as_text(*record.key)) + ", " : "null ");
+  return out + "value:" + (record.value ? std::string(as_text(*record.value)) : "null");
 }
 
 }  // namespace dohle::app

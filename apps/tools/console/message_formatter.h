@@ -42,7 +42,6 @@ class MessageFormatter {
   [[nodiscard]] Checked<> put(std::optional<Bytes> bytes, const std::optional<Deserializer>& deserializer,
                               std::string& out) const;
   [[nodiscard]] Checked<> put_headers(const client::ConsumerRecord& record, std::string& out) const;
-  void put_facts(const client::ConsumerRecord& record, std::string& out) const;
 
   Kind kind_ = Kind::kDefault;
   bool print_timestamp_ = false;

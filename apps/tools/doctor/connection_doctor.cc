@@ -1,9 +1,9 @@
 // dohle doctor --bootstrap-server: says in a sentence why a client cannot use a cluster.
-#include <cctype>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <protocol/messages/describe_delegation_token_request.h>
@@ -86,8 +86,7 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
     if (failure.message.ends_with('.')) failure.message.pop_back();
     co_return fmt::format("{}. {}", failure.message, advice_for(*failure.security_cause));
   }
-  std::string configured(setting_text(properties, "security.protocol", "PLAINTEXT"));
-  for (char& c : configured) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  const std::string configured = ascii_upper(setting_text(properties, "security.protocol", "PLAINTEXT"));
   const PortProbe plain = co_await probe_port(shard, properties, address, false);
   const PortProbe port = plain.responds ? plain : co_await probe_port(shard, properties, address, true);
   if (port.tls_failure && !configured.ends_with("SSL")) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/duration.h>
 #include <base/property_lists.h>
 #include <fmt/core.h>
@@ -78,14 +79,9 @@ std::string quoted_list(const std::vector<std::string>& names) {
 
 Checked<std::vector<std::string>> choose(std::string_view text, std::string_view one_list, std::string_view what,
                                          const std::vector<std::string>& valid) {
-  const auto lower = [](std::string_view word) {
-    std::string out(word);
-    std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return out;
-  };
   std::vector<std::string> out;
   for (const std::string& one : split(text, ',')) {
-    const auto found = std::ranges::find(valid, lower(trimmed_setting(one)), lower);
+    const auto found = std::ranges::find(valid, ascii_lower(trimmed_setting(one)), ascii_lower);
     if (found == valid.end()) {
       return complain_with_usage(
           fmt::format("Invalid {} list '{}'. Valid {} are: {}", one_list, text, what, join(valid, ", ")));

@@ -3,6 +3,7 @@
 #include <array>
 #include <functional>
 
+#include <base/ascii.h>
 #include <fmt/core.h>
 
 #include "cli/tool.h"
@@ -30,13 +31,9 @@ OptionParser parser() {
 }
 
 // The name as Kafka shows it; empty when there is no such type.
-std::string type_named(std::string text) {
-  const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
-  std::ranges::transform(text, text.begin(), lower);
-  for (const std::string_view type : {"Classic", "Consumer", "Share", "Streams"}) {
-    if (std::ranges::equal(text, type, {}, {}, lower)) {
-      return std::string(type);
-    }
+std::string type_named(std::string_view text) {
+  for (const char* type : {"Classic", "Consumer", "Share", "Streams"}) {
+    if (ascii_lower(text) == ascii_lower(type)) return type;
   }
   return "";
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/core.h>
 
 #include <base/property_lists.h>
@@ -37,14 +38,10 @@ std::vector<std::string> fields_of(std::string_view line, char separator) {
   return out;
 }
 
-bool mentions(std::string text, std::string_view word) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text.contains(word);
-}
-
 bool is_header(const std::vector<std::string>& fields) {
   const std::size_t count = fields.size();
-  return count >= kPlainFields && mentions(fields[count - 2], "partition") && mentions(fields[count - 1], "offset");
+  return count >= kPlainFields && ascii_lower(fields[count - 2]).contains("partition") &&
+         ascii_lower(fields[count - 1]).contains("offset");
 }
 
 // Why a text is no table, and how far it seemed to be one.

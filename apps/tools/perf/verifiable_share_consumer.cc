@@ -1,10 +1,10 @@
 // kafka-verifiable-share-consumer: reads a topic as a member of a share group, and prints its events as JSON.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <client/share_consumer.h>
 #include <fmt/core.h>
@@ -46,24 +46,18 @@ OptionParser parser() {
        {"command-config", Takes::kText, "CONFIG-FILE", "Properties file for the consumer."}}};
 }
 
-std::string in_case(std::string_view text, int (*convert)(int)) {
-  std::string out(trimmed_setting(text));
-  for (char& c : out) c = static_cast<char>(convert(static_cast<unsigned char>(c)));
-  return out;
-}
-
 struct Plan {
   std::string mode;
   std::vector<AcknowledgeType> pattern;  // empty: implicit acknowledgement
 };
 
 Checked<Plan> read_plan(const ParsedOptions& options) {
-  Plan plan{in_case(options.text("acknowledgement-mode", "auto"), std::tolower), {}};
+  Plan plan{ascii_lower(trimmed_setting(options.text("acknowledgement-mode", "auto"))), {}};
   if (plan.mode != "auto" && plan.mode != "sync" && plan.mode != "async") {
     return complain("--acknowledgement-mode must be auto, sync or async");
   }
   for (const std::string& word : split(options.text("ack-pattern", ""), ',')) {
-    const auto* found = std::ranges::find(kTypeNames, in_case(word, std::toupper));
+    const auto* found = std::ranges::find(kTypeNames, ascii_upper(trimmed_setting(word)));
     if (found == kTypeNames.end()) {
       return complain(fmt::format("'{}' in --ack-pattern is not accept, release, reject or renew", word));
     }
@@ -141,7 +135,7 @@ class Verifier {
   }
 
   Task<Answer<>> consume() {
-    const std::string strategy = in_case(options_.text("offset-reset-strategy", ""), std::tolower);
+    const std::string strategy = ascii_lower(trimmed_setting(options_.text("offset-reset-strategy", "")));
     if (!strategy.empty()) DOHLE_CO_TRY(co_await set_offset_reset(strategy));
     consumer_->subscribe({options_.text("topic", "")});
     const std::int64_t max_messages = options_.number("max-messages", -1);

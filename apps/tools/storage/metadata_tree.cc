@@ -1,5 +1,7 @@
 #include "storage/metadata_tree.h"
 
+#include <array>
+
 #include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <metadata/features.h>
@@ -29,18 +31,8 @@ std::string uuids(const std::vector<Uuid>& list) {
 }
 
 std::string_view protocol_name(std::int16_t id) {
-  switch (id) {
-    case 0:
-      return "PLAINTEXT";
-    case 1:
-      return "SSL";
-    case 2:
-      return "SASL_PLAINTEXT";
-    case 3:
-      return "SASL_SSL";
-    default:
-      return "UNKNOWN";
-  }
+  constexpr std::array<std::string_view, 4> kNames{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
+  return id >= 0 && id < std::ssize(kNames) ? kNames[static_cast<std::size_t>(id)] : "UNKNOWN";
 }
 
 std::string listeners(std::vector<EndpointImage> endpoints) {

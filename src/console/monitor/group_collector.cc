@@ -1,6 +1,5 @@
 // collect_groups(): one request of each kind for a few hundred groups at a time.
 #include <algorithm>
-#include <cctype>
 #include <functional>
 #include <map>
 #include <span>
@@ -8,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
@@ -241,8 +241,7 @@ Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker,
                   co_await cluster.send(broker, protocol::ListGroupsRequest{}, {collect_timeout_ms(cluster)}));
   std::map<std::string, std::vector<Text>> by_type;
   for (const auto& group : listed->groups) {
-    std::string type = group.group_type.empty() ? "classic" : group.group_type.str();
-    for (char& c : type) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string type = group.group_type.empty() ? "classic" : ascii_lower(group.group_type);
     GroupState& state = groups[group.group_id.str()];
     state = {broker, type, group.protocol_type.str(), group.group_state.str()};
     if (was_denied(previous, group.group_id.get(), acls)) {

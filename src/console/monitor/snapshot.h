@@ -14,6 +14,7 @@
 #include <client/kafka_error.h>
 #include <placement/tiering_report.h>
 #include <protocol/health_report.h>
+#include <security/acl.h>
 
 namespace dohle::console {
 
@@ -186,18 +187,7 @@ struct Gap {
   [[nodiscard]] bool is_denied() const;
 };
 
-// ACL operations, by their numbers on the wire.
-enum class AclOperation : std::uint8_t {
-  kRead = 3,
-  kWrite,
-  kCreate,
-  kDelete,
-  kAlter,
-  kDescribe,
-  kClusterAction,
-  kDescribeConfigs,
-  kAlterConfigs
-};
+using security::AclOperation;
 // `operations` has one bit for each.
 [[nodiscard]] bool includes(std::int32_t operations, AclOperation operation);
 
