@@ -37,8 +37,7 @@ std::string line(const std::vector<std::string>& cells, const std::vector<std::s
   std::string out;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (i > 0) out += ' ';
-    out += cells[i];
-    if (cells[i].size() < widths[i]) out.append(widths[i] - cells[i].size(), ' ');
+    out += fmt::format("{:<{}}", cells[i], widths[i]);
   }
   return out;
 }

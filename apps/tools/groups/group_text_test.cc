@@ -39,6 +39,11 @@ TEST(GroupText, StatesAndLists) {
             "GROUP                     STATE               \ng                         Empty               \n");
 }
 
+TEST(GroupText, AlignsNonAsciiNames) {
+  EXPECT_EQ(list_text({{"ü", "Classic", "Empty"}}, false, true),
+            "GROUP                     STATE               \nü                         Empty               \n");
+}
+
 TEST(GroupText, ResetPlansAreTablesAndCsv) {
   const ResetPlan plan = {{"g", {{{"t", 0}, 7}}}};
   EXPECT_EQ(reset_text(plan),
