@@ -1,7 +1,6 @@
 #include "cluster/metadata_quorum_text.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 
 #include <base/ascii.h>
@@ -10,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "cli/options.h"
+#include "cli/table.h"
 
 namespace dohle::app {
 
@@ -17,9 +17,6 @@ using protocol::DescribeQuorumResponse;
 using ReplicaState = DescribeQuorumResponse::ReplicaState;
 
 namespace {
-
-constexpr std::size_t kColumns = 7;
-using Row = std::array<std::string, kColumns>;
 
 const DescribeQuorumResponse::PartitionData& partition_of(const DescribeQuorumResponse& answer) {
   return answer.topics.front().partitions.front();
@@ -72,19 +69,6 @@ std::string time_text(std::int64_t time_ms, bool human_readable, std::int64_t no
   return fmt::format("{} ms ago", std::max<std::int64_t>(now_ms - time_ms, 0));
 }
 
-std::string table(const std::vector<Row>& rows) {
-  std::array<std::size_t, kColumns> widths{};
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < kColumns; ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < kColumns; ++i) out += fmt::format("{:<{}}\t", row[i], widths[i]);
-    out += '\n';
-  }
-  return out;
-}
-
 }  // namespace
 
 Checked<std::string> quorum_status(const std::string& cluster_id, const DescribeQuorumResponse& answer) {
@@ -111,21 +95,20 @@ Checked<std::string> quorum_replication(const DescribeQuorumResponse& answer, bo
                                         std::int64_t now_ms) {
   DOHLE_ASSIGN(const auto found, leader_of(answer));
   const ReplicaState& leader = *found;
-  std::vector<Row> rows = {
-      {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}};
+  auto table = TextTable::tabbed(
+      {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"});
   const auto add = [&](const ReplicaState& replica, std::string_view status) {
-    rows.push_back({std::to_string(replica.replica_id), replica.replica_directory_id.to_string(),
-                    std::to_string(replica.log_end_offset),
-                    std::to_string(leader.log_end_offset - replica.log_end_offset),
-                    time_text(replica.last_fetch_timestamp, human_readable, now_ms),
-                    time_text(replica.last_caught_up_timestamp, human_readable, now_ms), std::string(status)});
+    table.add(replica.replica_id, replica.replica_directory_id.to_string(), replica.log_end_offset,
+              leader.log_end_offset - replica.log_end_offset,
+              time_text(replica.last_fetch_timestamp, human_readable, now_ms),
+              time_text(replica.last_caught_up_timestamp, human_readable, now_ms), status);
   };
   add(leader, "Leader");
   for (const ReplicaState& voter : partition_of(answer).current_voters) {
     if (&voter != &leader) add(voter, "Follower");
   }
   for (const ReplicaState& observer : partition_of(answer).observers) add(observer, "Observer");
-  return table(rows);
+  return table.text();
 }
 
 // ---- add-controller

@@ -1,6 +1,5 @@
 // kafka-transactions: what transactional producers do, and the end of transactions that nobody ends.
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <map>
 #include <set>
@@ -18,6 +17,7 @@
 #include <protocol/messages/write_txn_markers_response.h>
 
 #include "cli/subcommands.h"
+#include "cli/table.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -86,22 +86,6 @@ SubcommandParser parser() {
 
 int fail_with(std::string_view message, const KafkaError& error) {
   return exit_with(fmt::format("{}: {}", message, error.message));
-}
-
-// Each column as wide as its widest text, and a tab behind it.
-template <std::size_t N>
-void print_table(const std::array<std::string_view, N>& headers, const std::vector<std::array<std::string, N>>& rows) {
-  std::array<std::size_t, N> widths{};
-  for (std::size_t i = 0; i < N; ++i) {
-    widths.at(i) = headers.at(i).size();
-    for (const auto& row : rows) widths.at(i) = std::max(widths.at(i), row.at(i).size());
-  }
-  const auto print_row = [&](const auto& row) {
-    for (std::size_t i = 0; i < N; ++i) fmt::print("{:<{}}\t", row.at(i), widths.at(i));
-    fmt::print("\n");
-  };
-  print_row(headers);
-  for (const auto& row : rows) print_row(row);
 }
 
 std::string offset_or_none(std::int64_t offset) { return offset < 0 ? "None" : std::to_string(offset); }
@@ -213,14 +197,13 @@ Task<int> list(Admin& admin, std::optional<std::int64_t> duration_ms, std::optio
   }
   const auto listed = co_await list_transactions(admin, std::move(request), min_version);
   if (!listed) co_return fail_with("Failed to list transactions", listed.error());
-  std::vector<std::array<std::string, 4>> rows;
+  auto table = TextTable::tabbed({"TransactionalId", "Coordinator", "ProducerId", "TransactionState"});
   for (const auto& [broker, answer] : *listed) {
     for (const auto& each : answer.body.transaction_states) {
-      rows.push_back({each.transactional_id.str(), std::to_string(broker), std::to_string(each.producer_id),
-                      each.transaction_state.str()});
+      table.add(each.transactional_id.str(), broker, each.producer_id, each.transaction_state.str());
     }
   }
-  print_table<4>({"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}, rows);
+  fmt::print("{}", table.text());
   co_return 0;
 }
 
@@ -236,12 +219,13 @@ Task<int> describe(Admin& admin, std::string id) {
     for (const std::int32_t each : topic.partitions) partitions.push_back(name_of({topic.topic.str(), each}));
   }
   const std::int64_t began_ms = state.transaction_start_time_ms;
-  print_table<9>(
-      {"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState", "TransactionTimeoutMs",
-       "CurrentTransactionStartTimeMs", "TransactionDurationMs", "TopicPartitions"},
-      {{std::to_string(found->coordinator), id, std::to_string(state.producer_id), std::to_string(state.producer_epoch),
-        state.transaction_state.str(), std::to_string(state.transaction_timeout_ms), offset_or_none(began_ms),
-        began_ms < 0 ? "None" : std::to_string(now_ms(admin) - began_ms), join(partitions, ",")}});
+  auto table = TextTable::tabbed({"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState",
+                                  "TransactionTimeoutMs", "CurrentTransactionStartTimeMs", "TransactionDurationMs",
+                                  "TopicPartitions"});
+  table.add(found->coordinator, id, state.producer_id, state.producer_epoch, state.transaction_state.str(),
+            state.transaction_timeout_ms, offset_or_none(began_ms),
+            began_ms < 0 ? "None" : std::to_string(now_ms(admin) - began_ms), join(partitions, ","));
+  fmt::print("{}", table.text());
   co_return 0;
 }
 
@@ -252,17 +236,15 @@ Task<int> describe_producers(Admin& admin, std::optional<std::int32_t> broker, T
     co_return fail_with(fmt::format("Failed to describe producers for partition {} on {}", name_of(partition), asked),
                         found.error());
   }
-  std::vector<std::array<std::string, 6>> rows;
+  auto table = TextTable::tabbed({"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
+                                  "LastTimestamp", "CurrentTransactionStartOffset"});
   for (const auto& [of, producers] : *found) {
     for (const ProducerState& each : producers) {
-      rows.push_back({std::to_string(each.producer_id), std::to_string(each.producer_epoch),
-                      std::to_string(each.coordinator_epoch), std::to_string(each.last_sequence),
-                      std::to_string(each.last_timestamp), offset_or_none(each.current_txn_start_offset)});
+      table.add(each.producer_id, each.producer_epoch, each.coordinator_epoch, each.last_sequence, each.last_timestamp,
+                offset_or_none(each.current_txn_start_offset));
     }
   }
-  print_table<6>({"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence", "LastTimestamp",
-                  "CurrentTransactionStartOffset"},
-                 rows);
+  fmt::print("{}", table.text());
   co_return 0;
 }
 
@@ -448,17 +430,15 @@ Task<int> find_hanging(Admin& admin, Search search) {
     if (!left) co_return fail_with("Failed to look up the transactions of producers", left.error());
     found = std::move(*left);
   }
-  std::vector<std::array<std::string, 8>> rows;
+  auto table = TextTable::tabbed({"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch",
+                                  "StartOffset", "LastTimestamp", "Duration(min)"});
   for (const auto& [partition, producer] : found) {
     const std::chrono::milliseconds lasts(now_ms(admin) - producer.last_timestamp);
-    rows.push_back({partition.topic, std::to_string(partition.partition), std::to_string(producer.producer_id),
-                    std::to_string(producer.producer_epoch), std::to_string(producer.coordinator_epoch),
-                    std::to_string(producer.current_txn_start_offset), std::to_string(producer.last_timestamp),
-                    std::to_string(std::chrono::duration_cast<std::chrono::minutes>(lasts).count())});
+    table.add(partition.topic, partition.partition, producer.producer_id, producer.producer_epoch,
+              producer.coordinator_epoch, producer.current_txn_start_offset, producer.last_timestamp,
+              std::chrono::duration_cast<std::chrono::minutes>(lasts).count());
   }
-  print_table<8>({"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset",
-                  "LastTimestamp", "Duration(min)"},
-                 rows);
+  fmt::print("{}", table.text());
   co_return 0;
 }
 

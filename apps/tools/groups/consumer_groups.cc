@@ -225,25 +225,14 @@ Task<Answer<std::vector<OffsetRow>>> offset_rows(Admin& admin, const DescribedGr
 Task<Answer<>> describe_one(Admin& admin, const DescribedGroup& group, const ParsedOptions& options) {
   const bool verbose = options.has("verbose");
   if (options.has("state")) {
-    if (say_state(group, 1)) {
-      const StateRow row{group.id,    group.coordinator, group.protocol, group.state, group.members.size(),
-                         group.epoch, group.target_epoch};
-      fmt::print("{}", state_text(row, verbose));
-    }
-    co_return Answer<>{};
+    if (say_state(group, 1)) fmt::print("{}", state_text(group, verbose));
+  } else if (options.has("members")) {
+    static_cast<void>(say_state(group, group.members.size()));
+    fmt::print("{}", members_text(group, verbose));
+  } else {
+    DOHLE_CO_ASSIGN(const auto rows, co_await offset_rows(admin, group));
+    if (say_state(group, rows.size())) fmt::print("{}", offsets_text(rows, verbose));
   }
-  if (options.has("members")) {
-    std::vector<MemberRow> rows;
-    for (const auto& member : group.members) {
-      rows.push_back({group.id, member.id, member.instance_id, member.host, member.client_id, member.assignment,
-                      member.epoch, group.target_epoch, member.target, member.upgraded});
-    }
-    static_cast<void>(say_state(group, rows.size()));
-    fmt::print("{}", members_text(rows, verbose));
-    co_return Answer<>{};
-  }
-  DOHLE_CO_ASSIGN(const auto rows, co_await offset_rows(admin, group));
-  if (say_state(group, rows.size())) fmt::print("{}", offsets_text(rows, verbose));
   co_return Answer<>{};
 }
 

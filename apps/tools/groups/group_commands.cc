@@ -14,6 +14,8 @@
 #include <protocol/messages/offset_delete_response.h>
 #include <runtime/clock.h>
 
+#include "cli/table.h"
+
 namespace dohle::app::group_tool {
 
 using client::Admin;
@@ -33,15 +35,12 @@ std::vector<std::string_view> scenarios() {
 using Outcomes = std::map<TopicPartition, std::optional<KafkaError>>;
 
 void print_deleted_offsets(const Outcomes& outcomes) {
-  std::size_t width = 15;
-  for (const auto& [partition, error] : outcomes) width = std::max(width, partition.topic.size());
-  fmt::print("\n{:<{}} {:<10} {:<15}", "TOPIC", width, "PARTITION", "STATUS");
+  TextTable table({growing("TOPIC"), {"PARTITION", 10}, {"STATUS", 15}});
   for (const auto& [partition, error] : outcomes) {
-    fmt::print("\n{:<{}} {:<10} {:<15}", partition.topic, width,
-               partition.partition < 0 ? "-" : std::to_string(partition.partition),
-               error ? "Error: " + exception_text(*error) : "Successful");
+    table.add(partition.topic, partition.partition < 0 ? "-" : std::to_string(partition.partition),
+              error ? "Error: " + exception_text(*error) : "Successful");
   }
-  fmt::print("\n");
+  fmt::print("\n{}", table.text());
 }
 
 // The request's top-level error, or else the first partition error.
@@ -136,17 +135,14 @@ Checked<ResetInput> read_reset_input(const ParsedOptions& options) {
 // The state filter is applied here, because Kafka's brokers do not match "NotReady".
 void print_groups(const std::vector<ListRow>& rows, const ParsedOptions& options,
                   const std::vector<std::string>& states) {
-  std::vector<ListRow> shown = rows;
-  std::erase_if(shown,
-                [&](const ListRow& row) { return !states.empty() && std::ranges::count(states, row.state) == 0; });
-  if (!options.has("state")) {
-    for (const ListRow& row : shown) fmt::print("{}\n", row.group);
-    return;
+  TextTable table({growing("GROUP"), {"STATE"}});
+  std::string names;
+  for (const ListRow& row : rows) {
+    if (!states.empty() && std::ranges::count(states, row.state) == 0) continue;
+    table.add(row.group, row.state);
+    names += row.group + '\n';
   }
-  std::size_t width = 15;
-  for (const ListRow& row : shown) width = std::max(width, row.group.size());
-  fmt::print("{:<{}} STATE\n", "GROUP", width);
-  for (const ListRow& row : shown) fmt::print("{:<{}} {}\n", row.group, width, row.state);
+  fmt::print("{}", options.has("state") ? table.text() : names);
 }
 
 Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& options, std::string group,

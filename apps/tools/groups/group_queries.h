@@ -10,28 +10,6 @@
 
 namespace dohle::app {
 
-struct DescribedMember {
-  std::string id;
-  std::string instance_id;
-  std::string client_id;
-  std::string host;
-  std::vector<TopicPartition> assignment;
-  // Of groups of the newer protocol.
-  std::optional<std::int32_t> epoch;
-  std::vector<TopicPartition> target;
-  std::optional<bool> upgraded;  // it speaks that protocol itself
-};
-
-struct DescribedGroup {
-  std::string id;
-  std::string state;
-  std::string protocol;  // of assignment: "range"
-  std::string coordinator;
-  std::vector<DescribedMember> members;
-  std::optional<std::int32_t> epoch;  // of groups of the newer protocol
-  std::optional<std::int32_t> target_epoch;
-};
-
 // "host:port  (id)"
 [[nodiscard]] runtime::Task<client::Answer<std::string>> coordinator_text(client::Admin& admin,
                                                                           std::int32_t coordinator);

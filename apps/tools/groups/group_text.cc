@@ -2,44 +2,22 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <utility>
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "groups/offset_table.h"
 #include "cli/options.h"
+#include "cli/table.h"
+#include "groups/offset_table.h"
 
 namespace dohle::app {
 
 namespace {
 
-constexpr std::size_t kMinWidth = 15;
-constexpr std::size_t kListGap = 10;
-constexpr std::size_t kCoordinatorWidth = 25;
-constexpr std::size_t kInstanceWidth = 17;
-constexpr std::size_t kAssignmentWidth = 20;
-
 template <typename T>
 std::string shown(const std::optional<T>& value) {
   return value ? std::to_string(*value) : "-";
-}
-
-template <typename Rows, typename Field>
-std::size_t width(const Rows& rows, Field field, std::size_t least = kMinWidth) {
-  for (const auto& row : rows) least = std::max(least, std::invoke(field, row).size());
-  return least;
-}
-
-// Cells of the same width a blank apart; a width of 0 is the cell's own.
-std::string line(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths) {
-  std::string out;
-  for (std::size_t i = 0; i < cells.size(); ++i) {
-    if (i > 0) out += ' ';
-    out += fmt::format("{:<{}}", cells[i], widths[i]);
-  }
-  return out;
 }
 
 // Jackson's rule: long values and those with anything below '-' are quoted.
@@ -99,32 +77,21 @@ std::optional<std::int64_t> OffsetRow::lag() const {
 }
 
 std::string offsets_text(const std::vector<OffsetRow>& rows, bool verbose) {
-  std::vector<std::size_t> widths = {width(rows, &OffsetRow::group),
-                                     width(rows, [](const OffsetRow& row) { return row.partition.topic; }),
-                                     10,
-                                     15,
-                                     15,
-                                     15,
-                                     15,
-                                     width(rows, &OffsetRow::consumer_id),
-                                     width(rows, &OffsetRow::host),
-                                     0};
-  std::vector<std::string> header = {"GROUP",          "TOPIC", "PARTITION",   "LEADER-EPOCH", "CURRENT-OFFSET",
-                                     "LOG-END-OFFSET", "LAG",   "CONSUMER-ID", "HOST",         "CLIENT-ID"};
-  const auto print = [&](std::vector<std::string> cells) {
-    auto used = widths;
-    if (!verbose) {
-      cells.erase(cells.begin() + 3);
-      used.erase(used.begin() + 3);
-    }
-    return "\n" + line(cells, used);
-  };
-  std::string out = print(header);
+  TextTable table({growing("GROUP"),
+                   growing("TOPIC"),
+                   {"PARTITION", 10},
+                   {"LEADER-EPOCH", 15, verbose},
+                   {"CURRENT-OFFSET", 15},
+                   {"LOG-END-OFFSET", 15},
+                   {"LAG", 15},
+                   growing("CONSUMER-ID"),
+                   growing("HOST"),
+                   {"CLIENT-ID"}});
   for (const OffsetRow& row : rows) {
-    out += print({row.group, row.partition.topic, std::to_string(row.partition.partition), shown(row.leader_epoch),
-                  shown(row.offset), shown(row.log_end), shown(row.lag()), row.consumer_id, row.host, row.client_id});
+    table.add(row.group, row.partition.topic, row.partition.partition, shown(row.leader_epoch), shown(row.offset),
+              shown(row.log_end), shown(row.lag()), row.consumer_id, row.host, row.client_id);
   }
-  return out + "\n";
+  return "\n" + table.text();
 }
 
 std::string assignment_text(const std::vector<TopicPartition>& partitions) {
@@ -138,95 +105,62 @@ std::string assignment_text(const std::vector<TopicPartition>& partitions) {
   return join(out, ";");
 }
 
-std::string members_text(const std::vector<MemberRow>& rows, bool verbose) {
+std::string members_text(const DescribedGroup& group, bool verbose) {
   const auto shown_partitions = [](const std::vector<TopicPartition>& partitions) {
     return partitions.empty() ? std::string("-") : assignment_text(partitions);
   };
-  const auto assigned = [&](const MemberRow& row) { return shown_partitions(row.assignment); };
-  const auto wanted = [&](const MemberRow& row) { return shown_partitions(row.target); };
-  const bool with_instance = std::ranges::any_of(rows, [](const MemberRow& row) { return !row.instance_id.empty(); });
-  const bool mixed = std::ranges::any_of(rows, [](const MemberRow& row) { return row.upgraded == true; }) &&
-                     std::ranges::any_of(rows, [](const MemberRow& row) { return row.upgraded == false; });
-  const std::vector<std::size_t> widths = {width(rows, &MemberRow::group),
-                                           width(rows, &MemberRow::consumer_id),
-                                           width(rows, &MemberRow::instance_id, kInstanceWidth),
-                                           width(rows, &MemberRow::host),
-                                           width(rows, &MemberRow::client_id),
-                                           15};
-  const std::vector<std::size_t> more_widths = {15, width(rows, assigned, kAssignmentWidth), 15,
-                                                width(rows, wanted, kAssignmentWidth), 0};
-  const auto print = [&](std::vector<std::string> cells, std::vector<std::string> more) {
-    auto used = widths;
-    if (!with_instance) {
-      cells.erase(cells.begin() + 2);
-      used.erase(used.begin() + 2);
-    }
-    if (!mixed) more.pop_back();
-    return line(cells, used) + " " + (verbose ? line(more, more_widths) : "") + "\n";
-  };
-  std::string out =
-      "\n" + print({"GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS"},
-                   {"CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT", "UPGRADED"});
-  for (const MemberRow& row : rows) {
-    out += print(
-        {row.group, row.consumer_id, row.instance_id, row.host, row.client_id, std::to_string(row.assignment.size())},
-        {shown(row.epoch), assigned(row), shown(row.target_epoch), wanted(row),
-         row.upgraded.value_or(false) ? "true" : "false"});
+  const auto& members = group.members;
+  const bool with_instance = !std::ranges::all_of(members, &std::string::empty, &DescribedMember::instance_id);
+  const bool is_mixed = std::ranges::count(members, std::optional(true), &DescribedMember::upgraded) > 0 &&
+                        std::ranges::count(members, std::optional(false), &DescribedMember::upgraded) > 0;
+  TextTable table({growing("GROUP"),
+                   growing("CONSUMER-ID"),
+                   growing("GROUP-INSTANCE-ID", 17, with_instance),
+                   growing("HOST"),
+                   growing("CLIENT-ID"),
+                   {"#PARTITIONS", 15},
+                   {"CURRENT-EPOCH", 15, verbose},
+                   growing("CURRENT-ASSIGNMENT", 20, verbose),
+                   {"TARGET-EPOCH", 15, verbose},
+                   growing("TARGET-ASSIGNMENT", 20, verbose),
+                   {"UPGRADED", 0, verbose && is_mixed}},
+                  " ", verbose ? "\n" : " \n");
+  for (const DescribedMember& member : members) {
+    table.add(group.id, member.id, member.instance_id, member.host, member.client_id, member.assignment.size(),
+              shown(member.epoch), shown_partitions(member.assignment), shown(group.target_epoch),
+              shown_partitions(member.target), member.upgraded.value_or(false));
   }
-  return out;
+  return "\n" + table.text();
 }
 
-std::string state_text(const StateRow& row, bool verbose) {
-  const std::string strategy = row.strategy.empty() ? "-" : row.strategy;
-  const std::size_t group = std::max(kMinWidth, row.group.size());
-  const std::size_t coordinator = std::max(kCoordinatorWidth, row.coordinator.size());
-  const std::string members = std::to_string(row.members);
-  if (!verbose) {
-    const std::vector<std::size_t> widths = {group, coordinator, 20, 20, 0};
-    return "\n" + line({"GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "#MEMBERS"}, widths) + "\n" +
-           line({row.group, row.coordinator, strategy, row.state, members}, widths) + "\n";
-  }
-  const std::vector<std::size_t> widths = {group, coordinator, 20, 20, 15, 25, 0};
-  return "\n" +
-         line({"GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH",
-               "#MEMBERS"},
-              widths) +
-         "\n" +
-         line({row.group, row.coordinator, strategy, row.state, shown(row.epoch), shown(row.target_epoch), members},
-              widths) +
-         "\n";
+std::string state_text(const DescribedGroup& group, bool verbose) {
+  TextTable table({growing("GROUP"),
+                   growing("COORDINATOR (ID)", 25),
+                   {"ASSIGNMENT-STRATEGY", 20},
+                   {"STATE", 20},
+                   {"GROUP-EPOCH", 15, verbose},
+                   {"TARGET-ASSIGNMENT-EPOCH", 25, verbose},
+                   {"#MEMBERS"}});
+  table.add(group.id, group.coordinator, group.protocol.empty() ? "-" : group.protocol, group.state, shown(group.epoch),
+            shown(group.target_epoch), group.members.size());
+  return "\n" + table.text();
 }
 
 std::string list_text(const std::vector<ListRow>& rows, bool with_type, bool with_state) {
-  std::vector<std::size_t> widths = {width(rows, &ListRow::group) + kListGap};
-  std::vector<std::string> header = {"GROUP"};
-  if (with_type) header.emplace_back("TYPE");
-  if (with_state) header.emplace_back("STATE");
-  widths.resize(header.size(), 20);
-  std::string out = line(header, widths) + "\n";
-  for (const ListRow& row : rows) {
-    std::vector<std::string> cells = {row.group};
-    if (with_type) cells.push_back(row.type);
-    if (with_state) cells.push_back(row.state);
-    out += line(cells, widths) + "\n";
-  }
-  return out;
+  constexpr std::size_t kGap = 10;
+  TextTable table({growing("GROUP", 15 + kGap), {"TYPE", 20, with_type}, {"STATE", 20, with_state}});
+  for (const ListRow& row : rows) table.add(row.group + std::string(kGap, ' '), row.type, row.state);
+  return table.text();
 }
 
 std::string reset_text(const ResetPlan& plan) {
-  std::vector<std::size_t> widths = {kMinWidth, kMinWidth, 10, 0};
+  std::size_t width = 15;  // groups without offsets count too
+  for (const auto& [group, offsets] : plan) width = std::max(width, group.size());
+  TextTable table({{"GROUP", width}, growing("TOPIC"), {"PARTITION", 10}, {"NEW-OFFSET"}});
   for (const auto& [group, offsets] : plan) {
-    widths[0] = std::max(widths[0], group.size());
-    for (const auto& [partition, offset] : offsets) widths[1] = std::max(widths[1], partition.topic.size());
+    for (const auto& [partition, offset] : offsets) table.add(group, partition.topic, partition.partition, offset);
   }
-  std::string out;
-  if (!plan.empty()) out = "\n" + line({"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"}, widths);
-  for (const auto& [group, offsets] : plan) {
-    for (const auto& [partition, offset] : offsets) {
-      out += "\n" + line({group, partition.topic, std::to_string(partition.partition), std::to_string(offset)}, widths);
-    }
-  }
-  return out + "\n";
+  return plan.empty() ? "\n" : "\n" + table.text();
 }
 
 std::string reset_csv(const ResetPlan& plan, bool single_group) {

@@ -27,34 +27,32 @@ struct OffsetRow {
 };
 [[nodiscard]] std::string offsets_text(const std::vector<OffsetRow>& rows, bool verbose);
 
-// A line of --describe --members.
-struct MemberRow {
-  std::string group;
-  std::string consumer_id;
-  std::string instance_id;  // empty: none
-  std::string host;
+struct DescribedMember {
+  std::string id;
+  std::string instance_id;
   std::string client_id;
+  std::string host;
   std::vector<TopicPartition> assignment;
   // Of groups of the newer protocol.
   std::optional<std::int32_t> epoch;
-  std::optional<std::int32_t> target_epoch;
   std::vector<TopicPartition> target;
-  std::optional<bool> upgraded;  // shown where members of both protocols live together
+  std::optional<bool> upgraded;  // it speaks that protocol itself
 };
-[[nodiscard]] std::string members_text(const std::vector<MemberRow>& rows, bool verbose);
-// "a:0,1;b:2"
-[[nodiscard]] std::string assignment_text(const std::vector<TopicPartition>& partitions);
 
-struct StateRow {
-  std::string group;
-  std::string coordinator;  // host:port  (id)
-  std::string strategy;
+struct DescribedGroup {
+  std::string id;
   std::string state;
-  std::size_t members = 0;
+  std::string protocol;  // of assignment: "range"
+  std::string coordinator;
+  std::vector<DescribedMember> members;
   std::optional<std::int32_t> epoch;  // of groups of the newer protocol
   std::optional<std::int32_t> target_epoch;
 };
-[[nodiscard]] std::string state_text(const StateRow& row, bool verbose);
+
+[[nodiscard]] std::string state_text(const DescribedGroup& group, bool verbose);
+[[nodiscard]] std::string members_text(const DescribedGroup& group, bool verbose);
+// "a:0,1;b:2"
+[[nodiscard]] std::string assignment_text(const std::vector<TopicPartition>& partitions);
 
 struct ListRow {
   std::string group;

@@ -22,17 +22,17 @@ TEST(GroupText, OffsetsAreKafkasTable) {
 }
 
 TEST(GroupText, MembersShowInstancesOnlyWhenThereAreSome) {
-  std::vector<MemberRow> rows = {{"g", "c-1", "", "/h", "c", {{"b", 2}, {"a", 1}, {"a", 0}}}};
-  EXPECT_EQ(members_text(rows, false),
+  DescribedGroup group{.id = "g", .members = {{"c-1", "", "c", "/h", {{"b", 2}, {"a", 1}, {"a", 0}}}}};
+  EXPECT_EQ(members_text(group, false),
             "\nGROUP           CONSUMER-ID     HOST            CLIENT-ID       #PARTITIONS     \n"
             "g               c-1             /h              c               3               \n");
-  EXPECT_NE(members_text(rows, true).find("a:0,1;b:2"), std::string::npos);
-  rows[0].instance_id = "i";
-  EXPECT_NE(members_text(rows, false).find("GROUP-INSTANCE-ID"), std::string::npos);
+  EXPECT_NE(members_text(group, true).find("a:0,1;b:2"), std::string::npos);
+  group.members[0].instance_id = "i";
+  EXPECT_NE(members_text(group, false).find("GROUP-INSTANCE-ID"), std::string::npos);
 }
 
 TEST(GroupText, StatesAndLists) {
-  EXPECT_EQ(state_text({"g", "localhost:9092  (1)", "range", "Stable", 2}, false),
+  EXPECT_EQ(state_text({"g", "Stable", "range", "localhost:9092  (1)", std::vector<DescribedMember>(2)}, false),
             "\nGROUP           COORDINATOR (ID)          ASSIGNMENT-STRATEGY  STATE                #MEMBERS\n"
             "g               localhost:9092  (1)       range                Stable               2\n");
   EXPECT_EQ(list_text({{"g", "Classic", "Empty"}}, false, true),

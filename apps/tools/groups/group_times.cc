@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 #include <runtime/sync.h>
 
+#include "cli/table.h"
 #include "groups/group_queries.h"
 
 namespace dohle::app {
@@ -79,23 +80,14 @@ Task<std::map<TopicPartition, std::int64_t>> timestamps_at(Admin& admin, Partiti
 }  // namespace
 
 std::string times_text(const std::vector<TimesRow>& rows, std::int64_t seconds, std::int64_t now_ms) {
-  std::size_t group = 15;
-  std::size_t topic = 15;
-  for (const TimesRow& row : rows) {
-    group = std::max(group, row.group.size());
-    topic = std::max(topic, row.partition.topic.size());
-  }
-  const auto line = [&](const auto& name, const auto& of, const auto& partition, const auto& lag, const auto& age,
-                        const auto& drain) {
-    return fmt::format("{:<{}} {:<{}} {:<10} {:<15} {:<15} {}\n", name, group, of, topic, partition, lag, age, drain);
-  };
-  std::string out = "\n" + line("GROUP", "TOPIC", "PARTITION", "LAG", "LAG-SECONDS", "DRAIN-SECONDS");
+  TextTable table(
+      {growing("GROUP"), growing("TOPIC"), {"PARTITION", 10}, {"LAG", 15}, {"LAG-SECONDS", 15}, {"DRAIN-SECONDS"}});
   for (const TimesRow& row : rows) {
     std::string age = row.lag == 0 ? "0" : "-";
     if (row.lag > 0 && row.written_ms) age = seconds_text(static_cast<double>(now_ms - *row.written_ms) / 1000);
-    out += line(row.group, row.partition.topic, row.partition.partition, row.lag, age, drain_text(row, seconds));
+    table.add(row.group, row.partition.topic, row.partition.partition, row.lag, age, drain_text(row, seconds));
   }
-  return out;
+  return "\n" + table.text();
 }
 
 Task<Answer<std::vector<TimesRow>>> group_times(Admin& admin, std::vector<std::string> groups, std::int64_t seconds) {

@@ -6,6 +6,7 @@
 #include <client/share_admin.h>
 #include <fmt/core.h>
 
+#include "cli/table.h"
 #include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "tools.h"
@@ -111,39 +112,6 @@ int report_failure(std::string_view reason) {
   return 0;
 }
 
-// A table that prints an empty line, its heading and its rows. Columns grow with their cells.
-class Table {
- public:
-  struct Column {
-    std::string_view heading;
-    std::size_t min_width;
-    bool shown = true;
-  };
-  explicit Table(std::vector<Column> columns) : columns_(std::move(columns)), rows_(1) {
-    for (const Column& column : columns_) rows_.front().emplace_back(column.heading);
-  }
-  void add(Names cells) {
-    for (std::size_t i = 0; i + 1 < cells.size(); ++i) {
-      columns_[i].min_width = std::max(columns_[i].min_width, cells[i].size());
-    }
-    rows_.push_back(std::move(cells));
-  }
-  void print() const {
-    for (const Names& row : rows_) {
-      Names cells;
-      for (std::size_t i = 0; i < row.size(); ++i) {
-        if (columns_[i].shown) cells.push_back(fmt::format("{:<{}}", row[i], columns_[i].min_width));
-      }
-      fmt::print("\n{}", join(cells, " "));
-    }
-    fmt::print("\n");
-  }
-
- private:
-  std::vector<Column> columns_;
-  std::vector<Names> rows_;
-};
-
 std::string number_or_dash(std::int64_t value) { return value < 0 ? "-" : std::to_string(value); }
 
 // Partitions with an error are left out with a warning.
@@ -166,47 +134,35 @@ Task<Answer<>> print_offsets(Admin& admin, std::string group, bool verbose) {
     fmt::print("\nShare group '{}' has no offset information.\n", group);
     co_return Answer<>{};
   }
-  Table table({{"GROUP", 15},
-               {"TOPIC", 15},
-               {"PARTITION", 10},
-               {"LEADER-EPOCH", 13, verbose},
-               {"START-OFFSET", 13},
-               {"LAG", 0}});
+  TextTable table({growing("GROUP"), growing("TOPIC"), growing("PARTITION", 10), growing("LEADER-EPOCH", 13, verbose),
+                   growing("START-OFFSET", 13), TextColumn{"LAG"}});
   for (const auto& [partition, offset] : offsets) {
-    table.add({group, partition.topic, std::to_string(partition.partition), number_or_dash(offset.leader_epoch),
-               number_or_dash(offset.start_offset), number_or_dash(offset.lag)});
+    table.add(group, partition.topic, partition.partition, number_or_dash(offset.leader_epoch),
+              number_or_dash(offset.start_offset), number_or_dash(offset.lag));
   }
-  table.print();
+  fmt::print("\n{}", table.text());
   co_return Answer<>{};
 }
 
 void print_members(const std::string& group, const ShareGroupDescription& described, bool verbose) {
   if (described.members.empty()) return;
-  Table table({{"GROUP", 15},
-               {"CONSUMER-ID", 15},
-               {"HOST", 15},
-               {"CLIENT-ID", 15},
-               {"#PARTITIONS", 12},
-               {"MEMBER-EPOCH", 13, verbose},
-               {"ASSIGNMENT", 0}});
+  TextTable table({growing("GROUP"), growing("CONSUMER-ID"), growing("HOST"), growing("CLIENT-ID"),
+                   growing("#PARTITIONS", 12), growing("MEMBER-EPOCH", 13, verbose), TextColumn{"ASSIGNMENT"}});
   for (const auto& member : described.members) {
-    table.add({group, member.member_id, member.host, member.client_id, std::to_string(member.assignment.size()),
-               std::to_string(member.epoch), assignment_text(member.assignment)});
+    table.add(group, member.member_id, member.host, member.client_id, member.assignment.size(), member.epoch,
+              assignment_text(member.assignment));
   }
-  table.print();
+  fmt::print("\n{}", table.text());
 }
 
 void print_state(const std::string& group, const ShareGroupDescription& described, const std::string& coordinator,
                  bool verbose) {
-  Table table({{"GROUP", 15},
-               {"COORDINATOR (ID)", 25},
-               {"STATE", 15},
-               {"GROUP-EPOCH", 12, verbose},
-               {"ASSIGNMENT-EPOCH", 17, verbose},
-               {"#MEMBERS", 0}});
-  table.add({group, coordinator, described.state, std::to_string(described.group_epoch),
-             std::to_string(described.assignment_epoch), std::to_string(described.members.size())});
-  table.print();
+  TextTable table({growing("GROUP"), growing("COORDINATOR (ID)", 25), growing("STATE"),
+                   growing("GROUP-EPOCH", 12, verbose), growing("ASSIGNMENT-EPOCH", 17, verbose),
+                   TextColumn{"#MEMBERS"}});
+  table.add(group, coordinator, described.state, described.group_epoch, described.assignment_epoch,
+            described.members.size());
+  fmt::print("\n{}", table.text());
 }
 
 Task<Answer<>> describe(Admin& admin, const ParsedOptions& options, Names groups) {
@@ -264,14 +220,14 @@ Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>&
 Task<void> delete_offsets(Admin& admin, std::string group, Names topics) {
   auto outcomes = co_await client::delete_share_group_offsets(admin, std::move(group), topics);
   if (!outcomes) print_error(outcomes.error().message);
-  Table table({{"TOPIC", 15}, {"STATUS", 0}});
+  TextTable table({growing("TOPIC"), TextColumn{"STATUS"}});
   for (const std::string& topic : std::set(topics.begin(), topics.end())) {
     Answer<> outcome = client::failure(ErrorCode::kUnknownServerError);
     if (!outcomes) outcome = std::unexpected(outcomes.error());
     if (outcomes && outcomes->contains(topic)) outcome = outcomes->at(topic);
-    table.add({topic, outcome ? "Successful" : "Error: " + outcome.error().message});
+    table.add(topic, outcome ? "Successful" : "Error: " + outcome.error().message);
   }
-  table.print();
+  fmt::print("\n{}", table.text());
 }
 
 Task<Answer<PartitionOffsets>> plan_reset(Admin& admin, const ParsedOptions& options, std::string group,
