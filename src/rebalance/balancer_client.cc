@@ -9,29 +9,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <placement/status.h>
+#include <protocol/admin_requests.h>
 
 namespace dohle::rebalance {
 namespace {
 
 using client::Answer;
+using protocol::ConfigEditType;
+using protocol::ConfigScope;
 using runtime::Task;
-
-enum class ConfigOperation : std::int8_t { kSet, kDelete, kAppend, kSubtract };
-
-// The edits of one resource are added one after the other.
-void add_edit(protocol::IncrementalAlterConfigsRequest& request, const placement::ConfigEdit& edit,
-              ConfigOperation operation) {
-  constexpr std::int8_t kTopic = 2;
-  constexpr std::int8_t kBroker = 4;
-  if (request.resources.empty() || request.resources.back().resource_name.get() != edit.topic) {
-    request.resources.emplace_back().resource_type = edit.topic.empty() ? kBroker : kTopic;
-    request.resources.back().resource_name = Text(edit.topic);
-  }
-  auto& config = request.resources.back().configs.emplace_back();
-  config.name = Text(edit.name);
-  config.config_operation = static_cast<std::int8_t>(operation);
-  config.value = edit.value ? std::optional(Text(*edit.value)) : std::nullopt;
-}
 
 Task<Answer<>> send_edits(client::Admin& admin, protocol::IncrementalAlterConfigsRequest request) {
   if (request.resources.empty()) co_return Answer<>{};
@@ -75,14 +61,17 @@ std::vector<placement::ConfigEdit> edits_for(Command command) {
 Task<Answer<>> alter_configs(client::Admin& admin, std::vector<placement::ConfigEdit> edits) {
   protocol::IncrementalAlterConfigsRequest request;
   std::ranges::sort(edits, {}, &placement::ConfigEdit::topic);
-  for (const auto& edit : edits) add_edit(request, edit, edit.value ? ConfigOperation::kSet : ConfigOperation::kDelete);
+  for (const auto& [topic, name, value] : edits) {
+    add_updates(request, topic.empty() ? ConfigScope::kBroker : ConfigScope::kTopic, topic, {{name, value}});
+  }
   return send_edits(admin, std::move(request));
 }
 
 Task<Answer<>> mark_drained(client::Admin& admin, placement::BrokerIds brokers, bool is_drained) {
   protocol::IncrementalAlterConfigsRequest request;
-  add_edit(request, {"", std::string(placement::kDrainedSetting), fmt::format("{}", fmt::join(brokers, ","))},
-           is_drained ? ConfigOperation::kAppend : ConfigOperation::kSubtract);
+  add_updates(request, ConfigScope::kBroker, "",
+              {{placement::kDrainedSetting, fmt::format("{}", fmt::join(brokers, ",")),
+                is_drained ? ConfigEditType::kAppend : ConfigEditType::kSubtract}});
   return send_edits(admin, std::move(request));
 }
 

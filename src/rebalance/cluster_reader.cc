@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <placement/latency_report.h>
+#include <protocol/admin_requests.h>
 #include <protocol/health_report.h>
 #include <runtime/start_all.h>
 
@@ -14,13 +15,12 @@ namespace dohle::rebalance {
 namespace {
 
 using client::Answer;
+using protocol::ConfigScope;
 using protocol::ErrorCode;
 using runtime::Task;
 using Reassignments = std::map<TopicPartition, client::Reassignment>;
 
 constexpr std::int64_t kLogDirsTimeoutMs = 10'000;
-constexpr std::int8_t kTopicConfigs = 2;
-constexpr std::int8_t kBrokerConfigs = 4;
 
 bool names(const std::vector<std::int32_t>& ids, std::int32_t id) { return std::ranges::count(ids, id) > 0; }
 
@@ -126,22 +126,13 @@ Task<Answer<placement::ThrottleConfigs>> read_configs(client::Admin& admin, std:
   constexpr std::int8_t kTopicSource = 1;
   constexpr std::int8_t kBrokerSource = 2;
   protocol::DescribeConfigsRequest request;
-  request.resources.emplace_back().resource_type = kBrokerConfigs;
-  request.resources.back().configuration_keys.reset();
+  const auto keys = [](const auto& settings) { return std::vector<Text>(settings.begin(), settings.end()); };
+  add_resource(request, ConfigScope::kBroker, "");
   for (const std::string& topic : topics) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicConfigs;
-    resource.resource_name = Text(topic);
-    resource.configuration_keys.emplace();
-    for (const std::string_view key : placement::kThrottledReplicasSettings)
-      resource.configuration_keys->emplace_back(key);
+    add_resource(request, ConfigScope::kTopic, topic, keys(placement::kThrottledReplicasSettings));
   }
   for (const std::int32_t broker : brokers) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kBrokerConfigs;
-    resource.resource_name = Text(std::to_string(broker));
-    resource.configuration_keys.emplace();
-    for (const std::string_view key : placement::kThrottledRateSettings) resource.configuration_keys->emplace_back(key);
+    add_resource(request, ConfigScope::kBroker, std::to_string(broker), keys(placement::kThrottledRateSettings));
   }
   DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   placement::ThrottleConfigs configs;
@@ -152,10 +143,10 @@ Task<Answer<placement::ThrottleConfigs>> read_configs(client::Admin& admin, std:
       if (error != ErrorCode::kNone) co_return client::failure(error);
       for (const auto& config : result.configs) {
         const auto broker = parse_number<std::int32_t>(result.resource_name.get());
-        if (result.resource_type == kBrokerConfigs && broker) {
+        if (ConfigScope{result.resource_type} == ConfigScope::kBroker && broker) {
           if (config.config_source == kBrokerSource && config.value)
             configs.brokers[*broker][config.name.str()] = config.value->str();
-        } else if (result.resource_type == kBrokerConfigs) {
+        } else if (ConfigScope{result.resource_type} == ConfigScope::kBroker) {
           configs.cluster[config.name.str()] = config.value ? config.value->str() : "true";
         } else if (config.config_source == kTopicSource && config.value) {
           configs.topics[result.resource_name.str()][config.name.str()] = config.value->str();

@@ -1,9 +1,10 @@
 #include <rebalance/local_balancer.h>
 
 #include <optional>
+#include <set>
 #include <utility>
 
-#include <protocol/messages/elect_leaders_request.h>
+#include <protocol/admin_requests.h>
 #include <protocol/messages/elect_leaders_response.h>
 #include <rebalance/balancer_client.h>
 #include <rebalance/cluster_reader.h>
@@ -73,15 +74,8 @@ Task<Answer<>> LocalBalancer::reassign(const placement::Decision& decision) {
 
 Task<Answer<>> LocalBalancer::elect(const std::vector<TopicPartition>& partitions) {
   if (partitions.empty()) co_return Answer<>{};
-  std::map<std::string, std::vector<std::int32_t>> by_topic;
-  for (const TopicPartition& partition : partitions) by_topic[partition.topic].push_back(partition.partition);
-  protocol::ElectLeadersRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(admin_.cluster().config().request_timeout_ms);
-  request.topic_partitions.emplace();
-  for (auto& [topic, indexes] : by_topic) {
-    request.topic_partitions->emplace_back().topic = Text(topic);
-    request.topic_partitions->back().partitions = std::move(indexes);
-  }
+  const std::set sorted(partitions.begin(), partitions.end());
+  auto request = protocol::election_request(sorted, admin_.cluster().config().request_timeout_ms);
   DOHLE_CO_ASSIGN(const auto reply, co_await admin_.call(std::move(request)));
   if (reply->error_code != 0) co_return client::failure(reply->error_code);
   for (const auto& topic : reply->replica_election_results) {

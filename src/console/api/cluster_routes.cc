@@ -1,8 +1,7 @@
-// The overview, the brokers, and the leaders that an election would change.
+// The overview and the brokers.
 #include <algorithm>
 #include <iterator>
 #include <map>
-#include <set>
 #include <utility>
 
 #include <base/ascii.h>
@@ -202,41 +201,12 @@ Reply get_broker(Call& call) {
                         {"gaps", gaps_json(*snapshot, {"topics", "log_dirs", "metrics"})}})));
 }
 
-Reply preview_election(Call& call) {
-  DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "topics"));
-  DOHLE_CO_ASSIGN(const auto named, is_all ? std::vector<std::string>() : read_names(call.body, "topics"));
-  call.monitor.invalidate();
-  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
-  for (const std::string& name : named) {
-    if (!snapshot->topics.contains(name)) co_return bad_request(fmt::format("There is no topic {}.", name));
-  }
-  const std::set<std::string> chosen(named.begin(), named.end());
-  Rows rows;
-  for (const auto& [name, topic] : snapshot->topics) {
-    if (!is_all && !chosen.contains(name)) continue;
-    for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
-      const PartitionState& partition = topic.partitions.begin()[index];
-      if (partition.replicas.empty() || partition.has_preferred_leader()) continue;
-      const std::int32_t preferred = partition.replicas.front();
-      const bool is_electable =
-          snapshot->brokers.at(preferred).is_alive && std::ranges::count(partition.isr, preferred) > 0;
-      rows.add(object({{"topic", name},
-                       {"partition", index},
-                       {"leader", known(partition.leader)},
-                       {"preferred", preferred},
-                       {"electable", is_electable}}));
-    }
-  }
-  co_return Body(rows.finish("partitions", object({{"gaps", gaps_json(*snapshot, {"topics"})}})));
-}
-
 }  // namespace
 
 void add_cluster_routes(Api& api) {
   api.add("GET", "/overview", Effect::kReads, get_overview);
   api.add("GET", "/brokers", Effect::kReads, list_brokers);
   api.add("GET", "/brokers/{broker}", Effect::kReads, get_broker);
-  api.add("POST", "/leader-elections/preview", Effect::kReads, preview_election, R"({"topics":null})");
 }
 
 }  // namespace dohle::console

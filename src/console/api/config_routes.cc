@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 10> kTypes{"unknown", "boolean", "string"
                                                   "long",    "double",  "list",   "class", "password"};
 
 struct Target {
-  ConfigResource type;
+  ConfigScope type;
   std::string_view parameter;  // of the path; empty for the defaults of all brokers
 
   [[nodiscard]] std::string name(const Call& call) const {
@@ -56,10 +56,7 @@ Reply get_configs(Call& call, Target target) {
   protocol::DescribeConfigsRequest request;
   request.include_synonyms = true;
   request.include_documentation = true;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = static_cast<std::int8_t>(target.type);
-  resource.resource_name = target.name(call);
-  resource.configuration_keys.reset();
+  add_resource(request, target.type, target.name(call));
   DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().describe_configs(std::move(request)));
   std::vector<Json> configs;
   for (const auto& reply : replies) {
@@ -75,18 +72,19 @@ Reply get_configs(Call& call, Target target) {
 Reply change_configs(Call& call, Target target) {
   const Json* configs = call.body.find("configs");
   if (configs == nullptr || configs->members().empty()) co_return bad_request("configs must be an object of settings.");
-  ConfigChanges changes;
+  protocol::IncrementalAlterConfigsRequest request;
   for (const auto& [key, value] : configs->members()) {
     if ((!value.is_null() && !value.is_string()) || std::max(key.size(), value.as_string().size()) > INT16_MAX) {
       co_return bad_request("Each setting must be a string of at most 32,767 bytes, or null for its default.");
     }
     if (value.is_string()) DOHLE_CO_TRY(reject_mask(key, value.as_string()));
-    changes.add(target.type, target.name(call), key, value.is_null() ? std::nullopt : std::optional(value.as_string()));
+    add_updates(request, target.type, target.name(call),
+                {{key, value.is_null() ? std::nullopt : std::optional(value.as_string())}});
     // Only brokers have settings that are secret.
-    const bool is_logged = target.type != ConfigResource::kBroker || value.is_null();
+    const bool is_logged = target.type != ConfigScope::kBroker || value.is_null();
     call.details += fmt::format("{}={} ", key, is_logged ? value.dump() : "...");
   }
-  DOHLE_CO_TRY(co_await changes.apply(call.admin()));
+  DOHLE_CO_TRY(co_await alter_configs(call.admin(), std::move(request)));
   co_return Json::object();
 }
 
@@ -94,10 +92,10 @@ Reply change_configs(Call& call, Target target) {
 
 void add_config_routes(Api& api) {
   const std::array<std::pair<const char*, Target>, 4> routes{
-      {{"/topics/{topic}/configs", {ConfigResource::kTopic, "topic"}},
-       {"/brokers/{broker}/configs", {ConfigResource::kBroker, "broker"}},
-       {"/broker-defaults/configs", {ConfigResource::kBroker, ""}},
-       {"/groups/{group}/configs", {ConfigResource::kGroup, "group"}}}};
+      {{"/topics/{topic}/configs", {ConfigScope::kTopic, "topic"}},
+       {"/brokers/{broker}/configs", {ConfigScope::kBroker, "broker"}},
+       {"/broker-defaults/configs", {ConfigScope::kBroker, ""}},
+       {"/groups/{group}/configs", {ConfigScope::kGroup, "group"}}}};
   for (const auto& [path, target] : routes) {
     api.add("GET", path, Effect::kReads, [target](Call& call) { return get_configs(call, target); });
     api.add(

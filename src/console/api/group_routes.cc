@@ -4,11 +4,10 @@
 #include <set>
 #include <utility>
 
+#include <client/share_admin.h>
 #include <fmt/format.h>
 #include <protocol/messages/delete_groups_request.h>
 #include <protocol/messages/delete_groups_response.h>
-#include <protocol/messages/delete_share_group_offsets_request.h>
-#include <protocol/messages/delete_share_group_offsets_response.h>
 #include <protocol/messages/offset_delete_request.h>
 #include <protocol/messages/offset_delete_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
@@ -232,19 +231,6 @@ Reply set_offsets(Call& call) {
   co_return Json::object();
 }
 
-runtime::Task<Answer<>> delete_share_offsets(Call& call, std::string topic) {
-  const std::string& id = call.parameter("group");
-  protocol::DeleteShareGroupOffsetsRequest request;
-  request.group_id = id;
-  request.topics.emplace_back().topic_name = topic;
-  const auto error_of = [](const auto& body) { return body.error_code; };
-  DOHLE_CO_ASSIGN(const auto reply,
-                  co_await call.admin().call_coordinator(CoordinatorType::kGroup, id, std::move(request), error_of));
-  DOHLE_CO_TRY(check_error(reply->error_code, reply->error_message));
-  for (const auto& result : reply->responses) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
-  co_return Answer<>{};
-}
-
 Reply delete_offsets(Call& call) {
   const std::string& id = call.parameter("group");
   DOHLE_CO_ASSIGN(const std::string topic, read_name(call.body, "topic"));
@@ -265,7 +251,8 @@ Reply delete_offsets(Call& call) {
                               fmt::format("The group has no offsets for the topic {}.", topic));
   }
   if (group.type == "share") {
-    DOHLE_CO_TRY(co_await delete_share_offsets(call, topic));
+    DOHLE_CO_ASSIGN(const auto results, co_await client::delete_share_group_offsets(call.admin(), id, {topic}));
+    for (const auto& [name, result] : results) DOHLE_CO_TRY(result);
     co_return Json::object();
   }
   const auto error_of = [](const auto& body) { return body.error_code; };

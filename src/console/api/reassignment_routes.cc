@@ -7,7 +7,6 @@
 #include <client/replica_throttle.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <protocol/messages/elect_leaders_request.h>
 #include <protocol/messages/elect_leaders_response.h>
 #include <rebalance/balancer_client.h>
 #include <rebalance/cluster_reader.h>
@@ -256,27 +255,55 @@ Reply cancel_reassignment(Call& call) {
   co_return co_await alter_reassignments(call, std::move(targets));
 }
 
+// Empty for all topics.
+Answer<std::vector<std::string>> read_election_topics(const Json& body) {
+  DOHLE_ASSIGN(const bool is_all, selects_all(body, "topics"));
+  return is_all ? std::vector<std::string>() : read_names(body, "topics");
+}
+
+// The partitions of these topics, or of all, that their preferred replica does not lead.
+Answer<std::vector<TopicPartition>> partitions_to_elect(const Snapshot& snapshot,
+                                                        const std::vector<std::string>& named) {
+  for (const std::string& name : named) {
+    if (!snapshot.topics.contains(name)) return bad_request(fmt::format("There is no topic {}.", name));
+  }
+  const std::set<std::string> chosen(named.begin(), named.end());
+  std::vector<TopicPartition> partitions;
+  for (const auto& [name, topic] : snapshot.topics) {
+    if (!chosen.empty() && !chosen.contains(name)) continue;
+    for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
+      if (!topic.partitions.begin()[index].has_preferred_leader()) partitions.push_back({name, index});
+    }
+  }
+  return partitions;
+}
+
+Reply preview_election(Call& call) {
+  DOHLE_CO_ASSIGN(const auto named, read_election_topics(call.body));
+  call.monitor.invalidate();
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
+  DOHLE_CO_ASSIGN(const auto partitions, partitions_to_elect(*snapshot, named));
+  Rows rows;
+  for (const TopicPartition& id : partitions) {
+    const PartitionState& state = *snapshot->partition(id.topic, id.partition);
+    if (state.replicas.empty()) continue;
+    const std::int32_t preferred = state.replicas.front();
+    const bool is_electable = snapshot->brokers.at(preferred).is_alive && std::ranges::count(state.isr, preferred) > 0;
+    rows.add(partition_row(id)
+                 .add("leader", known(state.leader))
+                 .add("preferred", preferred)
+                 .add("electable", is_electable));
+  }
+  co_return Body(rows.finish("partitions", object({{"gaps", gaps_json(*snapshot, {"topics"})}})));
+}
+
 Reply elect_preferred_leaders(Call& call) {
-  DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "topics"));
-  DOHLE_CO_ASSIGN(const auto named, is_all ? std::vector<std::string>() : read_names(call.body, "topics"));
+  DOHLE_CO_ASSIGN(const auto named, read_election_topics(call.body));
   call.details = call.body.dump();
   call.monitor.invalidate();
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
-  for (const std::string& name : named) {
-    if (!snapshot->topics.contains(name)) co_return bad_request(fmt::format("There is no topic {}.", name));
-  }
-  const std::set<std::string> chosen(named.begin(), named.end());
-  protocol::ElectLeadersRequest request;
-  request.timeout_ms = scaled_timeout_ms(call.monitor.cluster().config(), 7'000);
-  for (const auto& [name, topic] : snapshot->topics) {
-    std::vector<std::int32_t> partitions;
-    for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
-      if (!topic.partitions.begin()[index].has_preferred_leader()) partitions.push_back(index);
-    }
-    if (partitions.empty() || (!chosen.empty() && !chosen.contains(name))) continue;
-    request.topic_partitions->emplace_back().topic = name;
-    request.topic_partitions->back().partitions = std::move(partitions);
-  }
+  DOHLE_CO_ASSIGN(const auto partitions, partitions_to_elect(*snapshot, named));
+  auto request = protocol::election_request(partitions, scaled_timeout_ms(call.monitor.cluster().config(), 7'000));
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
   DOHLE_CO_TRY(check_error(reply->error_code));
   Rows rows;
@@ -304,6 +331,7 @@ void add_reassignment_routes(Api& api, runtime::IoThread& planner) {
       "POST", "/reassignments", Effect::kChanges, start_reassignment,
       R"({"partitions":[{"topic":"","partition":0,"replicas":[0]}],"throttle":0,"additional":true,"drainedBroker":0})");
   api.add("POST", "/reassignments/cancel", Effect::kChanges, cancel_reassignment, R"({"partitions":null})");
+  api.add("POST", "/leader-elections/preview", Effect::kReads, preview_election, R"({"topics":null})");
   api.add("POST", "/leader-elections", Effect::kChanges, elect_preferred_leaders, R"({"topics":null})");
 }
 

@@ -75,10 +75,7 @@ runtime::Task<Sample> sample_topic(client::Cluster& cluster, std::string topic) 
 runtime::Task<bool> may_be_compacted(client::Admin& admin, std::string topic) {
   using protocol::ErrorCode;
   protocol::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = static_cast<std::int8_t>(ConfigResource::kTopic);
-  resource.resource_name = topic;
-  resource.configuration_keys = {Text::view("cleanup.policy")};
+  add_resource(request, ConfigScope::kTopic, topic, {"cleanup.policy"});
   const auto replies = co_await admin.describe_configs(std::move(request));
   if (!replies) co_return true;
   for (const auto& reply : *replies) {

@@ -228,7 +228,7 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
   protocol::DescribeConfigsRequest request;
   for (const auto& [read_ms, name] : by_age) {
     auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(ConfigResource::kTopic);
+    resource.resource_type = static_cast<std::int8_t>(ConfigScope::kTopic);
     resource.resource_name = Text::view(name);
     resource.configuration_keys = {Text::view("cleanup.policy"), Text::view("retention.ms"),
                                    Text::view("retention.bytes"), Text::view("min.insync.replicas"),

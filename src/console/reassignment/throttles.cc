@@ -13,20 +13,18 @@ Task<Answer<Throttles::Settings>> Throttles::read(client::Admin& admin, Settings
   constexpr std::int8_t kBrokerSource = 2;
   protocol::DescribeConfigsRequest request;
   for (auto& [resource, values] : wanted) {
-    auto& described = request.resources.emplace_back();
-    described.resource_type = static_cast<std::int8_t>(resource.first);
-    described.resource_name = resource.second;
-    described.configuration_keys.emplace();
+    std::vector<Text> keys;
     for (auto& [key, value] : values) {
-      described.configuration_keys->emplace_back(key);
+      keys.emplace_back(key);
       value.reset();
     }
+    add_resource(request, resource.first, resource.second, std::move(keys));
   }
   DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
       DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
-      const auto found = wanted.find({static_cast<ConfigResource>(result.resource_type), result.resource_name.str()});
+      const auto found = wanted.find({static_cast<ConfigScope>(result.resource_type), result.resource_name.str()});
       for (const auto& config : result.configs) {
         const bool is_set =
             config.value && (config.config_source == kTopicSource || config.config_source == kBrokerSource);
@@ -38,24 +36,24 @@ Task<Answer<Throttles::Settings>> Throttles::read(client::Admin& admin, Settings
 }
 
 Task<Answer<>> Throttles::write(client::Admin& admin, const Settings& settings) {
-  ConfigChanges changes;
+  protocol::IncrementalAlterConfigsRequest request;
   for (const auto& [resource, values] : settings) {
-    for (const auto& [key, value] : values) changes.add(resource.first, resource.second, key, value);
+    for (const auto& [key, value] : values) add_updates(request, resource.first, resource.second, {{key, value}});
   }
-  co_return co_await changes.apply(admin);
+  return alter_configs(admin, std::move(request));
 }
 
 Task<Answer<>> Throttles::set(client::Admin& admin, client::Moves moves, std::int64_t bytes_per_second) {
   Settings settings;
   for (const auto& [topic, replicas] : client::throttled_replicas(moves)) {
-    auto& values = settings[{ConfigResource::kTopic, topic}];
+    auto& values = settings[{ConfigScope::kTopic, topic}];
     values[std::string(client::kLeaderReplicas)] = replicas.leaders;
     values[std::string(client::kFollowerReplicas)] = replicas.followers;
   }
   for (const std::int32_t broker : client::brokers_of(moves)) {
     if (!admin.cluster().metadata().nodes.contains(broker)) continue;
     for (const std::string_view key : {client::kLeaderRate, client::kFollowerRate}) {
-      settings[{ConfigResource::kBroker, std::to_string(broker)}][std::string(key)] = std::to_string(bytes_per_second);
+      settings[{ConfigScope::kBroker, std::to_string(broker)}][std::string(key)] = std::to_string(bytes_per_second);
     }
   }
   DOHLE_CO_ASSIGN(Settings current, co_await read(admin, settings));
@@ -75,7 +73,7 @@ Task<Answer<>> Throttles::restore(client::Admin& admin) {
   Settings down;
   for (const auto& entry : earlier_) {
     const auto& [type, name] = entry.first;
-    if (type == ConfigResource::kBroker) {
+    if (type == ConfigScope::kBroker) {
       (metadata.nodes.contains(parse_number<std::int32_t>(name).value_or(-1)) ? reachable : down).insert(entry);
     } else if (metadata.topic(name) != nullptr) {
       reachable.insert(entry);

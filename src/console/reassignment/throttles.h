@@ -30,7 +30,7 @@ class Throttles {
   [[nodiscard]] std::int64_t bytes_per_second() const { return bytes_per_second_; }
 
  private:
-  using Resource = std::pair<ConfigResource, std::string>;
+  using Resource = std::pair<ConfigScope, std::string>;
   using Settings = std::map<Resource, std::map<std::string, std::optional<std::string>>>;
 
   // The values that are set on the resources themselves, for the keys of `wanted`.
