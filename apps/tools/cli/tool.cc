@@ -84,13 +84,6 @@ Task<void> tell_silence(client::Cluster* cluster) {
   fmt::print(stderr, "{}; trying for {} s (default.api.timeout.ms).\n", node.error().message, limit_s);
 }
 
-// Values of the form ${provider:key} come from elsewhere, as in every client of Kafka.
-Checked<client::Properties> with_variables(client::Properties properties) {
-  auto resolved = resolve_variables(std::move(properties));
-  if (!resolved) return complain(resolved.error());
-  return std::move(*resolved);
-}
-
 Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
                           const std::function<Task<int>(Session)>& work) {
   client::Cluster cluster(shards.at(0), std::move(config));
@@ -101,6 +94,8 @@ Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
 }
 
 }  // namespace
+
+Complaint::Complaint(const client::KafkaError& error) : message(exception_text(error)), cause(error) {}
 
 std::unexpected<Complaint> complain(std::string message) { return std::unexpected(Complaint{std::move(message)}); }
 std::unexpected<Complaint> complain_with_usage(std::string message) {
@@ -118,7 +113,7 @@ int run_tool(const OptionParser& parser, const Arguments& given,
     if (const auto hint = replacement(arguments); hint && message.ends_with("is not a recognized option")) {
       message += ": " + *hint;
     }
-    print_complaint({message, true}, parser);
+    print_complaint(Complaint(message, true), parser);
     return 1;
   }
   if (arguments.empty() || parsed->has("help")) {
@@ -194,10 +189,7 @@ client::Properties key_values(const std::vector<std::string>& texts) {
 }
 
 Checked<std::string> load_text(const std::string& path) {
-  const auto files = runtime::make_system_files();
-  auto text = runtime::read_file(*files, path);
-  if (!text) return complain(text.error());
-  return std::move(*text);
+  return runtime::read_file(*runtime::make_system_files(), path);
 }
 
 Checked<client::Properties> load_properties(const std::string& path) {
@@ -214,18 +206,14 @@ Checked<client::Properties> file_properties(const ParsedOptions& options, std::s
 
 Checked<client::Properties> merged_properties(const ParsedOptions& options, std::string_view file_option,
                                               std::string_view option) {
-  auto out = file_properties(options, file_option);
-  if (!out) return out;
-  for (const auto& [key, value] : key_values(options.all(option))) (*out)[key] = value;
-  return with_variables(std::move(*out));
+  DOHLE_ASSIGN(auto out, file_properties(options, file_option));
+  for (const auto& [key, value] : key_values(options.all(option))) out[key] = value;
+  return resolve_variables(std::move(out));
 }
 
 Checked<client::Properties> admin_properties(const ParsedOptions& options, std::string_view file_option) {
-  auto loaded = file_properties(options, file_option);
-  if (!loaded) return loaded;
-  auto resolved = with_variables(std::move(*loaded));
-  if (!resolved) return resolved;
-  client::Properties properties = std::move(*resolved);
+  DOHLE_ASSIGN(auto loaded, file_properties(options, file_option));
+  DOHLE_ASSIGN(auto properties, resolve_variables(std::move(loaded)));
   const bool controllers = options.has("bootstrap-controller");
   if (controllers && options.has("bootstrap-server")) {
     return complain_with_usage("You cannot specify both --bootstrap-controller and --bootstrap-server.");
@@ -246,9 +234,8 @@ void end_within(runtime::Duration limit, int exit_code) {
 
 Checked<int> with_cluster(const client::Properties& properties, const std::function<Task<int>(Session)>& work,
                           std::function<void(int)> on_signal) {
-  auto config = client::ClientConfig::from(properties);
-  if (!config) return complain(config.error());
-  DOHLE_TRY(check_servers(*config));
+  DOHLE_ASSIGN(auto config, client::ClientConfig::from(properties));
+  DOHLE_TRY(check_servers(config));
   if (on_signal) {
     on_signal = [on_signal, asked = false](int signal) mutable {
       if (std::exchange(asked, true)) leave(kSignalExit + signal);
@@ -257,7 +244,7 @@ Checked<int> with_cluster(const client::Properties& properties, const std::funct
     };
   }
   runtime::LiveShards shards({.shards = 1, .on_signal = std::move(on_signal)});
-  return shards.run([&] { return connect_and_run(shards, std::move(*config), work); });
+  return shards.run([&] { return connect_and_run(shards, std::move(config), work); });
 }
 
 Checked<int> with_admin(const client::Properties& properties, const std::function<Task<int>(client::Admin&)>& work) {
@@ -269,6 +256,15 @@ Checked<int> with_admin(const client::Properties& properties, const std::functio
     const int code = co_await work(admin);
     executor.cancel_timer(silence);
     co_return code;
+  });
+}
+
+Checked<int> run_admin(const client::Properties& properties, const std::function<Task<Checked<>>(client::Admin&)>& work,
+                       const std::function<int(const Complaint&)>& report) {
+  return with_admin(properties, [&](client::Admin& admin) -> Task<int> {
+    const Checked<> done = co_await work(admin);
+    if (done) co_return 0;
+    co_return report ? report(done.error()) : exit_with(done.error().message);
   });
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <base/topic_name.h>
 #include <client/admin.h>
@@ -27,8 +28,14 @@ inline constexpr int kSignalExit = 128;
 
 // Why a tool cannot go on: told on standard error, exit code 1.
 struct Complaint {
+  explicit Complaint(std::string text, bool usage = false) : message(std::move(text)), with_usage(usage) {}
+  // Implicit, so that DOHLE_TRY and DOHLE_ASSIGN pass these errors on.
+  Complaint(const Error& error) : message(error.message) {}
+  Complaint(const client::KafkaError& error);  // the message is its exception_text()
+
   std::string message;
   bool with_usage = false;
+  std::optional<client::KafkaError> cause;
 };
 template <typename T = void>
 using Checked = std::expected<T, Complaint>;
@@ -82,6 +89,11 @@ struct Session {
                                         std::function<void(int)> on_signal = {});
 [[nodiscard]] Checked<int> with_admin(const client::Properties& properties,
                                       const std::function<runtime::Task<int>(client::Admin&)>& work);
+// Exits with 0 if `work` succeeds. Otherwise `report` prints the failure and returns the exit code; by default as
+// exit_with() does.
+[[nodiscard]] Checked<int> run_admin(const client::Properties& properties,
+                                     const std::function<runtime::Task<Checked<>>(client::Admin&)>& work,
+                                     const std::function<int(const Complaint&)>& report = {});
 
 // "topic-0"
 [[nodiscard]] std::string name_of(const TopicPartition& partition);

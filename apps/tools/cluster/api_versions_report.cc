@@ -5,10 +5,8 @@
 
 #include <fmt/core.h>
 #include <protocol/api_table.h>
-#include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 
 namespace dohle::app {
 
@@ -47,16 +45,8 @@ Task<int> show_api_versions(Admin& admin) {
     const client::NodeInfo node = admin.cluster().metadata().nodes.at(id);
     const std::string title = fmt::format("{}:{} (id: {} rack: {} isFenced: false)", node.endpoint.host,
                                           node.endpoint.port, id, node.rack.value_or("null"));
-    protocol::ApiVersionsRequest request;
-    request.client_software_name = Text("dohle");
-    request.client_software_version = Text("4.4.0");
-    const auto answer = co_await admin.call_node(id, std::move(request));
-    if (answer && answer->body.error_code == 0) {
-      fmt::print("{} -> {}\n", title, describe(answer->body));
-    } else {
-      const auto error = answer ? item_error(answer->body.error_code, std::nullopt) : answer.error();
-      fmt::print("{} -> ERROR: {}\n", title, error.message);
-    }
+    const auto answer = check_reply(co_await admin.call_node(id, api_versions_request()));
+    fmt::print("{} -> {}\n", title, answer ? describe(answer->body) : "ERROR: " + answer.error().message);
   }
   co_return 0;
 }

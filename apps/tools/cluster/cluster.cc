@@ -8,8 +8,9 @@
 #include <protocol/messages/unregister_controller_request.h>
 #include <protocol/messages/unregister_controller_response.h>
 
-#include "cluster/api_versions_report.h"
+#include "cli/admin_calls.h"
 #include "cli/subcommands.h"
+#include "cluster/api_versions_report.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -60,10 +61,7 @@ Task<int> unregister(Admin& admin, Request request, std::int32_t id, std::string
     fmt::print("The target cluster does not support the {} unregistration API.\n", kind);
     co_return 0;
   }
-  if (!answer) co_return exit_with(answer.error());
-  if (answer->body.error_code != 0) {
-    co_return exit_with(item_error(answer->body.error_code, answer->body.error_message));
-  }
+  if (const auto done = check_reply(answer); !done) co_return exit_with(done.error());
   fmt::print("{} {} is no longer registered.\n", title, id);
   co_return 0;
 }

@@ -6,14 +6,13 @@
 #include <fmt/core.h>
 #include <metadata/features.h>
 #include <metadata/storage_format.h>
-#include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/update_features_request.h>
 #include <protocol/messages/update_features_response.h>
 #include <runtime/live/system.h>
 
-#include "cluster/features_updates.h"
+#include "cli/admin_calls.h"
 #include "cli/subcommands.h"
+#include "cluster/features_updates.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -64,23 +63,19 @@ SubcommandParser parser() {
   return out.with_short_errors();
 }
 
-Task<int> describe(Admin& admin, std::optional<std::int64_t> node) {
-  protocol::ApiVersionsRequest request;
-  request.client_software_name = Text("dohle");
-  request.client_software_version = Text("4.4.0");
-  const auto answer = node ? co_await admin.call_node(static_cast<std::int32_t>(*node), std::move(request))
-                           : co_await admin.call(std::move(request));
-  if (!answer) co_return exit_with(answer.error());
-  if (answer->body.error_code != 0) co_return exit_with(item_error(answer->body.error_code, {}));
+Task<Checked<>> describe(Admin& admin, std::optional<std::int64_t> node) {
+  const auto request = api_versions_request();
+  auto call = node ? admin.call_node(static_cast<std::int32_t>(*node), request) : admin.call(request);
+  DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await std::move(call)));
   std::map<std::string, std::int16_t> in_force;
-  for (const auto& feature : answer->body.finalized_features) {
+  for (const auto& feature : answer->finalized_features) {
     in_force[feature.name.str()] = feature.max_version_level;
   }
   std::map<std::string, std::pair<std::int16_t, std::int16_t>> supported;
-  for (const auto& feature : answer->body.supported_features) {
+  for (const auto& feature : answer->supported_features) {
     supported[feature.name.str()] = {feature.min_version, feature.max_version};
   }
-  const std::int64_t epoch = answer->body.finalized_features_epoch;
+  const std::int64_t epoch = answer->finalized_features_epoch;
   for (const auto& [name, range] : supported) {
     fmt::print(
         "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  FinalizedVersionLevel: {:<15}  "
@@ -88,7 +83,7 @@ Task<int> describe(Admin& admin, std::optional<std::int64_t> node) {
         name, level_text(name, range.first), level_text(name, range.second), level_text(name, in_force[name]),
         epoch < 0 ? "-" : std::to_string(epoch));
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
 struct Change {
@@ -98,7 +93,7 @@ struct Change {
   bool dry_run = false;
 };
 
-Task<int> update(Admin& admin, Change change) {
+Task<Checked<>> update(Admin& admin, Change change) {
   protocol::UpdateFeaturesRequest request;
   request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
   request.validate_only = change.dry_run;
@@ -108,27 +103,21 @@ Task<int> update(Admin& admin, Change change) {
     one.max_version_level = level;
     one.upgrade_type = change.type;
   }
-  const auto answer = co_await admin.call(std::move(request), {.min_version = 1});
-  std::string error_of_all;
+  const auto answer = check_reply(co_await admin.call(std::move(request), {.min_version = 1}));
   std::map<std::string, std::string> errors;
-  if (!answer) {
-    error_of_all = answer.error().message;
-  } else if (answer->body.error_code != 0) {
-    error_of_all = item_error(answer->body.error_code, answer->body.error_message).message;
-  } else {
+  if (answer) {
     for (const auto& result : answer->body.results) {
-      if (result.error_code == 0) continue;
-      errors[result.feature.str()] = item_error(result.error_code, result.error_message).message;
+      if (const auto done = check_item(result); !done) errors[result.feature.str()] = done.error().message;
     }
   }
   std::size_t failures = 0;
   for (const auto& [feature, level] : change.updates) {
-    const std::string& error = error_of_all.empty() ? errors[feature] : error_of_all;
+    const std::string& error = answer ? errors[feature] : answer.error().message;
     fmt::print("{}\n", feature_result(change.command, change.dry_run, feature, level, error));
     if (!error.empty()) ++failures;
   }
-  if (failures == 0) co_return 0;
-  co_return exit_with(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
+  if (failures == 0) co_return Checked<>{};
+  co_return complain(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
 }
 
 // What needs no cluster; kafka-storage has it too.
@@ -159,12 +148,12 @@ Checked<int> run(std::string_view command, const ParsedOptions& options) {
   if (command == "describe") {
     const auto node = options.number("node-id");
     if (node && *node < 0) return complain(fmt::format("Invalid node id {}: must be non-negative.", *node));
-    return with_admin(properties, [&](Admin& admin) { return describe(admin, node); });
+    return run_admin(properties, [&](Admin& admin) { return describe(admin, node); });
   }
   DOHLE_ASSIGN(auto updates, feature_updates(command, options));
   const std::int8_t downgrade = options.has("unsafe") ? kUnsafeDowngrade : kSafeDowngrade;
   const Change change{command, std::move(updates), command == "upgrade" ? kUpgrade : downgrade, options.has("dry-run")};
-  return with_admin(properties, [&](Admin& admin) { return update(admin, change); });
+  return run_admin(properties, [&](Admin& admin) { return update(admin, change); });
 }
 
 }  // namespace

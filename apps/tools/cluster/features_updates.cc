@@ -10,11 +10,10 @@ namespace {
 
 // All levels that a release has by default. An upgrade does not ask for level 0.
 Checked<FeatureUpdates> levels_of_release(std::string_view release, bool is_upgrade) {
-  const auto version = metadata::MetadataVersion::parse(release, true);
-  if (!version) return complain(version.error());
-  FeatureUpdates out{{std::string(metadata::kMetadataVersionFeature), version->level()}};
+  DOHLE_ASSIGN(const auto version, metadata::MetadataVersion::parse(release, true));
+  FeatureUpdates out{{std::string(metadata::kMetadataVersionFeature), version.level()}};
   for (const metadata::Feature& feature : metadata::features()) {
-    const std::int16_t level = feature.default_level(*version);
+    const std::int16_t level = feature.default_level(version);
     if (!is_upgrade || level > 0) out.emplace(feature.name, level);
   }
   return out;
@@ -47,9 +46,8 @@ Checked<FeatureUpdates> feature_updates(std::string_view command, const ParsedOp
   FeatureUpdates out;
   if (const auto metadata_release = options.text("metadata")) {
     fmt::print(" `metadata` flag is deprecated and may be removed in a future release.\n");
-    const auto version = metadata::MetadataVersion::parse(*metadata_release, true);
-    if (!version) return complain(version.error());
-    out.emplace(metadata::kMetadataVersionFeature, version->level());
+    DOHLE_ASSIGN(const auto version, metadata::MetadataVersion::parse(*metadata_release, true));
+    out.emplace(metadata::kMetadataVersionFeature, version.level());
   }
   for (const std::string& text : options.all("feature")) {
     const Checked<std::pair<std::string, std::int16_t>> update =

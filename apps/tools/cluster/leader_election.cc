@@ -4,11 +4,10 @@
 
 #include <base/ascii.h>
 #include <fmt/core.h>
-#include <protocol/messages/elect_leaders_request.h>
 #include <protocol/messages/elect_leaders_response.h>
 
+#include "cli/admin_calls.h"
 #include "cli/json_file.h"
-#include "cli/tool.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -101,18 +100,9 @@ Checked<Election> election_of(const ParsedOptions& options) {
 }
 
 protocol::ElectLeadersRequest request_of(const Election& election, std::int64_t timeout_ms) {
-  protocol::ElectLeadersRequest request;
+  auto request = protocol::election_request(election.partitions.value_or(std::set<TopicPartition>()), timeout_ms);
   request.election_type = election.type;
-  request.timeout_ms = static_cast<std::int32_t>(timeout_ms);
-  request.topic_partitions.reset();
-  if (!election.partitions) return request;
-  auto& topics = request.topic_partitions.emplace();
-  for (const TopicPartition& partition : *election.partitions) {
-    if (topics.empty() || topics.back().topic.get() != partition.topic) {
-      topics.emplace_back().topic = Text(partition.topic);
-    }
-    topics.back().partitions.push_back(partition.partition);
-  }
+  if (!election.partitions) request.topic_partitions.reset();
   return request;
 }
 
@@ -152,16 +142,11 @@ Task<int> elect(Admin& admin, Election election) {
   const auto answer = co_await admin.call(request_of(election, admin.cluster().config().request_timeout_ms), options);
   if (answer && answer->body.error_code == 0) co_return report(election, answer->body);
   const auto error = answer ? item_error(answer->body.error_code, std::nullopt) : answer.error();
-  if (error.code == ErrorCode::kRequestTimedOut || error.code == ErrorCode::kClusterAuthorizationFailed) {
-    const std::string_view told = error.code == ErrorCode::kRequestTimedOut
-                                      ? "Timeout waiting for election results"
-                                      : "Not authorized to perform leader election";
-    fmt::print("{}\n", told);
-    fmt::print(stderr, "{}\n", told);
-  } else {
-    fmt::print(stderr, "{}\n", exception_text(error));
-  }
-  co_return 1;
+  const bool is_timeout = error.code == ErrorCode::kRequestTimedOut;
+  if (!is_timeout && error.code != ErrorCode::kClusterAuthorizationFailed) co_return exit_with(error);
+  const char* text = is_timeout ? "Timeout waiting for election results" : "Not authorized to perform leader election";
+  fmt::print("{}\n", text);
+  co_return exit_with(text);
 }
 
 Checked<int> run(const ParsedOptions& options) {

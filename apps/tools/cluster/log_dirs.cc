@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -47,15 +47,15 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
   return Json::object({{"partitions", std::move(partitions)}, {"error", error}, {"logDir", directory.log_dir.str()}});
 }
 
-Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int32_t> wanted) {
+Task<Checked<>> show(Admin& admin, std::set<std::string> topics, std::vector<std::int32_t> wanted) {
   const auto there = co_await admin.brokers();
-  if (!there) co_return exit_with(there.error().message);
+  if (!there) co_return complain(there.error().message);
   std::vector<std::int32_t> missing;
   for (const std::int32_t id : wanted) {
     if (std::ranges::find(*there, id) == there->end()) missing.push_back(id);
   }
   if (!missing.empty()) {
-    co_return exit_with(
+    co_return complain(
         fmt::format("ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
                     fmt::join(missing, ","), fmt::join(*there, ",")));
   }
@@ -65,17 +65,14 @@ Task<int> show(Admin& admin, std::set<std::string> topics, std::vector<std::int3
   request.topics.reset();
   Json brokers = Json::array();
   for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, std::move(request))) {
-    if (!answer) co_return exit_with(answer.error());
-    if (answer->body.error_code != 0) {
-      co_return exit_with(item_error(answer->body.error_code, std::nullopt));
-    }
+    DOHLE_CO_TRY(check_reply(answer));
     Json directories = Json::array();
     for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));
     brokers.add(Json::object({{"broker", id}, {"logDirs", std::move(directories)}}));
   }
   fmt::print("Received log directory information from brokers {}\n", fmt::join(wanted, ","));
   fmt::print("{}\n", Json::object({{"brokers", std::move(brokers)}, {"version", std::int64_t{1}}}).dump());
-  co_return 0;
+  co_return Checked<>{};
 }
 
 Checked<int> run(const ParsedOptions& options) {
@@ -89,7 +86,7 @@ Checked<int> run(const ParsedOptions& options) {
   }
   DOHLE_ASSIGN(auto properties, admin_properties(options));
   properties.try_emplace("client.id", "log-dirs-tool");
-  return with_admin(properties, [&](Admin& admin) {
+  return run_admin(properties, [&](Admin& admin) {
     return show(admin, {topics.begin(), topics.end()}, {brokers.begin(), brokers.end()});
   });
 }

@@ -10,8 +10,9 @@
 #include <runtime/live/system.h>
 #include <storage/meta_properties.h>
 
-#include "cluster/metadata_quorum_text.h"
+#include "cli/admin_calls.h"
 #include "cli/subcommands.h"
+#include "cluster/metadata_quorum_text.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -49,29 +50,18 @@ SubcommandParser parser() {
             {}}}};
 }
 
-// The error of an answer that has nothing else to say; nothing when it went well.
-template <typename Answer>
-std::optional<client::KafkaError> error_of(const Answer& answer) {
-  if (!answer) return answer.error();
-  if (answer->body.error_code == 0) return std::nullopt;
-  return item_error(answer->body.error_code, answer->body.error_message);
-}
-
-Task<int> describe(Admin& admin, bool replication, bool human_readable) {
+Task<Checked<>> describe(Admin& admin, bool replication, bool human_readable) {
   std::string cluster_id;
   if (!replication) {
-    const auto cluster = co_await admin.describe_cluster();
-    if (!cluster) co_return exit_with(cluster.error());
-    cluster_id = cluster->body.cluster_id.str();
+    DOHLE_CO_ASSIGN(const auto cluster, co_await admin.describe_cluster());
+    cluster_id = cluster->cluster_id.str();
   }
-  const auto answer = co_await admin.describe_quorum();
-  if (!answer) co_return exit_with(answer.error());
-  const auto text = replication
-                        ? quorum_replication(answer->body, human_readable, admin.cluster().shard().clock().wall_ms())
-                        : quorum_status(cluster_id, answer->body);
-  if (!text) co_return exit_with(text.error().message);
-  fmt::print("{}", *text);
-  co_return 0;
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.describe_quorum());
+  const std::int64_t now_ms = admin.cluster().shard().clock().wall_ms();
+  DOHLE_CO_ASSIGN(const auto text, replication ? quorum_replication(answer.body, human_readable, now_ms)
+                                               : quorum_status(cluster_id, answer.body));
+  fmt::print("{}", text);
+  co_return Checked<>{};
 }
 
 Checked<int> run_describe(const client::Properties& properties, const ParsedOptions& options) {
@@ -86,12 +76,12 @@ Checked<int> run_describe(const client::Properties& properties, const ParsedOpti
   if (human_readable && !replication) {
     return complain("The option --human-readable is only supported along with --replication");
   }
-  return with_admin(properties, [=](Admin& admin) { return describe(admin, replication, human_readable); });
+  return run_admin(properties, [=](Admin& admin) { return describe(admin, replication, human_readable); });
 }
 
 // ---- add-controller
 
-Task<int> add(Admin& admin, const NewController& controller, Uuid directory) {
+Task<Checked<>> add(Admin& admin, const NewController& controller, Uuid directory) {
   protocol::AddRaftVoterRequest request;
   request.cluster_id.reset();
   request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
@@ -100,8 +90,8 @@ Task<int> add(Admin& admin, const NewController& controller, Uuid directory) {
   for (const auto& listener : controller.listeners) {
     request.listeners.push_back({Text(listener.name), Text(listener.host), listener.port, {}});
   }
-  if (const auto error = error_of(co_await admin.call(std::move(request)))) co_return exit_with(*error);
-  co_return 0;
+  DOHLE_CO_TRY(check_reply(co_await admin.call(std::move(request))));
+  co_return Checked<>{};
 }
 
 Checked<int> run_add(const client::Properties& properties, const ParsedOptions& options) {
@@ -116,7 +106,7 @@ Checked<int> run_add(const client::Properties& properties, const ParsedOptions& 
   if (!meta->directory_id) return complain("No directory id found in " + controller.metadata_directory);
   const bool dry_run = options.has("dry-run");
   if (!dry_run) {
-    const auto code = with_admin(properties, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
+    const auto code = run_admin(properties, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
     if (!code || *code != 0) return code;
   }
   std::vector<std::string> listeners;
@@ -135,7 +125,7 @@ struct Removal {
   bool unregister = false;
 };
 
-Task<int> remove(Admin& admin, Removal removal) {
+Task<Checked<>> remove(Admin& admin, Removal removal) {
   const std::string instead = fmt::format(
       ". To unregister the controller from the cluster, run `kafka-cluster.sh unregister-controller --id {}`.",
       removal.id);
@@ -144,26 +134,28 @@ Task<int> remove(Admin& admin, Removal removal) {
     request.cluster_id.reset();
     request.voter_id = removal.id;
     request.voter_directory_id = removal.directory;
-    const auto error = error_of(co_await admin.call(std::move(request)));
-    const bool is_no_voter =
-        error && (error->code == ErrorCode::kUnsupportedVersion || error->code == ErrorCode::kVoterNotFound);
+    const auto done = check_reply(co_await admin.call(std::move(request)));
+    const ErrorCode code = done ? ErrorCode::kNone : done.error().code;
+    const bool is_no_voter = code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kVoterNotFound;
     if (removal.unregister && is_no_voter) {
-      co_return exit_with(fmt::format("Failed to remove KRaft voter {}: {}{}", removal.id, error->message, instead));
+      co_return complain(
+          fmt::format("Failed to remove KRaft voter {}: {}{}", removal.id, done.error().message, instead));
     }
-    if (error) co_return exit_with(*error);
+    DOHLE_CO_TRY(done);
   }
   fmt::print("{}KRaft controller {} with directory id {}\n", removal.dry_run ? "DRY RUN of removing " : "Removed ",
              removal.id, removal.directory.to_string());
-  if (!removal.unregister) co_return 0;
+  if (!removal.unregister) co_return Checked<>{};
   if (!removal.dry_run) {
     protocol::UnregisterControllerRequest request;
     request.controller_id = removal.id;
-    if (const auto error = error_of(co_await admin.call(std::move(request)))) {
-      co_return exit_with(fmt::format("Failed to unregister controller {}: {}{}", removal.id, error->message, instead));
+    if (const auto done = check_reply(co_await admin.call(std::move(request))); !done) {
+      co_return complain(
+          fmt::format("Failed to unregister controller {}: {}{}", removal.id, done.error().message, instead));
     }
   }
   fmt::print("{}KRaft controller {}\n", removal.dry_run ? "DRY RUN of unregistering " : "Unregistered ", removal.id);
-  co_return 0;
+  co_return Checked<>{};
 }
 
 Checked<int> run_remove(const client::Properties& properties, const ParsedOptions& options) {
@@ -172,7 +164,7 @@ Checked<int> run_remove(const client::Properties& properties, const ParsedOption
   const auto directory = Uuid::parse(options.text("controller-directory-id", ""));
   if (!directory) return complain("Failed to parse --controller-directory-id: " + directory.error().message);
   const Removal removal{id, *directory, options.has("dry-run"), options.has("unregister")};
-  return with_admin(properties, [&](Admin& admin) { return remove(admin, removal); });
+  return run_admin(properties, [&](Admin& admin) { return remove(admin, removal); });
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {

@@ -134,9 +134,8 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
     for (const std::string& item : items) {
       protocols[ascii_upper(item.substr(0, item.find("://")))] = broker::config::SecurityProtocol::kPlaintext;
     }
-    const auto endpoints = broker::config::parse_endpoints(key, items, protocols, false);
-    if (!endpoints) return complain(endpoints.error());
-    for (const auto& endpoint : *endpoints) {
+    DOHLE_ASSIGN(const auto endpoints, broker::config::parse_endpoints(key, items, protocols, false));
+    for (const auto& endpoint : endpoints) {
       const std::string host = endpoint.host.value_or("localhost");
       out[endpoint.listener] = {endpoint.listener, host.empty() ? "localhost" : host,
                                 static_cast<std::uint16_t>(endpoint.port)};

@@ -11,14 +11,12 @@
 #include <metadata/image.h>
 #include <metadata/stop_safety.h>
 #include <protocol/health_report.h>
-#include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
 #include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -30,6 +28,7 @@ constexpr int kExitNotSafe = 2;
 // With --wait, a request may take as long as the wait, within these bounds.
 constexpr std::chrono::seconds kMinRequestTimeout{5};
 constexpr std::chrono::seconds kMaxRequestTimeout{60};
+const client::CallOptions kProbeOptions{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
 
 struct StopQuestion {
   std::int32_t node_id = -1;
@@ -57,16 +56,13 @@ Task<client::Answer<std::map<std::string, std::int32_t>>> describe_min_isr(clien
   protocol::DescribeConfigsRequest request;
   for (const auto& topic : cluster.topics) {
     if (!topic.name) continue;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(metadata::ConfigResourceType::kTopic);
-    resource.resource_name = Text(topic.name->str());
-    resource.configuration_keys.emplace().emplace_back("min.insync.replicas");
+    add_resource(request, ConfigScope::kTopic, *topic.name, {"min.insync.replicas"});
   }
   DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   std::map<std::string, std::int32_t> out;
   for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
-      if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
+      DOHLE_CO_TRY(check_item(result));
       for (const auto& config : result.configs) {
         const auto value = config.value ? parse_number(config.value->get()) : std::nullopt;
         if (config.name.get() != "min.insync.replicas" || !value) continue;
@@ -90,23 +86,17 @@ bool is_known_node(std::int32_t id, const protocol::MetadataResponse& cluster,
 }
 
 Task<bool> broker_responds(client::Cluster* cluster, std::int32_t id) {
-  protocol::ApiVersionsRequest request;
-  request.client_software_name = Text("dohle");
-  request.client_software_version = Text("4.4.0");
-  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
-  co_return (co_await cluster->send(id, std::move(request), options)).has_value();
+  co_return (co_await cluster->send(id, api_versions_request(), kProbeOptions)).has_value();
 }
 
 Task<metadata::LogEnds> read_log_ends(client::Cluster* cluster, std::int32_t id, protocol::ListOffsetsRequest request) {
-  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
-  const auto reply = co_await cluster->send(id, std::move(request), options);
+  const auto reply = co_await cluster->send(id, std::move(request), kProbeOptions);
   co_return reply ? metadata::log_ends_of(reply->body) : metadata::LogEnds{};
 }
 
 Task<std::optional<std::string>> find_full_directory(client::Cluster* cluster, std::int32_t id,
                                                      protocol::DescribeLogDirsRequest request) {
-  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
-  const auto reply = co_await cluster->send(id, std::move(request), options);
+  const auto reply = co_await cluster->send(id, std::move(request), kProbeOptions);
   co_return reply ? metadata::full_directory_of(reply->body) : std::nullopt;
 }
 
@@ -115,8 +105,7 @@ Task<bool> has_unlisted_topic(client::Cluster* cluster, std::int32_t id,
                               const std::map<std::string, std::int32_t>* listed) {
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
-  const client::CallOptions options{.timeout_ms = metadata::kLivenessProbeTimeout.count()};
-  const auto reply = co_await cluster->send(id, std::move(request), options);
+  const auto reply = co_await cluster->send(id, std::move(request), kProbeOptions);
   if (!reply) co_return false;  // it is down already
   for (const auto& directory : reply->body.results) {
     for (const auto& topic : directory.topics) {

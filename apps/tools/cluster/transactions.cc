@@ -16,6 +16,7 @@
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
 
+#include "cli/admin_calls.h"
 #include "cli/subcommands.h"
 #include "cli/table.h"
 #include "tools.h"
@@ -117,9 +118,7 @@ Task<Answer<Producers>> producers_on(Admin& admin, std::int32_t node, std::vecto
   Producers out;
   for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
-      if (partition.error_code != 0) {
-        co_return std::unexpected(item_error(partition.error_code, partition.error_message));
-      }
+      DOHLE_CO_TRY(check_item(partition));
       out[{topic.name.str(), partition.partition_index}] = partition.active_producers;
     }
   }
@@ -336,9 +335,7 @@ Task<int> force_terminate(Admin& admin, std::string id) {
   const auto done = co_await admin.cluster().retry(timeout_ms, [&]() -> Task<Answer<>> {
     const auto answer = co_await admin.call_coordinator(client::CoordinatorType::kTransaction, id, request,
                                                         [](const auto& body) { return body.error_code; });
-    if (!answer) co_return std::unexpected(answer.error());
-    if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
-    co_return Answer<>{};
+    co_return answer ? check_item(answer->body) : std::unexpected(answer.error());
   });
   if (done) co_return 0;
   co_return fail_with(fmt::format("Failed to force terminate transactionalId `{}`", id), done.error());
@@ -463,23 +460,15 @@ Checked<int> run_find_hanging(const client::Properties& properties, const Parsed
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
-  if (command == "list") {
-    return with_admin(properties, [&](Admin& admin) {
-      return list(admin, options.number("duration-filter"), options.text("transactional-id-pattern"));
-    });
-  }
-  if (command == "describe") {
-    return with_admin(properties, [&](Admin& admin) { return describe(admin, options.text("transactional-id", "")); });
-  }
-  if (command == "forceTerminateTransaction") {
-    return with_admin(properties,
-                      [&](Admin& admin) { return force_terminate(admin, options.text("transactionalId", "")); });
-  }
   if (command == "find-hanging") return run_find_hanging(properties, options);
   const TopicPartition partition{options.text("topic", ""), int_of(options, "partition").value_or(0)};
   if (command == "abort") return run_abort(properties, options, partition);
-  return with_admin(properties,
-                    [&](Admin& admin) { return describe_producers(admin, int_of(options, "broker-id"), partition); });
+  return with_admin(properties, [&](Admin& admin) {
+    if (command == "describe") return describe(admin, options.text("transactional-id", ""));
+    if (command == "describe-producers") return describe_producers(admin, int_of(options, "broker-id"), partition);
+    if (command == "forceTerminateTransaction") return force_terminate(admin, options.text("transactionalId", ""));
+    return list(admin, options.number("duration-filter"), options.text("transactional-id-pattern"));
+  });
 }
 
 }  // namespace

@@ -6,21 +6,16 @@
 #include <protocol/messages/list_config_resources_request.h>
 #include <protocol/messages/list_config_resources_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "tools.h"
 
 namespace dohle::app {
 
 using client::Admin;
 using client::Answer;
-using client::KafkaError;
 using runtime::Task;
 
 namespace {
-
-constexpr std::int8_t kClientMetrics = 16;  // resource type
-constexpr std::int8_t kSet = 0;
-constexpr std::int8_t kDelete = 1;
 
 OptionParser parser() {
   return {"This tool helps to manipulate and describe client metrics configurations.",
@@ -39,14 +34,15 @@ OptionParser parser() {
            {"metrics", Takes::kText, "m1,m2", "Prefixes of the metrics' names; * for all."}}};
 }
 
-int fail_with(const KafkaError& error) {
-  fmt::print("Error while executing client metrics command : {}\n", error.message);
+int fail_with(const Complaint& failure) {
+  fmt::print("Error while executing client metrics command : {}\n",
+             failure.cause ? failure.cause->message : failure.message);
   return 1;
 }
 
 Task<Answer<std::vector<std::string>>> names(Admin& admin) {
   protocol::ListConfigResourcesRequest request;
-  request.resource_types = {kClientMetrics};
+  request.resource_types = {std::to_underlying(ConfigScope::kMetrics)};
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
   std::vector<std::string> out;
@@ -58,15 +54,12 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 
 Task<Answer<Settings>> settings_of(Admin& admin, const std::string& name) {
   protocol::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kClientMetrics;
-  resource.resource_name = name;
-  resource.configuration_keys.reset();
+  add_resource(request, ConfigScope::kMetrics, name);
   DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
   Settings out;
   for (const auto& answer : answers) {
     for (const auto& result : answer->results) {
-      if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
+      DOHLE_CO_TRY(check_item(result));
       for (const auto& config : result.configs) {
         out.emplace_back(config.name.str(), config.value ? config.value->str() : "null");
       }
@@ -77,69 +70,54 @@ Task<Answer<Settings>> settings_of(Admin& admin, const std::string& name) {
 
 // An empty value takes a setting back.
 Task<Answer<>> change(Admin& admin, const std::string& name, const Settings& settings) {
+  using enum protocol::ConfigEditType;
+  std::vector<protocol::ConfigUpdate> updates;
+  for (const auto& [key, value] : settings) updates.push_back({key, value, value.empty() ? kDelete : kSet});
   protocol::IncrementalAlterConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kClientMetrics;
-  resource.resource_name = name;
-  for (const auto& [key, value] : settings) {
-    auto& config = resource.configs.emplace_back();
-    config.name = key;
-    config.config_operation = value.empty() ? kDelete : kSet;
-    config.value = value;
-  }
-  DOHLE_CO_ASSIGN(const auto answers, co_await admin.incremental_alter_configs(std::move(request)));
-  for (const auto& answer : answers) {
-    for (const auto& one : answer->responses) {
-      if (one.error_code != 0) co_return std::unexpected(item_error(one.error_code, one.error_message));
-    }
-  }
-  co_return Answer<>();
+  add_updates(request, ConfigScope::kMetrics, name, updates);
+  return alter_configs(admin, std::move(request));
 }
 
-Task<int> alter(Admin& admin, const ParsedOptions& options) {
+Task<Checked<>> alter(Admin& admin, const ParsedOptions& options) {
   const std::string name = options.text("name", admin.cluster().shard().random().uuid().to_string());
   Settings settings;
   for (const auto& [option, key] : {std::pair("interval", "interval.ms"), {"metrics", "metrics"}, {"match", "match"}}) {
     if (const auto value = options.text(option)) settings.emplace_back(key, *value);
   }
-  if (const auto done = co_await change(admin, name, settings); !done) co_return fail_with(done.error());
+  DOHLE_CO_TRY(co_await change(admin, name, settings));
   fmt::print("Altered client metrics config for {}.\n", name);
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> remove(Admin& admin, std::string name) {
-  auto settings = co_await settings_of(admin, name);
-  if (!settings) co_return fail_with(settings.error());
-  for (auto& [key, value] : *settings) value.clear();
-  if (const auto done = co_await change(admin, name, *settings); !done) co_return fail_with(done.error());
+Task<Checked<>> remove(Admin& admin, std::string name) {
+  DOHLE_CO_ASSIGN(auto settings, co_await settings_of(admin, name));
+  for (auto& [key, value] : settings) value.clear();
+  DOHLE_CO_TRY(co_await change(admin, name, settings));
   fmt::print("Deleted client metrics config for {}.\n", name);
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> describe(Admin& admin, std::optional<std::string> name) {
-  auto all = co_await names(admin);
-  if (!all) co_return fail_with(all.error());
+Task<Checked<>> describe(Admin& admin, std::optional<std::string> name) {
+  DOHLE_CO_ASSIGN(auto all, co_await names(admin));
   if (name) {
-    if (std::ranges::find(*all, *name) == all->end()) {
+    if (std::ranges::find(all, *name) == all.end()) {
       fmt::print("The client metric resource {} doesn't exist and doesn't have dynamic config.\n", *name);
-      co_return 0;
+      co_return Checked<>{};
     }
     all = std::vector{*name};
   }
-  for (const std::string& one : *all) {
-    const auto settings = co_await settings_of(admin, one);
-    if (!settings) co_return fail_with(settings.error());
+  for (const std::string& one : all) {
+    DOHLE_CO_ASSIGN(const auto settings, co_await settings_of(admin, one));
     fmt::print("Client metrics configs for {} are:\n", one);
-    for (const auto& [key, value] : *settings) fmt::print("  {}={}\n", key, value);
+    for (const auto& [key, value] : settings) fmt::print("  {}={}\n", key, value);
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> list(Admin& admin) {
-  const auto all = co_await names(admin);
-  if (!all) co_return fail_with(all.error());
-  fmt::print("{}\n", join(*all, "\n"));
-  co_return 0;
+Task<Checked<>> list(Admin& admin) {
+  DOHLE_CO_ASSIGN(const auto all, co_await names(admin));
+  fmt::print("{}\n", join(all, "\n"));
+  co_return Checked<>{};
 }
 
 Checked<> check(const ParsedOptions& options) {
@@ -148,11 +126,9 @@ Checked<> check(const ParsedOptions& options) {
   }
   if (!options.has("bootstrap-server")) return complain("--bootstrap-server must be specified.");
   for (const std::string_view action : {"delete", "describe"}) {
-    if (auto alone = forbid(options, action, {"generate-name", "interval", "match", "metrics"}); !alone) return alone;
+    DOHLE_TRY(forbid(options, action, {"generate-name", "interval", "match", "metrics"}));
   }
-  if (auto alone = forbid(options, "list", {"name", "generate-name", "interval", "match", "metrics"}); !alone) {
-    return alone;
-  }
+  DOHLE_TRY(forbid(options, "list", {"name", "generate-name", "interval", "match", "metrics"}));
   if (options.has("alter") && options.count({"name", "generate-name"}) != 1) {
     return complain("One of --name or --generate-name must be specified with --alter.");
   }
@@ -170,11 +146,12 @@ Checked<> check(const ParsedOptions& options) {
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
-  return with_admin(properties, [&](Admin& admin) {
+  const auto act = [&](Admin& admin) {
     if (options.has("alter")) return alter(admin, options);
     if (options.has("delete")) return remove(admin, options.text("name", ""));
     return options.has("list") ? list(admin) : describe(admin, options.text("name"));
-  });
+  };
+  return run_admin(properties, act, fail_with);
 }
 
 }  // namespace

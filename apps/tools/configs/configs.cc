@@ -8,7 +8,7 @@
 #include <protocol/messages/list_config_resources_request.h>
 #include <protocol/messages/list_config_resources_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "configs/quota_configs.h"
 #include "groups/group_queries.h"
 #include "tools.h"
@@ -17,30 +17,26 @@ namespace dohle::app {
 
 using client::Admin;
 using client::Answer;
-using client::KafkaError;
 using runtime::Task;
 
 namespace {
-
-constexpr std::int8_t kSet = 0;
-constexpr std::int8_t kDelete = 1;
 
 struct EntityType {
   std::string_view name;      // --entity-type
   std::string_view flag;      // the option that names one
   std::string_view defaults;  // the option for the default of all; empty: none
-  std::int8_t resource = 0;   // 0: none; see quota_configs.h
+  ConfigScope resource = ConfigScope::kNone;  // for kNone see quota_configs.h
   std::int8_t dynamic_source = 0;
 };
 // In the order in which Kafka's tool names them.
-constexpr std::array<EntityType, 8> kTypes = {{{"topics", "topic", "", 2, 1},
+constexpr std::array<EntityType, 8> kTypes = {{{"topics", "topic", "", ConfigScope::kTopic, 1},
                                                {"clients", "client", "client-defaults"},
                                                {"users", "user", "user-defaults"},
-                                               {"brokers", "broker", "broker-defaults", 4, 2},
+                                               {"brokers", "broker", "broker-defaults", ConfigScope::kBroker, 2},
                                                {"ips", "ip", "ip-defaults"},
-                                               {"client-metrics", "client-metrics", "", 16, 7},
-                                               {"groups", "group", "", 32, 8},
-                                               {"broker-loggers", "broker-logger", "", 8, 6}}};
+                                               {"client-metrics", "client-metrics", "", ConfigScope::kMetrics, 7},
+                                               {"groups", "group", "", ConfigScope::kGroup, 8},
+                                               {"broker-loggers", "broker-logger", "", ConfigScope::kLogger, 6}}};
 constexpr std::int8_t kDynamicDefaultBroker = 3;
 
 OptionParser parser() {
@@ -81,7 +77,7 @@ struct Entity {
   [[nodiscard]] std::string singular() const { return std::string(type->name.substr(0, type->name.size() - 1)); }
 };
 
-bool is_quota_type(const Entity& entity) { return entity.type->resource == 0; }
+bool is_quota_type(const Entity& entity) { return entity.type->resource == ConfigScope::kNone; }
 
 // Of --entity-name and --entity-default, in the order in which they stand.
 std::vector<std::string> generic_names(const Arguments& arguments) {
@@ -228,61 +224,26 @@ struct Change {
   std::vector<QuotaSubject> quotas;  // instead of settings
   client::Properties add;
   std::vector<std::string> remove;
-  std::string command_line;
 };
 
-int fail_with(const Change& change, const KafkaError& error) {
-  fmt::print(stderr, "Error while executing config command with args '{}'\n{}\n", change.command_line,
-             exception_text(error));
-  return 1;
-}
-
-int tell_altered(const Entity& entity) {
+Task<Checked<>> alter(Admin& admin, const Change& change) {
+  const Entity& entity = change.entity;
+  if (is_quota_type(entity)) {
+    DOHLE_CO_TRY(co_await alter_quotas(admin, {change.quotas, change.add, change.remove}));
+  } else {
+    std::vector<protocol::ConfigUpdate> updates;
+    for (const std::string& name : change.remove) updates.push_back({name, "", protocol::ConfigEditType::kDelete});
+    for (const auto& [name, value] : change.add) updates.push_back({name, value});
+    protocol::IncrementalAlterConfigsRequest request;
+    add_updates(request, entity.type->resource, *entity.name, updates);
+    DOHLE_CO_TRY(co_await alter_configs(admin, std::move(request)));
+  }
   if (entity.name->empty()) {
     fmt::print("Completed updating default config for {} in the cluster.\n", entity.type->name);
   } else {
     fmt::print("Completed updating config for {} {}.\n", entity.singular(), *entity.name);
   }
-  return 0;
-}
-
-Task<int> alter_quota_configs(Admin& admin, const Change& change) {
-  const auto done = co_await alter_quotas(admin, {change.quotas, change.add, change.remove});
-  if (!done) co_return fail_with(change, done.error());
-  if (*done) co_return tell_altered(change.entity);
-  co_return exit_with(done->error().message);
-}
-
-Task<int> describe_quota_configs(Admin& admin, const Change& change) {
-  const auto done = co_await describe_quotas(admin, change.quotas);
-  co_return done ? 0 : fail_with(change, done.error());
-}
-
-Task<int> alter(Admin& admin, const Change& change) {
-  protocol::IncrementalAlterConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = change.entity.type->resource;
-  resource.resource_name = Text(*change.entity.name);
-  for (const std::string& name : change.remove) {
-    auto& config = resource.configs.emplace_back();
-    config.name = Text(name);
-    config.config_operation = kDelete;
-    config.value = Text("");
-  }
-  for (const auto& [name, value] : change.add) {
-    auto& config = resource.configs.emplace_back();
-    config.name = Text(name);
-    config.config_operation = kSet;
-    config.value = Text(value);
-  }
-  const auto answers = co_await admin.incremental_alter_configs(std::move(request));
-  if (!answers) co_return fail_with(change, answers.error());
-  for (const auto& answer : *answers) {
-    for (const auto& one : answer->responses) {
-      if (one.error_code != 0) co_return fail_with(change, item_error(one.error_code, one.error_message));
-    }
-  }
-  co_return tell_altered(change.entity);
+  co_return Checked<>{};
 }
 
 std::string_view source_name(std::int8_t source) {
@@ -320,9 +281,9 @@ void print_configs(const std::vector<Config>& all, std::optional<std::int8_t> on
 }
 
 // Those of which the cluster keeps settings.
-Task<Answer<std::set<std::string>>> configured(Admin& admin, std::int8_t resource) {
+Task<Answer<std::set<std::string>>> configured(Admin& admin, ConfigScope resource) {
   protocol::ListConfigResourcesRequest request;
-  request.resource_types = {resource};
+  request.resource_types = {std::to_underlying(resource)};
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
   std::set<std::string> out;
@@ -351,40 +312,35 @@ Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const Entity& enti
   co_return out;
 }
 
-Task<int> describe(Admin& admin, const Change& change, bool all) {
+Task<Checked<>> describe(Admin& admin, const Change& change, bool all) {
   const Entity& entity = change.entity;
-  auto names = co_await names_of(admin, entity);
-  if (!names) co_return fail_with(change, names.error());
+  DOHLE_CO_ASSIGN(auto names, co_await names_of(admin, entity));
   if (entity.name) {
-    if (!all && std::ranges::find(*names, *entity.name) == names->end()) {
+    if (!all && std::ranges::find(names, *entity.name) == names.end()) {
       fmt::print("The {} '{}' doesn't exist and doesn't have dynamic config.\n", entity.singular(), *entity.name);
-      co_return 0;
+      co_return Checked<>{};
     }
     names = std::vector{*entity.name};
   }
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     protocol::DescribeConfigsRequest request;
     request.include_synonyms = true;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = entity.type->resource;
-    resource.resource_name = Text(name);
-    resource.configuration_keys.reset();
-    const auto answers = co_await admin.describe_configs(std::move(request));
-    if (!answers) co_return fail_with(change, answers.error());
+    add_resource(request, entity.type->resource, name);
+    DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
     if (name.empty()) {
       fmt::print("Default configs for {} in the cluster are:\n", entity.type->name);
     } else {
       fmt::print("{} configs for {} {} are:\n", all ? "All" : "Dynamic", entity.singular(), name);
     }
     const std::int8_t dynamic = name.empty() ? kDynamicDefaultBroker : entity.type->dynamic_source;
-    for (const auto& answer : *answers) {
+    for (const auto& answer : answers) {
       for (const auto& result : answer->results) {
-        if (result.error_code != 0) co_return fail_with(change, item_error(result.error_code, result.error_message));
+        DOHLE_CO_TRY(check_item(result));
         print_configs(result.configs, all ? std::nullopt : std::optional(dynamic));
       }
     }
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
 Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
@@ -399,7 +355,7 @@ Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
   DOHLE_TRY(check(options, entities.front()));
   const std::string command_line = join(arguments, " ");
   DOHLE_ASSIGN(auto add, additions(options, command_line));
-  Change change{entities.front(), {}, std::move(add), {}, command_line};
+  Change change{entities.front(), {}, std::move(add), {}};
   for (const std::string& list : options.all("delete-config")) {
     for (const std::string& name : split(list, ',')) change.remove.emplace_back(trimmed_setting(name));
   }
@@ -411,11 +367,13 @@ Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
     }
   }
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
-  return with_admin(properties, [&](Admin& admin) {
-    if (!change.quotas.empty()) {
-      return options.has("alter") ? alter_quota_configs(admin, change) : describe_quota_configs(admin, change);
-    }
-    return options.has("alter") ? alter(admin, change) : describe(admin, change, options.has("all"));
+  const auto act = [&](Admin& admin) {
+    if (options.has("alter")) return alter(admin, change);
+    return change.quotas.empty() ? describe(admin, change, options.has("all")) : describe_quotas(admin, change.quotas);
+  };
+  return run_admin(properties, act, [&](const Complaint& failure) {
+    if (failure.cause) fmt::print(stderr, "Error while executing config command with args '{}'\n", command_line);
+    return exit_with(failure.message);
   });
 }
 

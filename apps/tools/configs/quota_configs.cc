@@ -18,6 +18,8 @@
 #include <protocol/messages/describe_user_scram_credentials_request.h>
 #include <protocol/messages/describe_user_scram_credentials_response.h>
 
+#include "cli/admin_calls.h"
+
 namespace dohle::app {
 
 using client::Admin;
@@ -51,34 +53,21 @@ std::vector<std::string> names_of(const client::Properties& properties) {
   return out;
 }
 
-std::vector<std::string> others(const std::vector<std::string>& keys, bool with_scram) {
-  std::vector<std::string> out;
-  std::ranges::copy_if(keys, std::back_inserter(out),
-                       [&](const auto& key) { return !is_quota(key) && !(with_scram && is_scram(key)); });
-  return out;
-}
-
-Checked<> check_client(const std::vector<std::string>& add, const std::vector<std::string>& remove) {
-  for (const auto& [keys, verb] : {std::pair(&add, "added"), std::pair(&remove, "deleted")}) {
-    const auto unknown = others(*keys, false);
+// Only users have SCRAM credentials.
+Checked<> check_keys(const std::vector<std::string>& add, const std::vector<std::string>& remove, bool is_user) {
+  for (auto [unknown, verb] : {std::pair(add, "added"), std::pair(remove, "deleted")}) {
+    std::erase_if(unknown, [&](const std::string& key) { return is_quota(key) || (is_user && is_scram(key)); });
     if (unknown.empty()) continue;
     return complain(
-        fmt::format("Only quota configs can be {} for 'clients' using --bootstrap-server. Unexpected config names: {}",
-                    verb, join(unknown, ",")));
+        fmt::format("Only quota {}configs can be {} for '{}' using --bootstrap-server. Unexpected config names: {}",
+                    is_user ? "and SCRAM credential " : "", verb, is_user ? "users" : "clients", join(unknown, ",")));
   }
   return {};
 }
 
 Checked<> check_user(const QuotaSubject& user, const std::vector<std::string>& add,
                      const std::vector<std::string>& remove) {
-  for (const auto& [keys, verb] : {std::pair(&add, "added"), std::pair(&remove, "deleted")}) {
-    const auto unknown = others(*keys, true);
-    if (unknown.empty()) continue;
-    return complain(
-        fmt::format("Only quota and SCRAM credential configs can be {} for 'users' using --bootstrap-server. "
-                    "Unexpected config names: {}",
-                    verb, join(unknown, ",")));
-  }
+  DOHLE_TRY(check_keys(add, remove, true));
   if (std::ranges::none_of(add, is_scram) && std::ranges::none_of(remove, is_scram)) return {};
   if (user.name->empty()) {
     return complain(
@@ -120,7 +109,7 @@ Checked<Secret> parse_secret(const std::string& mechanism, const std::string& te
   return out;
 }
 
-Task<Answer<Checked<>>> alter_scram(Admin& admin, const QuotaChange& change) {
+Task<Checked<>> alter_scram(Admin& admin, const QuotaChange& change) {
   protocol::AlterUserScramCredentialsRequest request;
   const std::string& user = *change.subjects.front().name;
   for (const std::string& name : change.remove) {
@@ -129,22 +118,18 @@ Task<Answer<Checked<>>> alter_scram(Admin& admin, const QuotaChange& change) {
     deletion.mechanism = static_cast<std::int8_t>(*metadata::scram_named(name));
   }
   for (const auto& [name, text] : change.add) {
-    const auto secret = parse_secret(name, text);
-    if (!secret) co_return Checked<>(std::unexpected(secret.error()));
+    DOHLE_CO_ASSIGN(const auto secret, parse_secret(name, text));
     const auto mechanism = *metadata::scram_named(name);
     auto& upsertion = request.upsertions.emplace_back();
     upsertion.name = user;
     upsertion.mechanism = static_cast<std::int8_t>(mechanism);
-    upsertion.iterations = secret->iterations;
+    upsertion.iterations = secret.iterations;
     const auto salt = metadata::make_salt(admin.cluster().shard().random());
-    upsertion.salted_password = metadata::salt_password(mechanism, secret->password, salt, secret->iterations);
+    upsertion.salted_password = metadata::salt_password(mechanism, secret.password, salt, secret.iterations);
     upsertion.salt = salt;
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  for (const auto& result : answer.body.results) {
-    if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-  }
-  co_return Checked<>();
+  co_return check_items(answer.body.results);
 }
 
 using Quotas = client::Reply<protocol::DescribeClientQuotasResponse>;
@@ -165,7 +150,7 @@ Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<QuotaSubject>& su
   co_return co_await admin.call(std::move(request));
 }
 
-Task<Answer<>> describe_scram(Admin& admin, const QuotaSubject& user) {
+Task<Checked<>> describe_scram(Admin& admin, const QuotaSubject& user) {
   protocol::DescribeUserScramCredentialsRequest request;
   if (user.name) request.users->emplace_back().name = *user.name;
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
@@ -184,7 +169,7 @@ Task<Answer<>> describe_scram(Admin& admin, const QuotaSubject& user) {
     }
     fmt::print("SCRAM credential configs for user-principal '{}' are {}\n", result.user.get(), join(credentials, ", "));
   }
-  co_return Answer<>();
+  co_return Checked<>();
 }
 
 }  // namespace
@@ -202,11 +187,11 @@ Checked<> check_quota_change(const QuotaChange& change) {
                     "names: {}",
                     join(unknown, ", ")));
   }
-  if (change.subjects.size() == 2 || change.subjects.front().type == "clients") return check_client(add, change.remove);
-  return check_user(change.subjects.front(), add, change.remove);
+  const bool is_user = change.subjects.size() == 1 && change.subjects.front().type == "users";
+  return is_user ? check_user(change.subjects.front(), add, change.remove) : check_keys(add, change.remove, false);
 }
 
-Task<Answer<Checked<>>> alter_quotas(Admin& admin, const QuotaChange& change) {
+Task<Checked<>> alter_quotas(Admin& admin, const QuotaChange& change) {
   const bool has_scram =
       std::ranges::any_of(names_of(change.add), is_scram) || std::ranges::any_of(change.remove, is_scram);
   if (has_scram) co_return co_await alter_scram(admin, change);
@@ -229,23 +214,20 @@ Task<Answer<Checked<>>> alter_quotas(Admin& admin, const QuotaChange& change) {
     op.key = name;
     op.remove = true;
   }
-  if (!missing.empty()) co_return Checked<>(complain("Invalid config(s): " + join(missing, ",")));
+  if (!missing.empty()) co_return complain("Invalid config(s): " + join(missing, ","));
   for (const auto& [name, text] : change.add) {
     auto& op = entry.ops.emplace_back();
     op.key = name;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), op.value);
     if (error != std::errc{} || end != text.data() + text.size()) {
-      co_return Checked<>(complain(fmt::format("Cannot parse quota configuration value for {}: {}", name, text)));
+      co_return complain(fmt::format("Cannot parse quota configuration value for {}: {}", name, text));
     }
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  for (const auto& row : answer.body.entries) {
-    if (row.error_code != 0) co_return std::unexpected(item_error(row.error_code, row.error_message));
-  }
-  co_return Checked<>();
+  co_return check_items(answer.body.entries);
 }
 
-Task<Answer<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& subjects) {
+Task<Checked<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& subjects) {
   DOHLE_CO_ASSIGN(const auto quotas, co_await quotas_of(admin, subjects));
   for (const auto& entry : quotas.body.entries.value()) {
     std::vector<std::string> who;
@@ -264,7 +246,7 @@ Task<Answer<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& su
   }
   const bool shows_users = subjects.size() == 1 && subjects.front().type == "users" && subjects.front().name != "";
   if (shows_users) co_return co_await describe_scram(admin, subjects.front());
-  co_return Answer<>();
+  co_return Checked<>();
 }
 
 }  // namespace dohle::app

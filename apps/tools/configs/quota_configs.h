@@ -24,8 +24,7 @@ struct QuotaChange {
 
 // What is wrong with the change, before anybody is asked.
 [[nodiscard]] Checked<> check_quota_change(const QuotaChange& change);
-[[nodiscard]] runtime::Task<client::Answer<Checked<>>> alter_quotas(client::Admin& admin, const QuotaChange& change);
-[[nodiscard]] runtime::Task<client::Answer<>> describe_quotas(client::Admin& admin,
-                                                              const std::vector<QuotaSubject>& subjects);
+[[nodiscard]] runtime::Task<Checked<>> alter_quotas(client::Admin& admin, const QuotaChange& change);
+[[nodiscard]] runtime::Task<Checked<>> describe_quotas(client::Admin& admin, const std::vector<QuotaSubject>& subjects);
 
 }  // namespace dohle::app

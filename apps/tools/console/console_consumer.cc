@@ -273,12 +273,11 @@ Checked<int> run(const ParsedOptions& options, const ConsumerPlugin& plugin) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, consumer_properties(options, plugin));
   DOHLE_ASSIGN(auto job, job_of(options, plugin));
-  auto config = client::ConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(auto config, client::ConsumerConfig::from(properties));
   Consumer* running = nullptr;
   int signal = 0;
   const auto code = with_cluster(
-      properties, [&](Session session) { return consume(session, job, std::move(*config), running, signal); },
+      properties, [&](Session session) { return consume(session, job, std::move(config), running, signal); },
       [&](int number) {
         signal = number;
         if (running != nullptr) running->wakeup();

@@ -230,8 +230,7 @@ Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
   if (plugin.make && reader_option != "property") reader_properties.merge(key_values(options.all("property")));
   auto reader = LineReader::from(reader_properties);
   if (!reader) return complain(reader.error());
-  auto config = client::ProducerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(auto config, client::ProducerConfig::from(properties));
 
   std::ios::sync_with_stdio(false);
   Job job{options.text("topic", ""), options.has("sync"), runtime::is_interactive(), std::move(*reader)};
@@ -240,7 +239,7 @@ Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
   }
   Producer* running = nullptr;
   return with_cluster(
-      properties, [&](Session session) { return produce(session, job, std::move(*config), running); },
+      properties, [&](Session session) { return produce(session, job, std::move(config), running); },
       [&](int signal) { runtime::spawn(close_and_exit(std::exchange(running, nullptr), signal)); });
 }
 

@@ -143,11 +143,10 @@ Checked<int> run_share(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto property, share_spelling(options, "formatter-property", "property"));
   DOHLE_ASSIGN(const client::Properties formatting, formatter_properties(options, property));
   DOHLE_ASSIGN(auto formatter, MessageFormatter::make(options.text("formatter", kDefaultFormatter), formatting));
-  const auto config = client::ShareConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   SharePrinter printer(options, std::move(formatter));
   auto code = with_cluster(
-      properties, [&](Session session) { return printer.run(session.cluster, *config); },
+      properties, [&](Session session) { return printer.run(session.cluster, config); },
       [&](int signal) { printer.on_signal(signal); });
   if (options.has("enable-systest-events")) std::puts("shutdown_complete");
   return code;

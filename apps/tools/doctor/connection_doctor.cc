@@ -14,7 +14,7 @@
 #include <protocol/messages/sasl_handshake_request.h>
 #include <protocol/messages/sasl_handshake_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "doctor/expiry_report.h"
 #include "doctor/tiering_doctor.h"
 #include "tools.h"
@@ -172,8 +172,7 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
   protocol::HeartbeatRequest request;
   request.group_id = name;
   request.member_id = "dohle-doctor";
-  const auto reply = co_await admin.call_coordinator(client::CoordinatorType::kGroup, name, std::move(request),
-                                                     [](const auto& body) { return body.error_code; });
+  const auto reply = co_await call_group(admin, name, std::move(request));
   const ErrorCode error = reply ? protocol::error_code_from(reply->body.error_code) : reply.error().code;
   if (error == ErrorCode::kGroupAuthorizationFailed) co_return missing_acl("Read", "group", name);
   co_return reply ? Verdict() : "The group's coordinator is not available: " + reply.error().message;

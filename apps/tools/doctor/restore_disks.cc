@@ -42,15 +42,13 @@ Checked<int> restore_disks(const ParsedOptions& options) {
   DOHLE_TRY(require(options, {"config"}));
   DOHLE_ASSIGN(const auto config, load_server_config(options.text("config", "")));
   const auto files = runtime::make_system_files();
-  const auto copy = check_copy(*files, config);
-  if (!copy) return complain(copy.error().message);
-  fmt::print("{}", diagnosis_text(*copy));
-  if (!copy->can_be_taken_over()) return complain("The node cannot start on this copy. Nothing was changed.");
-  if (!copy->is_sound() && !options.has("accept-damage")) {
+  DOHLE_ASSIGN(const auto copy, check_copy(*files, config));
+  fmt::print("{}", diagnosis_text(copy));
+  if (!copy.can_be_taken_over()) return complain("The node cannot start on this copy. Nothing was changed.");
+  if (!copy.is_sound() && !options.has("accept-damage")) {
     return complain("The copy is incomplete. Nothing was changed. Copy it again, or add --accept-damage.");
   }
-  const auto declared = declare_restore(*files, config, *copy, runtime::make_system_clock()->wall_ms());
-  if (!declared) return complain(declared.error().message);
+  DOHLE_TRY(declare_restore(*files, config, copy, runtime::make_system_clock()->wall_ms()));
   fmt::print("Node {} is prepared. Start the nodes when all of them are.\n", config.node_id());
   return 0;
 }

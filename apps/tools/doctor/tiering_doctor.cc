@@ -17,6 +17,7 @@
 #include <protocol/messages/describe_log_dirs_request.h>
 #include <protocol/messages/describe_log_dirs_response.h>
 
+#include "cli/admin_calls.h"
 #include "doctor/diagnosis.h"
 
 namespace dohle::app {
@@ -54,8 +55,7 @@ runtime::Task<BrokerTiering> read_broker_tiering(client::Cluster& cluster, std::
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
   placement::add_tiering_report(request.unknown_tags);
-  auto reply = co_await cluster.send(broker, std::move(request));
-  if (reply && reply->body.error_code != 0) reply = client::failure(reply->body.error_code);
+  const auto reply = check_reply(co_await cluster.send(broker, std::move(request)));
   BrokerTiering found;
   if (!reply) {
     found.failure = fmt::format("DescribeLogDirs failed on broker {}: {}", broker, reply.error().message);
@@ -77,14 +77,10 @@ runtime::Task<BrokerTiering> read_broker_tiering(client::Cluster& cluster, std::
 runtime::Task<client::Answer<std::set<std::string>>> find_tiered_topics(client::Admin& admin,
                                                                         std::optional<std::string> only,
                                                                         TieringFindings& findings) {
-  constexpr std::int8_t kTopicResource = 2;
   protocol::DescribeConfigsRequest request;
   for (const auto& [name, topic] : admin.cluster().metadata().topics) {
     if (only && name != *only) continue;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = name;
-    resource.configuration_keys = {Text::view("remote.storage.enable")};
+    add_resource(request, ConfigScope::kTopic, name, {"remote.storage.enable"});
   }
   if (only && request.resources.empty()) findings.unknown["it does not exist, or is not visible"].push_back(*only);
   std::set<std::string> tiered;

@@ -14,6 +14,7 @@
 #include <protocol/messages/offset_delete_response.h>
 #include <runtime/clock.h>
 
+#include "cli/admin_calls.h"
 #include "cli/table.h"
 
 namespace dohle::app::group_tool {
@@ -213,10 +214,7 @@ Task<Answer<>> delete_group(Admin& admin, std::string group) {
       client::CoordinatorType::kGroup, group, std::move(request),
       [](const auto& body) { return body.results.empty() ? std::int16_t{0} : body.results.front().error_code; });
   if (!response) co_return std::unexpected(response.error());
-  for (const auto& result : response->body.results) {
-    if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-  }
-  co_return Answer<>{};
+  co_return check_items(response->body.results);
 }
 
 Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::string> topic_arguments) {
@@ -237,8 +235,7 @@ Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::strin
     topic.name = Text(name);
     for (const std::int32_t index : indexes) topic.partitions.emplace_back().partition_index = index;
   }
-  const auto answer = co_await admin.call_coordinator(client::CoordinatorType::kGroup, group, std::move(request),
-                                                      [](const auto& body) { return body.error_code; });
+  const auto answer = co_await call_group(admin, group, std::move(request));
   std::optional<KafkaError> whole;
   if (!answer) whole = answer.error();
   if (answer && answer->body.error_code != 0) whole = item_error(answer->body.error_code, std::nullopt);

@@ -10,6 +10,8 @@
 #include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/list_groups_request.h>
 
+#include "cli/admin_calls.h"
+
 namespace dohle::app {
 
 using client::Admin;
@@ -48,21 +50,16 @@ Answer<Partitions> parse_topic_partitions(const std::string& text) {
 Task<Answer<DescribedGroup>> describe_classic_group(Admin& admin, std::string group) {
   protocol::DescribeGroupsRequest request;
   request.groups.emplace_back(group);
-  const auto answer = co_await admin.call_coordinator(
-      client::CoordinatorType::kGroup, group, std::move(request),
-      [](const auto& body) { return body.groups.empty() ? std::int16_t{0} : body.groups.front().error_code; });
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.groups.empty()) co_return client::failure(ErrorCode::kUnknownServerError);
-  const auto& described = answer->body.groups.front();
-  if (described.error_code != 0) {
-    co_return std::unexpected(item_error(described.error_code, described.error_message));
-  }
+  DOHLE_CO_ASSIGN(const auto answer, co_await call_group(admin, group, std::move(request)));
+  if (answer->groups.empty()) co_return client::failure(ErrorCode::kUnknownServerError);
+  const auto& described = answer->groups.front();
+  DOHLE_CO_TRY(check_item(described));
   DescribedGroup out{.id = group, .state = described.group_state.str(), .protocol = described.protocol_data.str()};
   // Before version 6 a group that is not there is dead.
-  if (out.state == "Dead" && answer->version < 6) {
+  if (out.state == "Dead" && answer.version < 6) {
     co_return client::failure(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
   }
-  DOHLE_CO_ASSIGN(out.coordinator, co_await coordinator_text(admin, answer->node));
+  DOHLE_CO_ASSIGN(out.coordinator, co_await coordinator_text(admin, answer.node));
   for (const auto& member : described.members) {
     auto assignment = client::decode_assignment(member.member_assignment.get());
     auto& row = out.members.emplace_back();
@@ -97,9 +94,7 @@ Task<Answer<std::string>> coordinator_text(Admin& admin, std::int32_t coordinato
 Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group) {
   protocol::ConsumerGroupDescribeRequest request;
   request.group_ids.emplace_back(group);
-  const auto answer = co_await admin.call_coordinator(
-      client::CoordinatorType::kGroup, group, std::move(request),
-      [](const auto& body) { return body.groups.empty() ? std::int16_t{0} : body.groups.front().error_code; });
+  const auto answer = co_await call_group(admin, group, std::move(request));
   // Older brokers do not know the request, and classic groups are none for it.
   const ErrorCode error = !answer                       ? answer.error().code
                           : answer->body.groups.empty() ? ErrorCode::kUnsupportedVersion

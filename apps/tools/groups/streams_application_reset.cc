@@ -5,13 +5,11 @@
 
 #include <base/duration.h>
 #include <fmt/core.h>
-#include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/leave_group_request.h>
 #include <protocol/messages/leave_group_response.h>
 #include <runtime/live/system.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "groups/group_queries.h"
 #include "groups/streams_group_view.h"
 #include "tools.h"
@@ -144,11 +142,8 @@ Task<Answer<>> empty_group(Admin& admin, const Job& job) {
     leaver.member_id = Text(member.id);
     if (!member.instance_id.empty()) leaver.group_instance_id = Text(member.instance_id);
   }
-  const auto answer = co_await admin.call_coordinator(client::CoordinatorType::kGroup, job.group, std::move(request),
-                                                      [](const auto& body) { return body.error_code; });
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
-  co_return Answer<>{};
+  DOHLE_CO_ASSIGN(const auto answer, co_await call_group(admin, job.group, std::move(request)));
+  co_return check_item(answer.body);
 }
 
 // Those of `names` that the cluster has; the others are told.
@@ -297,13 +292,7 @@ Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
   fmt::print("Deleting {} internal topics {}\n", job.internal.empty() ? "inferred" : "specified", shown(topics));
   bool has_failed = false;
   if (!job.is_dry && !topics.empty()) {
-    protocol::DeleteTopicsRequest request;
-    for (const std::string& topic : topics) {
-      request.topics.emplace_back().name = Text(topic);
-      request.topic_names.emplace_back(topic);
-    }
-    request.timeout_ms = 30'000;
-    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(deletion_request(topics)));
     for (const auto& result : answer.body.responses) {
       if (result.error_code == 0) continue;
       has_failed = true;

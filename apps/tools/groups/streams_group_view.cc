@@ -8,6 +8,8 @@
 #include <fmt/ranges.h>
 #include <protocol/messages/streams_group_describe_request.h>
 
+#include "cli/admin_calls.h"
+
 namespace dohle::app {
 
 using client::Admin;
@@ -82,22 +84,19 @@ std::set<std::string> StreamsGroupView::internal_topics() const {
 Task<Answer<StreamsGroupView>> describe_streams_group(Admin& admin, std::string group) {
   protocol::StreamsGroupDescribeRequest request;
   request.group_ids.emplace_back(group);
-  auto reply = co_await admin.call_coordinator(
-      client::CoordinatorType::kGroup, group, std::move(request),
-      [](const auto& body) { return body.groups.empty() ? std::int16_t{0} : body.groups.front().error_code; });
-  if (!reply) co_return std::unexpected(reply.error());
-  if (reply->body.groups.size() != 1) co_return client::failure(protocol::ErrorCode::kUnknownServerError);
-  auto& described = reply->body.groups.front();
-  if (described.error_code != 0) co_return std::unexpected(item_error(described.error_code, described.error_message));
+  DOHLE_CO_ASSIGN(auto reply, co_await call_group(admin, group, std::move(request)));
+  if (reply->groups.size() != 1) co_return client::failure(protocol::ErrorCode::kUnknownServerError);
+  auto& described = reply.body.groups.front();
+  DOHLE_CO_TRY(check_item(described));
   if (!described.topology) described.topology.emplace();
   if (!described.topology->subtopologies) described.topology->subtopologies.emplace();
   DOHLE_CO_TRY(co_await admin.brokers());
   const auto& nodes = admin.cluster().metadata().nodes;
   std::string coordinator;
-  if (const auto at = nodes.find(client::Cluster::node_of(reply->node)); at != nodes.end()) {
+  if (const auto at = nodes.find(client::Cluster::node_of(reply.node)); at != nodes.end()) {
     coordinator = fmt::format("{}:{} ({})", at->second.endpoint.host, at->second.endpoint.port, at->second.id);
   }
-  co_return StreamsGroupView{std::move(*reply), std::move(coordinator)};
+  co_return StreamsGroupView{std::move(reply), std::move(coordinator)};
 }
 
 std::string streams_state_text(const StreamsGroupView& view, bool verbose) {

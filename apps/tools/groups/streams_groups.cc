@@ -4,10 +4,8 @@
 #include <utility>
 
 #include <fmt/core.h>
-#include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "groups/group_commands.h"
 #include "groups/streams_group_view.h"
 #include "tools.h"
@@ -181,17 +179,8 @@ Names deletable_topics(const StreamsGroupView& view) {
 // Fails with the error of the first topic that was not deleted.
 Task<Answer<>> delete_topics(Admin& admin, Names topics) {
   if (topics.empty()) co_return Answer<>{};
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = 30'000;
-  for (const std::string& topic : topics) {
-    request.topics.emplace_back().name = Text(topic);
-    request.topic_names.emplace_back(topic);
-  }
-  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  for (const auto& result : reply.body.responses) {
-    if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-  }
-  co_return Answer<>{};
+  DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(deletion_request(topics)));
+  co_return check_items(reply.body.responses);
 }
 
 Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> topics) {

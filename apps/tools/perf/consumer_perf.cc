@@ -143,10 +143,9 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
   DOHLE_ASSIGN(const auto job, job_of(options));
-  const auto config = client::ConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ConsumerConfig::from(properties));
   if (!options.has("hide-header")) fmt::print("{}\n", consumer_header(job.detailed));
-  return with_cluster(properties, [&](Session session) { return consume(session.cluster, job, *config); });
+  return with_cluster(properties, [&](Session session) { return consume(session.cluster, job, config); });
 }
 
 }  // namespace

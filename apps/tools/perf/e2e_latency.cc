@@ -63,10 +63,7 @@ Checked<Arguments> with_names(const Arguments& given) {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server", "topic", "num-records", "producer-acks", "record-size"});
-      !checked) {
-    return checked;
-  }
+  DOHLE_TRY(require(options, {"bootstrap-server", "topic", "num-records", "producer-acks", "record-size"}));
   const std::string acks = options.text("producer-acks", "");
   if (acks != "1" && acks != "all") {
     return complain_with_usage(
@@ -241,11 +238,9 @@ Checked<int> run(const ParsedOptions& options) {
   for_consumer["enable.auto.commit"] = "false";
   for_consumer["auto.offset.reset"] = "latest";
   for_consumer["fetch.max.wait.ms"] = "0";
-  const auto producer = client::ProducerConfig::from(for_producer);
-  if (!producer) return complain(producer.error());
-  const auto consumer = client::ConsumerConfig::from(for_consumer);
-  if (!consumer) return complain(consumer.error());
-  return with_cluster(properties, [&](Session session) { return measure(session, options, *producer, *consumer); });
+  DOHLE_ASSIGN(const auto producer, client::ProducerConfig::from(for_producer));
+  DOHLE_ASSIGN(const auto consumer, client::ConsumerConfig::from(for_consumer));
+  return with_cluster(properties, [&](Session session) { return measure(session, options, producer, consumer); });
 }
 
 }  // namespace

@@ -321,9 +321,8 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
   DOHLE_ASSIGN(const auto job, job_of(options));
-  const auto config = client::ProducerConfig::from(properties);
-  if (!config) return complain(config.error());
-  return with_cluster(properties, [&](Session session) { return produce(session.cluster, job, *config); });
+  DOHLE_ASSIGN(const auto config, client::ProducerConfig::from(properties));
+  return with_cluster(properties, [&](Session session) { return produce(session.cluster, job, config); });
 }
 
 }  // namespace

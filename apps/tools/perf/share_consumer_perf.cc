@@ -146,12 +146,11 @@ Checked<int> run(const ParsedOptions& options) {
   properties["fetch.max.bytes"] = options.text("fetch-size", "1048576");
   properties["share.acknowledgement.mode"] = "implicit";
   properties.try_emplace("client.id", "perf-share-consumer-client");
-  const auto config = client::ShareConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   if (!options.has("hide-header")) {
     std::puts("start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms");
   }
-  return with_cluster(properties, [&](Session session) { return measure(options, session.cluster, *config); });
+  return with_cluster(properties, [&](Session session) { return measure(options, session.cluster, config); });
 }
 
 }  // namespace

@@ -172,14 +172,13 @@ class Run {
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
-  const auto config = client::ConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ConsumerConfig::from(properties));
   Run* running = nullptr;
   int signal = 0;
   return with_cluster(
       properties,
       [&](Session session) -> Task<int> {
-        Run all(session.cluster, *config, options);
+        Run all(session.cluster, config, options);
         running = &all;
         co_await all.all(options.number("close-timeout", 30'000));
         running = nullptr;

@@ -157,14 +157,13 @@ class Run {
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
-  const auto config = client::ProducerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ProducerConfig::from(properties));
   const Job job = job_of(options);
   int signal = 0;
   return with_cluster(
       properties,
       [&](Session session) -> Task<int> {
-        Run all(session.cluster, *config, job);
+        Run all(session.cluster, config, job);
         co_await all.all(signal);
         co_return signal == 0 ? 0 : kSignalExit + signal;
       },

@@ -9,8 +9,8 @@
 #include <client/share_consumer.h>
 #include <fmt/core.h>
 
+#include "cli/admin_calls.h"
 #include "cli/closing.h"
-#include "cli/tool.h"
 #include "perf/test_events.h"
 #include "tools.h"
 
@@ -24,7 +24,6 @@ namespace {
 
 constexpr std::int64_t kPollTimeoutMs = 1'000;
 constexpr auto kCloseTimeout = std::chrono::seconds(30);
-constexpr std::int8_t kGroupResource = 32;
 // By the value of their AcknowledgeType, from 1.
 constexpr std::array<std::string_view, 4> kTypeNames{"ACCEPT", "RELEASE", "REJECT", "RENEW"};
 
@@ -119,17 +118,9 @@ class Verifier {
 
   Task<Answer<>> set_offset_reset(std::string strategy) {
     protocol::IncrementalAlterConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kGroupResource;
-    resource.resource_name = Text(options_.text("group-id", ""));
-    auto& config = resource.configs.emplace_back();
-    config.name = "share.auto.offset.reset";
-    config.value = Text(strategy);
+    add_updates(request, ConfigScope::kGroup, options_.text("group-id", ""), {{"share.auto.offset.reset", strategy}});
     client::Admin admin(*cluster_);
-    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-    for (const auto& result : reply->responses) {
-      if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-    }
+    DOHLE_CO_TRY(co_await alter_configs(admin, std::move(request)));
     event("offset_reset_strategy_set", {{"offsetResetStrategy", Json(strategy)}});
     co_return Answer<>{};
   }
@@ -218,11 +209,10 @@ Checked<int> run(const ParsedOptions& options) {
   properties["group.id"] = options.text("group-id", "");
   properties["bootstrap.servers"] = options.text("bootstrap-server", "");
   if (!plan.pattern.empty()) properties["share.acknowledgement.mode"] = "explicit";
-  const auto config = client::ShareConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   Verifier verifier(options, std::move(plan));
   return with_cluster(
-      properties, [&](Session session) { return verifier.run(session.cluster, *config); },
+      properties, [&](Session session) { return verifier.run(session.cluster, config); },
       [&](int signal) { verifier.on_signal(signal); });
 }
 

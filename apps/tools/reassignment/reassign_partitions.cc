@@ -13,7 +13,6 @@
 namespace dohle::app {
 
 using client::Admin;
-using client::KafkaError;
 using client::Replica;
 using client::ReplicaDirectory;
 using protocol::ErrorCode;
@@ -97,17 +96,12 @@ const std::vector<Action>& actions() {
 
 // The one action that is asked for.
 Checked<const Action*> check(const ParsedOptions& options) {
-  const Action* action = nullptr;
-  std::size_t asked = 0;
-  for (const Action& one : actions()) {
-    if (!options.has(one.name)) continue;
-    action = &one;
-    ++asked;
-  }
-  if (asked != 1) {
+  const auto is_given = [&](const Action& one) { return options.has(one.name); };
+  if (std::ranges::count_if(actions(), is_given) != 1) {
     return complain_with_usage(
         "Command must include exactly one action: --generate, --execute, --verify, --cancel, --list");
   }
+  const Action* action = &*std::ranges::find_if(actions(), is_given);
   const std::size_t ways = options.count({"bootstrap-server", "bootstrap-controller"});
   if (ways == 2) return complain_with_usage("Please don't specify both --bootstrap-server and --bootstrap-controller");
   if (ways == 0) return complain_with_usage("Please specify either --bootstrap-server or --bootstrap-controller");
@@ -123,18 +117,13 @@ Checked<const Action*> check(const ParsedOptions& options) {
   return action;
 }
 
-Checked<std::string> read_option(const ParsedOptions& options, std::string_view name) {
-  const std::string path = options.text(name, "");
-  auto text = load_text(path);
-  if (!text) return failed("Unable to read file " + path);
-  return text;
-}
-
 // What `parse` makes of the file that an option names.
 template <typename T>
 Checked<T> parse_option(const ParsedOptions& options, std::string_view name, Checked<T> (*parse)(std::string_view)) {
-  DOHLE_ASSIGN(const auto text, read_option(options, name));
-  auto parsed = parse(text);
+  const std::string path = options.text(name, "");
+  const auto text = load_text(path);
+  if (!text) return failed("Unable to read file " + path);
+  auto parsed = parse(*text);
   if (!parsed) return failed(parsed.error().message);
   return parsed;
 }
@@ -149,10 +138,9 @@ Task<Checked<Directories>> directories_of(Admin& admin, const Assignment& assign
       if (admin.cluster().metadata().nodes.contains(broker)) replicas.push_back({broker, partition});
     }
   }
-  const auto found = co_await admin.replica_directories(std::move(replicas));
-  if (!found) co_return failed(found.error());
+  DOHLE_CO_ASSIGN(const auto found, co_await admin.replica_directories(std::move(replicas)));
   Directories out;
-  for (const auto& [replica, directory] : *found) {
+  for (const auto& [replica, directory] : found) {
     if (!directory.current.empty()) out.emplace(replica, directory.current);
   }
   co_return out;
@@ -175,8 +163,7 @@ Task<Checked<>> generate(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto brokers, broker_list(options));
   DOHLE_CO_ASSIGN(const auto topics, parse_option(options, "topics-to-move-json-file", parse_topics));
   // First, so that a reassignment that ends in between still counts.
-  const auto moving = co_await admin.list_reassignments();
-  if (!moving) co_return failed(moving.error());
+  DOHLE_CO_ASSIGN(const auto moving, co_await admin.list_reassignments());
   DOHLE_CO_ASSIGN(const auto current, co_await current_assignment(admin, {topics.begin(), topics.end()}));
   DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
   DOHLE_CO_ASSIGN(const auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware"), brokers));
@@ -184,9 +171,9 @@ Task<Checked<>> generate(Admin& admin, const ParsedOptions& options) {
   for (const auto& [id, rack] : racks) usable.push_back({id, rack, false});
   std::map<std::string, std::vector<std::size_t>> factors;
   for (const auto& [partition, replicas] : current) {
-    const auto move = moving->find(partition);
+    const auto move = moving.find(partition);
     factors[partition.topic].push_back(
-        move == moving->end() ? replicas.size() : move->second.replicas.size() - move->second.removing.size());
+        move == moving.end() ? replicas.size() : move->second.replicas.size() - move->second.removing.size());
   }
   Assignment proposed;
   for (const auto& [topic, sizes] : factors) {
@@ -209,9 +196,8 @@ Task<Checked<bool>> start_directory(Admin& admin, const Replica& replica, const 
   if (result) co_return true;
   if (result.error().code == ErrorCode::kReplicaNotAvailable) co_return false;
   if (result.error().code == ErrorCode::kUnsupportedVersion) {
-    const auto found = co_await admin.replica_directories({replica});
-    if (!found) co_return failed(found.error());
-    const std::string& current = found->at(replica).current;
+    DOHLE_CO_ASSIGN(const auto found, co_await admin.replica_directories({replica}));
+    const std::string& current = found.at(replica).current;
     if (current.empty() || current == directory) co_return current == directory;
     co_return failed(fmt::format(
         "Failed to alter dir for {}: it is in {}, and broker {} does not move replicas between directories",
@@ -249,11 +235,9 @@ Task<Checked<Assignment>> replaced_by(Admin& admin, const Assignment& plan) {
     topics.insert(partition.topic);
     brokers.insert(replicas.begin(), replicas.end());
   }
-  const auto there = co_await admin.brokers();
-  if (!there) co_return failed(there.error());
+  DOHLE_CO_ASSIGN(const auto there, co_await admin.brokers());
   for (const std::int32_t broker : brokers) {
-    if (std::ranges::find(*there, broker) == there->end())
-      co_return failed(fmt::format("Unknown broker id {}", broker));
+    if (std::ranges::find(there, broker) == there.end()) co_return failed(fmt::format("Unknown broker id {}", broker));
   }
   auto current = co_await current_assignment(admin, topics);
   if (!current) co_return current;
@@ -262,8 +246,7 @@ Task<Checked<Assignment>> replaced_by(Admin& admin, const Assignment& plan) {
     if (!current->contains(partition)) missing.push_back(name_of(partition));
   }
   if (!missing.empty()) {
-    co_return failed(
-        KafkaError{ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", ")});
+    co_return client::failure(ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", "));
   }
   std::erase_if(*current, [&plan](const auto& entry) { return !plan.contains(entry.first); });
   co_return current;
@@ -277,7 +260,7 @@ Task<Checked<>> throttle(Admin& admin, const ParsedOptions& options, const Moves
       "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is "
       "removed.\n");
   if (rate >= 0) {
-    if (auto throttled = co_await throttle_moves(admin, moves, rate); !throttled) co_return throttled;
+    DOHLE_CO_TRY(co_await throttle_moves(admin, moves, rate));
   }
   if (directories_rate < 0) co_return Checked<>{};
   std::set<std::int32_t> brokers;
@@ -289,9 +272,8 @@ Task<Checked<>> execute(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
   const auto plan = carry_out(file);
   if (!plan) co_return failed(plan.error().message);
-  const auto ongoing = co_await admin.list_reassignments();
-  if (!ongoing) co_return failed(ongoing.error());
-  if (!ongoing->empty() && !options.has("additional")) {
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
+  if (!ongoing.empty() && !options.has("additional")) {
     co_return complain(
         "Cannot execute because there is an existing partition assignment.  Use --additional to override this and "
         "create a new partition assignment in addition to the existing one. The --additional flag can also be used to "
@@ -299,14 +281,11 @@ Task<Checked<>> execute(Admin& admin, const ParsedOptions& options) {
   }
   DOHLE_CO_ASSIGN(const auto current, co_await replaced_by(admin, *plan));
   DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
-  fmt::print(
-      "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during "
-      "rollback\n",
-      plan_json(current, directories));
-  const Moves moves = moves_of(*ongoing, *plan, current);
-  if (auto throttled = co_await throttle(admin, options, moves, file.directories); !throttled) co_return throttled;
+  print_rollback(current, directories);
+  const Moves moves = moves_of(ongoing, *plan, current);
+  DOHLE_CO_TRY(co_await throttle(admin, options, moves, file.directories));
   const bool may_change = !options.has("disallow-replication-factor-change");
-  if (auto started = co_await start_reassignment(admin, *plan, may_change); !started) co_return started;
+  DOHLE_CO_TRY(co_await start_reassignment(admin, *plan, may_change));
   std::vector<std::string> names;
   for (const auto& [partition, replicas] : *plan) names.push_back(name_of(partition));
   fmt::print("Successfully started partition reassignment{} for {}\n", names.size() == 1 ? "" : "s", join(names, ","));
@@ -329,53 +308,44 @@ Task<Checked<>> clear_throttles_of(Admin& admin, const PlanFile& file) {
 Task<Checked<std::map<Replica, ReplicaDirectory>>> find_directories(Admin& admin, const Directories& wanted) {
   std::vector<Replica> replicas;
   for (const auto& [replica, directory] : wanted) replicas.push_back(replica);
-  auto found = co_await admin.replica_directories(std::move(replicas));
-  if (!found) co_return failed(found.error());
-  co_return std::move(*found);
+  co_return co_await admin.replica_directories(std::move(replicas));
 }
 
 Task<Checked<>> verify(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
-  const auto ongoing = co_await admin.list_reassignments();
-  if (!ongoing) co_return failed(ongoing.error());
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
   std::set<std::string> topics;
   for (const auto& [partition, replicas] : file.partitions) topics.insert(partition.topic);
-  const auto refreshed = co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end()));
-  if (!refreshed) co_return failed(refreshed.error());
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end())));
   std::map<TopicPartition, Arrival> arrivals;
   for (const auto& [partition, target] : file.partitions) {
-    const auto moving = ongoing->find(partition);
+    const auto moving = ongoing.find(partition);
     const auto* there = admin.cluster().metadata().partition(partition.topic, partition.partition);
     arrivals[partition] = {there == nullptr ? std::vector<std::int32_t>{} : there->replicas, target,
-                           moving != ongoing->end()};
+                           moving != ongoing.end()};
   }
   fmt::print("{}\n", arrivals_text(arrivals));
   DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
   fmt::print("{}\n", directories_text(file.directories, found));
   const bool settled = std::ranges::all_of(found, [](const auto& entry) { return has_settled(entry.second); });
-  if (!ongoing->empty() || !settled || options.has("preserve-throttles")) co_return Checked<>{};
+  if (!ongoing.empty() || !settled || options.has("preserve-throttles")) co_return Checked<>{};
   co_return co_await clear_throttles_of(admin, file);
 }
 
 Task<Checked<>> cancel_moves(Admin& admin, const std::vector<TopicPartition>& partitions) {
-  const auto ongoing = co_await admin.list_reassignments(partitions);
-  if (!ongoing) co_return failed(ongoing.error());
-  if (ongoing->empty()) {
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments(partitions));
+  if (ongoing.empty()) {
     fmt::print("None of the specified partition reassignments are active.\n");
     co_return Checked<>{};
   }
   std::map<TopicPartition, std::optional<std::vector<std::int32_t>>> nothing;
   std::vector<std::string> names;
-  for (const auto& [partition, reassignment] : *ongoing) {
+  for (const auto& [partition, reassignment] : ongoing) {
     nothing.try_emplace(partition);
     names.push_back(name_of(partition));
   }
-  const auto results = co_await admin.alter_reassignments(std::move(nothing));
-  if (!results) co_return failed(results.error());
-  std::vector<std::string> errors;
-  for (const auto& [partition, result] : *results) {
-    if (!result) errors.push_back(fmt::format("{}: {}", name_of(partition), result.error().message));
-  }
+  DOHLE_CO_ASSIGN(const auto results, co_await admin.alter_reassignments(std::move(nothing)));
+  const auto errors = error_lines(results);
   if (!errors.empty()) {
     co_return complain(fmt::format("Error cancelling partition reassignment{} for:\n{}", errors.size() == 1 ? "" : "s",
                                    join(errors, "\n")));
@@ -389,7 +359,7 @@ Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, replicas] : file.partitions) partitions.push_back(partition);
-  if (auto cancelled = co_await cancel_moves(admin, partitions); !cancelled) co_return cancelled;
+  DOHLE_CO_TRY(co_await cancel_moves(admin, partitions));
   DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
   Directories back;
   for (const auto& [replica, directory] : found) {
@@ -399,16 +369,15 @@ Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
     fmt::print("None of the specified partition moves are active.");  // Kafka's line goes on behind it
   } else {
     const std::int64_t timeout_ms = options.number("timeout", kStartDirectoriesMs);
-    if (auto started = co_await start_directories(admin, std::move(back), timeout_ms); !started) co_return started;
+    DOHLE_CO_TRY(co_await start_directories(admin, std::move(back), timeout_ms));
   }
   if (options.has("preserve-throttles")) co_return Checked<>{};
   co_return co_await clear_throttles_of(admin, file);
 }
 
 Task<Checked<>> list(Admin& admin) {
-  const auto ongoing = co_await admin.list_reassignments();
-  if (!ongoing) co_return failed(ongoing.error());
-  fmt::print("{}\n", reassignments_text(*ongoing));
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
+  fmt::print("{}\n", reassignments_text(ongoing));
   co_return Checked<>{};
 }
 
@@ -423,10 +392,9 @@ Task<Checked<>> act(Admin& admin, const Action& action, const ParsedOptions& opt
 }
 
 // What is wrong is told on standard output, as by Kafka's tool.
-Task<int> run_action(Admin& admin, const Action& action, const ParsedOptions& options) {
-  const auto done = co_await act(admin, action, options);
-  if (!done) fmt::print("{}\n", done.error().message);
-  co_return done ? 0 : 1;
+int report_failure(const Complaint& failure) {
+  fmt::print("{}{}\n", failure.cause ? "Error: " : "", failure.message);
+  return 1;
 }
 
 }  // namespace
@@ -436,7 +404,7 @@ int run_reassign_partitions(const Arguments& arguments) {
     DOHLE_ASSIGN(const auto action, check(options));
     DOHLE_ASSIGN(auto properties, admin_properties(options));
     properties.try_emplace("client.id", "reassign-partitions-tool");
-    return with_admin(properties, [&](Admin& admin) { return run_action(admin, *action, options); });
+    return run_admin(properties, [&](Admin& admin) { return act(admin, *action, options); }, report_failure);
   });
 }
 

@@ -8,60 +8,30 @@
 #include <fmt/ranges.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
 
+#include "cli/admin_calls.h"
+
 namespace dohle::app {
 
 using client::Admin;
-using client::KafkaError;
 using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {
 
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kBrokerResource = 4;
-constexpr std::int8_t kSet = 0;
-constexpr std::int8_t kDelete = 1;
 using client::kLeaderRate;
 using client::kFollowerRate;
 constexpr std::string_view kDirectoriesRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 using client::kLeaderReplicas;
 using client::kFollowerReplicas;
 
-using Change = std::pair<std::string_view, std::optional<std::string>>;  // nothing: back to the default
-
-void add(protocol::IncrementalAlterConfigsRequest& request, std::int8_t type, const std::string& name,
-         const std::vector<Change>& changes) {
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = type;
-  resource.resource_name = Text(name);
-  for (const auto& [key, value] : changes) {
-    auto& config = resource.configs.emplace_back();
-    config.name = Text(key);
-    config.config_operation = value ? kSet : kDelete;
-    config.value.reset();
-    if (value) config.value = Text(*value);
-  }
-}
-
-Task<Checked<>> apply(Admin& admin, protocol::IncrementalAlterConfigsRequest request) {
-  const auto answers = co_await admin.incremental_alter_configs(std::move(request));
-  if (!answers) co_return failed(answers.error());
-  for (const auto& answer : *answers) {
-    for (const auto& one : answer->responses) {
-      if (one.error_code != 0) co_return failed(item_error(one.error_code, one.error_message));
-    }
-  }
-  co_return Checked<>{};
-}
-
 // Any Dohle broker clears the throttles of one that is down. Apache Kafka does not, which is worth only a warning.
 Task<Checked<>> clear_broker_throttles(Admin& admin, std::int32_t broker, bool is_live) {
   protocol::IncrementalAlterConfigsRequest request;
-  add(request, kBrokerResource, std::to_string(broker),
-      {{kLeaderRate, {}}, {kFollowerRate, {}}, {kDirectoriesRate, {}}});
+  add_updates(request, ConfigScope::kBroker, std::to_string(broker),
+              {{kLeaderRate}, {kFollowerRate}, {kDirectoriesRate}});
   Checked<> direct;
   if (is_live) {
-    direct = co_await apply(admin, request);
+    direct = co_await alter_configs(admin, request);
     if (direct) co_return direct;
   }
   const auto forwarded = co_await admin.call(std::move(request));
@@ -82,14 +52,25 @@ std::string_view plural(const T& items) {
 }  // namespace
 
 std::unexpected<Complaint> failed(const std::string& message) { return complain("Error: " + message); }
-std::unexpected<Complaint> failed(const KafkaError& error) { return failed(exception_text(error)); }
+
+std::vector<std::string> error_lines(const client::PerPartition<void>& results) {
+  std::vector<std::string> errors;
+  for (const auto& [partition, result] : results) {
+    if (!result) errors.push_back(fmt::format("{}: {}", name_of(partition), result.error().message));
+  }
+  return errors;
+}
+
+void print_rollback(const Assignment& current, const Directories& directories) {
+  fmt::print("Current partition replica assignment\n\n{}\n\n", plan_json(current, directories));
+  fmt::print("Save this to use as the --reassignment-json-file option during rollback\n");
+}
 
 Task<Checked<Racks>> live_brokers(Admin& admin, bool rack_aware, std::optional<std::vector<std::int32_t>> only) {
-  const auto cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return failed(cluster.error());
+  DOHLE_CO_ASSIGN(const auto cluster, co_await admin.describe_cluster());
   Racks out;
   std::size_t with_rack = 0;
-  for (const auto& broker : cluster->body.brokers) {
+  for (const auto& broker : cluster->brokers) {
     if (only && std::ranges::find(*only, broker.broker_id) == only->end()) continue;
     auto& rack = out[broker.broker_id];
     if (!rack_aware || !broker.rack) continue;
@@ -108,10 +89,10 @@ Task<Checked<>> throttle_moves(Admin& admin, const Moves& moves, std::int64_t ra
   DOHLE_CO_ASSIGN(const auto live, co_await live_brokers(admin, false, std::nullopt));
   protocol::IncrementalAlterConfigsRequest replicas;
   for (const auto& [topic, throttled] : throttled_replicas(moves)) {
-    add(replicas, kTopicResource, topic,
-        {{kLeaderReplicas, throttled.leaders}, {kFollowerReplicas, throttled.followers}});
+    add_updates(replicas, ConfigScope::kTopic, topic,
+                {{kLeaderReplicas, throttled.leaders}, {kFollowerReplicas, throttled.followers}});
   }
-  if (auto applied = co_await apply(admin, std::move(replicas)); !applied) co_return applied;
+  DOHLE_CO_TRY(co_await alter_configs(admin, std::move(replicas)));
   protocol::IncrementalAlterConfigsRequest rates;
   for (const std::int32_t broker : brokers_of(moves)) {
     // Its settings cannot be changed, and it sends nothing.
@@ -119,10 +100,10 @@ Task<Checked<>> throttle_moves(Admin& admin, const Moves& moves, std::int64_t ra
       fmt::print("Warning: broker {} is down and is not throttled.\n", broker);
       continue;
     }
-    add(rates, kBrokerResource, std::to_string(broker),
-        {{kLeaderRate, std::to_string(rate)}, {kFollowerRate, std::to_string(rate)}});
+    add_updates(rates, ConfigScope::kBroker, std::to_string(broker),
+                {{kLeaderRate, std::to_string(rate)}, {kFollowerRate, std::to_string(rate)}});
   }
-  if (auto applied = co_await apply(admin, std::move(rates)); !applied) co_return applied;
+  DOHLE_CO_TRY(co_await alter_configs(admin, std::move(rates)));
   fmt::print("The inter-broker throttle limit was set to {} B/s\n", rate);
   co_return Checked<>{};
 }
@@ -130,9 +111,9 @@ Task<Checked<>> throttle_moves(Admin& admin, const Moves& moves, std::int64_t ra
 Task<Checked<>> throttle_directories(Admin& admin, const std::set<std::int32_t>& brokers, std::int64_t rate) {
   protocol::IncrementalAlterConfigsRequest request;
   for (const std::int32_t broker : brokers) {
-    add(request, kBrokerResource, std::to_string(broker), {{kDirectoriesRate, std::to_string(rate)}});
+    add_updates(request, ConfigScope::kBroker, std::to_string(broker), {{kDirectoriesRate, std::to_string(rate)}});
   }
-  if (auto applied = co_await apply(admin, std::move(request)); !applied) co_return applied;
+  DOHLE_CO_TRY(co_await alter_configs(admin, std::move(request)));
   fmt::print("The replica-alter-dir throttle limit was set to {} B/s\n", rate);
   co_return Checked<>{};
 }
@@ -142,7 +123,7 @@ Task<Checked<>> clear_throttles(Admin& admin, std::set<std::int32_t> brokers, st
   const bool to_controller = admin.cluster().config().bootstrap_controllers;
   auto cluster = co_await admin.describe_cluster(!to_controller);
   if (!cluster && cluster.error().code == ErrorCode::kUnsupportedVersion) cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return failed(cluster.error());
+  if (!cluster) co_return std::unexpected(cluster.error());
   std::set<std::int32_t> live;
   for (const auto& broker : cluster->body.brokers) {
     brokers.insert(broker.broker_id);
@@ -158,23 +139,21 @@ Task<Checked<>> clear_throttles(Admin& admin, std::set<std::int32_t> brokers, st
   if (topics.empty()) co_return outcome;
   protocol::IncrementalAlterConfigsRequest replicas;
   for (const std::string& topic : topics) {
-    add(replicas, kTopicResource, topic, {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}});
+    add_updates(replicas, ConfigScope::kTopic, topic, {{kLeaderReplicas}, {kFollowerReplicas}});
   }
-  const auto applied = co_await apply(admin, std::move(replicas));
+  const Checked<> applied = co_await alter_configs(admin, std::move(replicas));
   co_return outcome ? applied : outcome;
 }
 
 Task<Checked<Assignment>> current_assignment(Admin& admin, const std::set<std::string>& topics) {
-  if (auto refreshed = co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end())); !refreshed) {
-    co_return failed(refreshed.error());
-  }
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end())));
   Assignment out;
   for (const std::string& name : topics) {
     const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
     if (topic == nullptr || topic->error == ErrorCode::kUnknownTopicOrPartition) {
-      co_return failed(KafkaError{ErrorCode::kUnknownTopicOrPartition, fmt::format("Topic {} not found.", name)});
+      co_return client::failure(ErrorCode::kUnknownTopicOrPartition, fmt::format("Topic {} not found.", name));
     }
-    if (topic->error != ErrorCode::kNone) co_return failed(client::failure(topic->error).error());
+    if (topic->error != ErrorCode::kNone) co_return client::failure(topic->error);
     for (const auto& partition : topic->partitions) out[{name, partition.index}] = partition.replicas;
   }
   co_return out;
@@ -183,11 +162,7 @@ Task<Checked<Assignment>> current_assignment(Admin& admin, const std::set<std::s
 Task<Checked<>> start_reassignment(Admin& admin, const Assignment& assignment, bool allow_replication_factor_change) {
   std::map<TopicPartition, std::optional<std::vector<std::int32_t>>> replicas(assignment.begin(), assignment.end());
   const auto results = co_await admin.alter_reassignments(std::move(replicas), allow_replication_factor_change);
-  if (!results) co_return complain("Error reassigning partition(s):\n" + results.error().message);
-  std::vector<std::string> errors;
-  for (const auto& [partition, result] : *results) {
-    if (!result) errors.push_back(fmt::format("{}: {}", name_of(partition), result.error().message));
-  }
+  const auto errors = results ? error_lines(*results) : std::vector{results.error().message};
   if (!errors.empty()) co_return complain("Error reassigning partition(s):\n" + join(errors, "\n"));
   co_return Checked<>{};
 }

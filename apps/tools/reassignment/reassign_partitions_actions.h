@@ -17,9 +17,11 @@
 
 namespace dohle::app {
 
-// "Error: ..." as Kafka's tool tells what a call or a check came to.
+// "Error: ..." as Kafka's tool tells what a check came to.
 [[nodiscard]] std::unexpected<Complaint> failed(const std::string& message);
-[[nodiscard]] std::unexpected<Complaint> failed(const client::KafkaError& error);
+// One for each partition that has failed.
+[[nodiscard]] std::vector<std::string> error_lines(const client::PerPartition<void>& results);
+void print_rollback(const Assignment& current, const Directories& directories);
 
 // The brokers that are up, or those among `only`. With `rack_aware` all or none of them must have a rack.
 [[nodiscard]] runtime::Task<Checked<Racks>> live_brokers(client::Admin& admin, bool rack_aware,

@@ -29,9 +29,8 @@ Task<Checked<DrainRound>> plan_drain(Admin& admin, const ParsedOptions& options,
                                      const std::set<TopicPartition>& done) {
   const bool uses_racks = !options.has("disable-rack-aware");
   DOHLE_CO_TRY(co_await live_brokers(admin, uses_racks));  // rejects a cluster in which only some have a rack
-  const auto ongoing = co_await admin.list_reassignments();
-  if (!ongoing) co_return failed(ongoing.error());
-  DOHLE_CO_ASSIGN(auto cluster, co_await read_for_plan(admin));
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
+  DOHLE_CO_ASSIGN(auto cluster, co_await rebalance::read_cluster(admin));
   std::erase_if(cluster.partitions,
                 [&done](const placement::Partition& partition) { return done.contains(partition.id); });
   const placement::Broker* drained = cluster.broker(broker);
@@ -42,7 +41,7 @@ Task<Checked<DrainRound>> plan_drain(Admin& admin, const ParsedOptions& options,
   for (const placement::Partition& partition : cluster.partitions) {
     if (partition.replica_on(broker) != nullptr) round.partitions.push_back(partition.id);
   }
-  round.moves = moves_of(*ongoing, assignment_of(round.plan, &placement::Move::to),
+  round.moves = moves_of(ongoing, assignment_of(round.plan, &placement::Move::to),
                          assignment_of(round.plan, &placement::Move::from));
   co_return round;
 }
@@ -61,15 +60,11 @@ Task<void> mark_as_drained(Admin& admin, std::int32_t broker) {
 
 Task<Checked<>> start_drain(Admin& admin, const ParsedOptions& options, std::int32_t broker, const DrainRound& round) {
   if (options.has("throttle")) {
-    const auto throttled = co_await throttle_moves(admin, round.moves, options.number("throttle", -1));
-    if (!throttled) co_return throttled;
+    DOHLE_CO_TRY(co_await throttle_moves(admin, round.moves, options.number("throttle", -1)));
   }
   if (round.plan.empty()) co_return Checked<>{};
-  fmt::print(
-      "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during "
-      "rollback\n",
-      plan_json(assignment_of(round.plan, &placement::Move::from), {}));
-  if (auto started = co_await start_moves(admin, round.plan, false); !started) co_return started;
+  print_rollback(assignment_of(round.plan, &placement::Move::from), {});
+  DOHLE_CO_TRY(co_await start_moves(admin, round.plan, false));
   fmt::print("Successfully started to move {} partition{} off broker {}\n", round.plan.size(),
              round.plan.size() == 1 ? "" : "s", broker);
   co_return Checked<>{};
@@ -79,7 +74,7 @@ Task<Checked<>> start_drain(Admin& admin, const ParsedOptions& options, std::int
 Task<Checked<>> moved_off(Admin& admin, std::int32_t broker, const std::vector<TopicPartition>& partitions) {
   constexpr int kAttempts = 50;
   for (int attempt = 1;; ++attempt) {
-    if (auto refreshed = co_await admin.refresh_metadata(); !refreshed) co_return failed(refreshed.error());
+    DOHLE_CO_TRY(co_await admin.refresh_metadata());
     const auto left = std::ranges::find_if(partitions, [&admin, broker](const TopicPartition& partition) {
       const auto* info = admin.cluster().metadata().partition(partition.topic, partition.partition);
       return info != nullptr && std::ranges::count(info->replicas, broker) > 0;
@@ -125,10 +120,9 @@ Task<Checked<>> drain_broker(Admin& admin, const ParsedOptions& options) {
     if (!options.has("wait")) co_return Checked<>{};
     std::set<std::string> topics;
     for (const TopicPartition& partition : round.partitions) topics.insert(partition.topic);
-    if (auto ended = co_await finish_reassignment(admin, options, topics, round.partitions); !ended) co_return ended;
+    DOHLE_CO_TRY(co_await finish_reassignment(admin, options, topics, round.partitions));
     // A reassignment also ends when somebody cancels it.
-    const auto after = co_await moved_off(admin, broker, round.partitions);
-    if (!after) co_return after;
+    DOHLE_CO_TRY(co_await moved_off(admin, broker, round.partitions));
     done.insert(round.partitions.begin(), round.partitions.end());
   }
   fmt::print("Broker {} has no replicas.\n", broker);

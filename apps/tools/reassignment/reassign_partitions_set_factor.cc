@@ -60,9 +60,8 @@ Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& option
     co_return failed(fmt::format("{} replicas require as many brokers, and {} {} up: {}", factor, ids.size(),
                                  ids.size() == 1 ? "is" : "are", fmt::join(ids, ",")));
   }
-  const auto ongoing = co_await admin.list_reassignments();
-  if (!ongoing) co_return failed(ongoing.error());
-  DOHLE_CO_ASSIGN(const auto cluster, co_await read_for_plan(admin));
+  DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
+  DOHLE_CO_ASSIGN(const auto cluster, co_await rebalance::read_cluster(admin));
   DOHLE_CO_ASSIGN(const auto topics, chosen_topics(options, cluster, factor));
   const placement::Options goal{.scope = placement::Scope::kReplicationFactor,
                                 .topics = topics,
@@ -78,24 +77,21 @@ Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& option
   std::vector<TopicPartition> partitions;  // those that change, or do so already
   for (const placement::Partition& one : cluster.partitions) {
     const TopicPartition& partition = one.id;
-    const bool is_moving = ongoing->contains(partition) && (!options.has("topics") || topics.contains(partition.topic));
+    const bool is_moving = ongoing.contains(partition) && (!options.has("topics") || topics.contains(partition.topic));
     if (plan.contains(partition) || is_moving) partitions.push_back(partition);
   }
   if (!plan.empty()) {
-    fmt::print(
-        "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during "
-        "rollback\n",
-        plan_json(current, {}));
+    print_rollback(current, {});
   }
   if (options.has("throttle")) {
-    const Moves moves = moves_of(*ongoing, plan, current);
+    const Moves moves = moves_of(ongoing, plan, current);
     const std::int64_t rate = options.number("throttle", -1);
-    if (auto throttled = co_await throttle_moves(admin, moves, rate); !throttled) co_return throttled;
+    DOHLE_CO_TRY(co_await throttle_moves(admin, moves, rate));
   }
   if (plan.empty()) {
     fmt::print("No partition needs other replicas.\n");
   } else {
-    if (auto started = co_await start_moves(admin, planned, true); !started) co_return started;
+    DOHLE_CO_TRY(co_await start_moves(admin, planned, true));
     fmt::print("Started reassigning {} partition{} to {} replica{} each\n", plan.size(), plan.size() == 1 ? "" : "s",
                factor, factor == 1 ? "" : "s");
   }

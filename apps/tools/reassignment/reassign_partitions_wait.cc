@@ -5,9 +5,8 @@
 
 #include <fmt/core.h>
 #include <placement/move_watch.h>
-#include <protocol/messages/elect_leaders_request.h>
+#include <protocol/admin_requests.h>
 #include <protocol/messages/elect_leaders_response.h>
-#include <rebalance/cluster_reader.h>
 
 #include "reassignment/reassign_partitions_actions.h"
 
@@ -46,12 +45,11 @@ Task<Checked<>> wait_for_end(Admin& admin, const std::vector<TopicPartition>& pa
   placement::MoveWatch watch;
   std::string shown;
   for (;;) {
-    const auto ongoing = co_await admin.list_reassignments(partitions);
-    if (!ongoing) co_return failed(ongoing.error());
-    if (ongoing->empty()) co_return Checked<>{};
-    DOHLE_CO_ASSIGN(const auto cluster, co_await read_for_plan(admin));
+    DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments(partitions));
+    if (ongoing.empty()) co_return Checked<>{};
+    DOHLE_CO_ASSIGN(const auto cluster, co_await rebalance::read_cluster(admin));
     const std::string text =
-        progress_text(watch.observe(cluster, admin.cluster().now().ms()), *ongoing, partitions.size());
+        progress_text(watch.observe(cluster, admin.cluster().now().ms()), ongoing, partitions.size());
     if (text != shown) fmt::print("{}\n", text);
     std::fflush(stdout);
     shown = text;
@@ -59,27 +57,7 @@ Task<Checked<>> wait_for_end(Admin& admin, const std::vector<TopicPartition>& pa
   }
 }
 
-// The plan says who should lead; the controller would come to it in some minutes.
-Task<void> elect_preferred(Admin& admin, const std::vector<TopicPartition>& partitions) {
-  protocol::ElectLeadersRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
-  request.topic_partitions.emplace();
-  for (const TopicPartition& partition : partitions) {
-    auto& topics = *request.topic_partitions;
-    if (topics.empty() || topics.back().topic.get() != partition.topic)
-      topics.emplace_back().topic = Text(partition.topic);
-    topics.back().partitions.push_back(partition.partition);
-  }
-  static_cast<void>(co_await admin.call(std::move(request)));
-}
-
 }  // namespace
-
-Task<Checked<placement::Cluster>> read_for_plan(Admin& admin) {
-  auto cluster = co_await rebalance::read_cluster(admin);
-  if (!cluster) co_return failed(cluster.error());
-  co_return std::move(*cluster);
-}
 
 Checked<std::vector<placement::Move>> complete_plan(const placement::Cluster& cluster,
                                                     const placement::Options& options) {
@@ -115,8 +93,10 @@ Task<Checked<>> start_moves(Admin& admin, const std::vector<placement::Move>& mo
 Task<Checked<>> finish_reassignment(Admin& admin, const ParsedOptions& options, const std::set<std::string>& topics,
                                     const std::vector<TopicPartition>& partitions) {
   if (!partitions.empty()) {
-    if (auto ended = co_await wait_for_end(admin, partitions); !ended) co_return ended;
-    co_await elect_preferred(admin, partitions);
+    DOHLE_CO_TRY(co_await wait_for_end(admin, partitions));
+    // The plan says who should lead; the controller would come to it in some minutes.
+    auto election = protocol::election_request(partitions, admin.cluster().config().request_timeout_ms);
+    static_cast<void>(co_await admin.call(std::move(election)));
     fmt::print("{} of {} partitions reassigned\n", partitions.size(), partitions.size());
   }
   if (options.has("throttle")) co_return co_await clear_throttles(admin, {}, topics);

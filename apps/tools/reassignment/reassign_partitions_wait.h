@@ -8,6 +8,7 @@
 
 #include <client/admin.h>
 #include <placement/planner.h>
+#include <rebalance/cluster_reader.h>
 #include <runtime/task.h>
 
 #include "cli/options.h"
@@ -17,8 +18,6 @@ namespace dohle::app {
 
 using Ongoing = std::map<TopicPartition, client::Reassignment>;
 
-// For the planner.
-[[nodiscard]] runtime::Task<Checked<placement::Cluster>> read_for_plan(client::Admin& admin);
 // The moves of the plan, if it reaches its goal; else the first obstacle. Prints its notes to standard error.
 [[nodiscard]] Checked<std::vector<placement::Move>> complete_plan(const placement::Cluster& cluster,
                                                                   const placement::Options& options);

@@ -12,7 +12,7 @@
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_acls_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "security/acl_options.h"
 #include "security/principals.h"
 #include "tools.h"
@@ -69,9 +69,7 @@ Task<Answer<Acls>> describe(Admin& admin, const AclTarget* target) {
   request.operation = kMatchAny;
   request.permission_type = kMatchAny;
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  if (answer.body.error_code != 0) {
-    co_return std::unexpected(item_error(answer.body.error_code, answer.body.error_message));
-  }
+  DOHLE_CO_TRY(check_item(answer.body));
   Acls out;
   for (const auto& resource : answer.body.resources) {
     auto& entries = out[{static_cast<AclResource>(resource.resource_type), resource.resource_name.str(),
@@ -90,15 +88,7 @@ std::string lines(const std::set<AclEntry>& entries) {
   return join(out, "\n");
 }
 
-template <typename Results>
-Answer<> first_error(const Results& results) {
-  for (const auto& result : results) {
-    if (result.error_code != 0) return std::unexpected(item_error(result.error_code, result.error_message));
-  }
-  return {};
-}
-
-Task<Answer<>> add(Admin& admin, const Acls& acls) {
+Task<Checked<>> add(Admin& admin, const Acls& acls) {
   for (const auto& [target, entries] : acls) {
     DOHLE_CO_ASSIGN(const auto existing, co_await describe(admin, &target));
     const auto known = existing.find(target);
@@ -122,9 +112,9 @@ Task<Answer<>> add(Admin& admin, const Acls& acls) {
     if (fresh.empty()) continue;
     fmt::print("Adding ACLs for resource `{}`: \n {}\n\n", target.text(), lines(fresh));
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-    if (auto done = first_error(answer.body.results); !done) co_return done;
+    DOHLE_CO_TRY(check_items(answer.body.results));
   }
-  co_return Answer<>();
+  co_return Checked<>();
 }
 
 bool confirmed(const ParsedOptions& options, const std::string& question) {
@@ -152,7 +142,7 @@ protocol::DeleteAclsRequest::DeleteAclsFilter filter_of(const AclTarget& target,
   return out;
 }
 
-Task<Answer<>> remove(Admin& admin, const ParsedOptions& options, const Acls& acls) {
+Task<Checked<>> remove(Admin& admin, const ParsedOptions& options, const Acls& acls) {
   for (const auto& [target, entries] : acls) {
     const std::string question =
         entries.empty()
@@ -164,9 +154,9 @@ Task<Answer<>> remove(Admin& admin, const ParsedOptions& options, const Acls& ac
     for (const AclEntry& entry : entries) request.filters.push_back(filter_of(target, &entry));
     if (entries.empty()) request.filters.push_back(filter_of(target, nullptr));
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-    if (auto done = first_error(answer.body.filter_results); !done) co_return done;
+    DOHLE_CO_TRY(check_items(answer.body.filter_results));
   }
-  co_return Answer<>();
+  co_return Checked<>();
 }
 
 void print(const Acls& acls, const Principal* only) {
@@ -179,7 +169,7 @@ void print(const Acls& acls, const Principal* only) {
   }
 }
 
-Task<Answer<>> list(Admin& admin, const std::set<AclTarget>& targets, const std::vector<Principal>& principals) {
+Task<Checked<>> list(Admin& admin, const std::set<AclTarget>& targets, const std::vector<Principal>& principals) {
   Acls all;
   std::vector<const AclTarget*> asked;
   for (const AclTarget& target : targets) asked.push_back(&target);
@@ -193,7 +183,7 @@ Task<Answer<>> list(Admin& admin, const std::set<AclTarget>& targets, const std:
     fmt::print("ACLs for principal `{}`\n", principal.text());
     print(all, &principal);
   }
-  co_return Answer<>();
+  co_return Checked<>();
 }
 
 Checked<> check(const ParsedOptions& options) {
@@ -204,13 +194,10 @@ Checked<> check(const ParsedOptions& options) {
   if (options.count({"add", "remove", "list"}) != 1) {
     return wrong("Command must include exactly one action: --list, --add, --remove. ");
   }
-  if (auto alone = forbid(options, "list",
-                          {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"});
-      !alone) {
-    return alone;
-  }
+  DOHLE_TRY(forbid(options, "list",
+                   {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}));
   for (const std::string_view role : {"producer", "consumer"}) {
-    if (auto alone = forbid(options, role, {"operation", "deny-principal", "deny-host"}); !alone) return alone;
+    DOHLE_TRY(forbid(options, role, {"operation", "deny-principal", "deny-host"}));
   }
   if (options.has("principal") && !options.has("list")) {
     return wrong("The --principal option is only available if --list is set");
@@ -257,18 +244,12 @@ Checked<int> run(const ParsedOptions& options) {
   const auto principals = parse_principals(options.all("principal"));
   if (!principals) return fail_with(principals.error());
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
-  return with_admin(properties, [&](Admin& admin) -> Task<int> {
-    Answer<> done;
-    if (options.has("add")) {
-      done = co_await add(admin, acls);
-    } else if (options.has("remove")) {
-      done = co_await remove(admin, options, acls);
-    } else {
-      done = co_await list(admin, acl_targets(options, pattern), *principals);
-    }
-    if (done) co_return 0;
-    co_return fail_with(exception_text(done.error()));
-  });
+  const auto targets = acl_targets(options, pattern);
+  const auto act = [&](Admin& admin) {
+    if (options.has("add")) return add(admin, acls);
+    return options.has("remove") ? remove(admin, options, acls) : list(admin, targets, *principals);
+  };
+  return run_admin(properties, act, [](const Complaint& failure) { return fail_with(failure.message); });
 }
 
 }  // namespace

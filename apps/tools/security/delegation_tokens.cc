@@ -13,14 +13,13 @@
 #include <protocol/messages/renew_delegation_token_request.h>
 #include <protocol/messages/renew_delegation_token_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "security/principals.h"
 #include "tools.h"
 
 namespace dohle::app {
 
 using client::Admin;
-using client::KafkaError;
 using runtime::Task;
 
 namespace {
@@ -42,13 +41,6 @@ OptionParser parser() {
            {"hmac", Takes::kOptionalText, "", "The token's HMAC, in base64."}}};
 }
 
-template <typename Answer>
-std::optional<KafkaError> error_of(const Answer& answer) {
-  if (!answer) return answer.error();
-  if (answer->body.error_code != 0) return client::failure(answer->body.error_code).error();
-  return std::nullopt;
-}
-
 std::string date(std::int64_t ms) {
   return fmt::format("{:%Y-%m-%dT%H:%M}", fmt::localtime(static_cast<std::time_t>(ms / 1000)));
 }
@@ -64,8 +56,8 @@ void print_header() {
   print_row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"});
 }
 
-Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<Principal>& owners,
-                 const std::vector<Principal>& renewers) {
+Task<Checked<>> create(Admin& admin, const ParsedOptions& options, const std::vector<Principal>& owners,
+                       const std::vector<Principal>& renewers) {
   const std::int64_t lifetime_ms = options.number("max-life-time-period", -1);
   fmt::print("Calling create token operation with renewers :{} , max-life-time-period :{}\n", shown(renewers),
              lifetime_ms);
@@ -78,9 +70,8 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
     request.owner_principal_name = owners.front().name;
   }
   for (const Principal& renewer : renewers) request.renewers.push_back({Text(renewer.type), Text(renewer.name), {}});
-  const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return exit_with(*error);
-  const auto& token = answer->body;
+  DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
+  const auto& token = answer.body;
   const std::string owner = fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get());
   const std::string requester =
       fmt::format("{}:{}", token.token_requester_principal_type.get(), token.token_requester_principal_name.get());
@@ -88,18 +79,17 @@ Task<int> create(Admin& admin, const ParsedOptions& options, const std::vector<P
   print_header();
   print_row({token.token_id.str(), base64_encode(token.hmac.get()), owner, requester, shown(renewers),
              date(token.issue_timestamp_ms), date(token.expiry_timestamp_ms), date(token.max_timestamp_ms)});
-  co_return 0;
+  co_return Checked<>{};
 }
 
 template <typename Request>
-Task<int> change_expiry(Admin& admin, std::string_view verb, Request request) {
-  const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return exit_with(*error);
-  fmt::print("Completed {} operation. New expiry date : {}", verb, date(answer->body.expiry_timestamp_ms));
-  co_return 0;
+Task<Checked<>> change_expiry(Admin& admin, std::string_view verb, Request request) {
+  DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
+  fmt::print("Completed {} operation. New expiry date : {}", verb, date(answer->expiry_timestamp_ms));
+  co_return Checked<>{};
 }
 
-Task<int> describe(Admin& admin, const std::vector<Principal>& owners) {
+Task<Checked<>> describe(Admin& admin, const std::vector<Principal>& owners) {
   if (owners.empty()) {
     fmt::print("Calling describe token operation for current user.\n");
   } else {
@@ -108,11 +98,10 @@ Task<int> describe(Admin& admin, const std::vector<Principal>& owners) {
   protocol::DescribeDelegationTokenRequest request;
   if (owners.empty()) request.owners.reset();
   for (const Principal& owner : owners) request.owners->push_back({Text(owner.type), Text(owner.name), {}});
-  const auto answer = co_await admin.call(std::move(request));
-  if (const auto error = error_of(answer)) co_return exit_with(*error);
-  fmt::print("Total number of tokens : {}", answer->body.tokens.size());
+  DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
+  fmt::print("Total number of tokens : {}", answer->tokens.size());
   print_header();
-  for (const auto& token : answer->body.tokens) {
+  for (const auto& token : answer->tokens) {
     std::vector<Principal> renewers;
     for (const auto& one : token.renewers) renewers.push_back({one.principal_type.str(), one.principal_name.str()});
     print_row(
@@ -121,7 +110,7 @@ Task<int> describe(Admin& admin, const std::vector<Principal>& owners) {
          fmt::format("{}:{}", token.token_requester_principal_type.get(), token.token_requester_principal_name.get()),
          shown(renewers), date(token.issue_timestamp), date(token.expiry_timestamp), date(token.max_timestamp)});
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
 Checked<> check(const ParsedOptions& options) {
@@ -156,7 +145,7 @@ Checked<int> run(const ParsedOptions& options) {
   const std::string hmac_text = options.text("hmac", "");
   const auto hmac = base64_decode(hmac_text);
   if (!hmac) return complain("The HMAC is not valid base64: " + hmac_text);
-  return with_admin(properties, [&](Admin& admin) -> Task<int> {
+  return run_admin(properties, [&](Admin& admin) {
     if (options.has("create")) return create(admin, options, owners, renewers);
     if (options.has("describe")) return describe(admin, owners);
     if (options.has("renew")) {

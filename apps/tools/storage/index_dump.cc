@@ -68,15 +68,14 @@ Checked<> LogDumper::dump_offset_index(const std::string& path) {
     const auto end = std::min<std::uint64_t>(
         log.size, std::uint64_t{entry.position} + static_cast<std::uint64_t>(std::max(0, options_.max_message_bytes)));
     storage::BatchHeaderScanner scanner(log.file, entry.position, end);
-    const auto batch = scanner.next();
-    if (!batch) return complain(batch.error());
-    if (!*batch) {
+    DOHLE_ASSIGN(const auto batch, scanner.next());
+    if (!batch) {
       return complain(fmt::format("{} has no complete batch at position {}, which is in {}", sibling(path, ".log"),
                                   entry.position, path));
     }
-    if ((*batch)->last_offset != entry.offset) {
+    if (batch->last_offset != entry.offset) {
       auto& found = findings_.index_mismatches[absolute_path(path)];
-      found.emplace(found.begin(), entry.offset.value(), (*batch)->last_offset.value());
+      found.emplace(found.begin(), entry.offset.value(), batch->last_offset.value());
     }
     if (!options_.verify_only) fmt::print("offset: {} position: {}\n", entry.offset.value(), entry.position);
   }
@@ -85,11 +84,10 @@ Checked<> LogDumper::dump_offset_index(const std::string& path) {
 
 Checked<std::int64_t> LogDumper::max_timestamp(const Segment& log, const storage::BatchPlace& place) {
   storage::BatchFileReader whole(log.file, place.position, place.end());
-  const auto batch = whole.next();
-  if (!batch) return complain(batch.error());
-  if (!*batch) return complain("the log was truncated during the read");
+  DOHLE_ASSIGN(const auto batch, whole.next());
+  if (!batch) return complain("the log was truncated during the read");
   std::int64_t out = records::kNoTimestamp;
-  const auto read = records::for_each(**batch, [&](const records::RecordView& record) -> Result<> {
+  const auto read = records::for_each(*batch, [&](const records::RecordView& record) -> Result<> {
     out = std::max(out, record.timestamp_ms);
     return {};
   });

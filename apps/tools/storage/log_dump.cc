@@ -133,11 +133,9 @@ void DumpFindings::print() const {
 }
 
 Checked<LogDumper::Segment> LogDumper::open(const std::string& path) {
-  const auto file = files_.open(path, runtime::OpenMode::kRead);
-  if (!file) return complain(file.error());
-  const auto size = (*file)->size();
-  if (!size) return complain(size.error());
-  return Segment{*file, *size};
+  DOHLE_ASSIGN(const auto file, files_.open(path, runtime::OpenMode::kRead));
+  DOHLE_ASSIGN(const auto size, file->size());
+  return Segment{file, size};
 }
 
 Checked<> LogDumper::dump_log(const std::string& path, const RecordDecoder& decoder) {
@@ -169,15 +167,12 @@ Checked<> LogDumper::dump_records(const std::string& path, const BatchView& batc
                                   std::int64_t& last_offset) {
   std::vector<records::MessageChecksum> checksums;
   if (!batch.is_v2()) {
-    auto known = records::legacy_checksums(batch);
-    if (!known) return complain(known.error());
-    checksums = std::move(*known);
+    DOHLE_ASSIGN(checksums, records::legacy_checksums(batch));
   }
   records::RecordReader reader(batch);
   for (std::size_t index = 0;; ++index) {
-    const auto more = reader.next();
-    if (!more) return complain(more.error());
-    if (!*more) return {};
+    DOHLE_ASSIGN(const auto more, reader.next());
+    if (!more) return {};
     const RecordView& record = reader.record();
     const std::int64_t offset = record.offset.value();
     if (offset != last_offset + 1)

@@ -163,11 +163,10 @@ Checked<int> restore_saved(const ParsedOptions& options, SavedRecords& saved) {
   properties.try_emplace("max.request.size", "104857600");
   properties.try_emplace("buffer.memory", "134217728");
   properties.try_emplace("compression.type", "zstd");
-  auto config = client::ProducerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(auto config, client::ProducerConfig::from(properties));
   const auto partition = static_cast<std::int32_t>(options.number("partition", saved.header().partition.partition));
   Restore restore(saved, {options.text("topic", ""), partition}, open == "include");
-  return with_cluster(properties, [&](Session session) { return restore.run(session.cluster, *config); });
+  return with_cluster(properties, [&](Session session) { return restore.run(session.cluster, config); });
 }
 
 }  // namespace

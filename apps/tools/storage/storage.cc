@@ -96,13 +96,9 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
 
 Checked<ServerConfig> load_server_config(const std::string& path) {
   DOHLE_ASSIGN(const auto text, load_text(path));
-  auto properties = broker::config::parse_properties(text);
-  if (!properties) return complain(properties.error());
-  auto resolved = resolve_variables(std::move(*properties));
-  if (!resolved) return complain(resolved.error());
-  auto config = ServerConfig::from(std::move(*resolved));
-  if (!config) return complain(config.error());
-  return std::move(*config);
+  DOHLE_ASSIGN(auto properties, broker::config::parse_properties(text));
+  DOHLE_ASSIGN(auto resolved, resolve_variables(std::move(properties)));
+  return ServerConfig::from(std::move(resolved));
 }
 
 int run_storage(const Arguments& arguments) { return run_subcommand(parser(), arguments, execute); }

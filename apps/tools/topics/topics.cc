@@ -9,14 +9,12 @@
 #include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
-#include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_topic_partitions_request.h>
 #include <protocol/messages/describe_topic_partitions_response.h>
 
+#include "cli/admin_calls.h"
 #include "cli/name_matcher.h"
-#include "cli/tool.h"
 #include "tools.h"
 #include "topics/topic_text.h"
 
@@ -24,13 +22,11 @@ namespace dohle::app {
 
 using client::Admin;
 using client::Answer;
-using client::KafkaError;
 using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {
 
-constexpr std::int8_t kTopicResource = 2;
 constexpr std::int8_t kDefaultConfigSource = 5;
 constexpr std::int64_t kPartitionsPerResponse = 2000;
 constexpr std::string_view kUseConfigs = " (To alter topic configurations, the kafka-configs tool can be used.)";
@@ -121,11 +117,10 @@ Checked<> check(const ParsedOptions& options) {
   return {};
 }
 
-int fail_with(const KafkaError& error) {
-  fmt::print("Error while executing topic command : {}\n", error.message);
+int fail_with(const Complaint& failure) {
+  fmt::print("Error while executing topic command : {}\n", failure.cause ? failure.cause->message : failure.message);
   return 1;
 }
-int fail_with(std::string message) { return fail_with(KafkaError{ErrorCode::kInvalidRequest, std::move(message)}); }
 
 // What --topic and --exclude-internal let through, by name.
 Task<Answer<std::vector<std::string>>> matching_topics(Admin& admin, const ParsedOptions& options) {
@@ -174,54 +169,41 @@ Answer<protocol::CreateTopicsRequest> creation_of(const ParsedOptions& options) 
   return request;
 }
 
-Task<int> create(Admin& admin, const ParsedOptions& options) {
+Task<Checked<>> create(Admin& admin, const ParsedOptions& options) {
   const std::string name = options.text("topic", "");
-  auto request = creation_of(options);
-  if (!request) co_return fail_with(request.error());
+  DOHLE_CO_ASSIGN(auto request, creation_of(options));
   if (name.find_first_of("._") != std::string::npos) {
     std::puts(
         "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. "
         "To avoid issues it is best to use either, but not both.");
   }
-  const auto answer = co_await admin.call(std::move(*request));
-  if (!answer) co_return fail_with(answer.error());
-  for (const auto& topic : answer->body.topics) {
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  for (const auto& topic : answer->topics) {
     if (topic.error_code == 0) {
       fmt::print("Created topic {}.\n", name);
     } else if (protocol::error_code_from(topic.error_code) != ErrorCode::kTopicAlreadyExists ||
                !options.has("if-not-exists")) {
-      co_return fail_with(item_error(topic.error_code, topic.error_message));
+      co_return check_item(topic);
     }
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> remove(Admin& admin, const ParsedOptions& options) {
-  const auto names = co_await matching_topics(admin, options);
-  if (!names) co_return fail_with(names.error());
-  if (names->empty()) co_return 0;
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
-  for (const std::string& name : *names) {
-    request.topics.emplace_back().name = Text(name);
-    request.topic_names.emplace_back(name);
-  }
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return fail_with(answer.error());
-  for (const auto& topic : answer->body.responses) {
-    if (topic.error_code != 0) co_return fail_with(item_error(topic.error_code, topic.error_message));
-  }
-  co_return 0;
+Task<Checked<>> remove(Admin& admin, const ParsedOptions& options) {
+  DOHLE_CO_ASSIGN(const auto names, co_await matching_topics(admin, options));
+  if (names.empty()) co_return Checked<>{};
+  auto request = deletion_request(names, admin.cluster().config().request_timeout_ms);
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  co_return check_items(answer->responses);
 }
 
-Task<int> alter(Admin& admin, const ParsedOptions& options) {
-  const auto names = co_await matching_topics(admin, options);
-  if (!names) co_return fail_with(names.error());
-  if (names->empty()) co_return 0;
+Task<Checked<>> alter(Admin& admin, const ParsedOptions& options) {
+  DOHLE_CO_ASSIGN(const auto names, co_await matching_topics(admin, options));
+  if (names.empty()) co_return Checked<>{};
   const auto assignment = parse_replica_assignment(options.text("replica-assignment", ""));
-  if (!assignment) co_return fail_with(assignment.error());
+  if (!assignment) co_return complain(assignment.error());
   protocol::CreatePartitionsRequest request;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     auto& topic = request.topics.emplace_back();
     topic.name = Text(name);
     topic.count = static_cast<std::int32_t>(options.number("partitions", 0));
@@ -232,19 +214,14 @@ Task<int> alter(Admin& admin, const ParsedOptions& options) {
     for (std::size_t i = there; i < assignment->size(); ++i) assigned.emplace_back().broker_ids = (*assignment)[i];
   }
   request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
-  const auto answer = co_await admin.call(std::move(request));
-  if (!answer) co_return fail_with(answer.error());
-  for (const auto& topic : answer->body.results) {
-    if (topic.error_code != 0) co_return fail_with(item_error(topic.error_code, topic.error_message));
-  }
-  co_return 0;
+  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
+  co_return check_items(answer->results);
 }
 
-Task<int> list(Admin& admin, const ParsedOptions& options) {
-  const auto names = co_await matching_topics(admin, options);
-  if (!names) co_return fail_with(names.error());
-  fmt::print("{}\n", join(*names, "\n"));
-  co_return 0;
+Task<Checked<>> list(Admin& admin, const ParsedOptions& options) {
+  DOHLE_CO_ASSIGN(const auto names, co_await matching_topics(admin, options));
+  fmt::print("{}\n", join(names, "\n"));
+  co_return Checked<>{};
 }
 
 // Of a broker that has no DescribeTopicPartitions: what Metadata says.
@@ -303,17 +280,12 @@ Task<Answer<>> describe_partitions(Admin& admin, const ParsedOptions& options, s
 Task<Answer<>> describe_settings(Admin& admin, std::map<std::string, TopicText>& topics) {
   protocol::DescribeConfigsRequest request;
   for (const auto& [name, topic] : topics) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = Text(name);
-    resource.configuration_keys.reset();
+    add_resource(request, ConfigScope::kTopic, name);
   }
   DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
   for (const auto& answer : answers) {
     for (const auto& resource : answer->results) {
-      if (resource.error_code != 0) {
-        co_return std::unexpected(item_error(resource.error_code, resource.error_message));
-      }
+      DOHLE_CO_TRY(check_item(resource));
       TopicText& topic = topics[resource.resource_name.str()];
       for (const auto& config : resource.configs) {
         const std::string value = config.value ? config.value->str() : "null";
@@ -379,23 +351,20 @@ Task<Answer<std::vector<std::string>>> described_topics(Admin& admin, const Pars
                             fmt::format("TopicId '{}' does not exist as expected", id_text));
 }
 
-Task<int> describe(Admin& admin, const ParsedOptions& options) {
+Task<Checked<>> describe(Admin& admin, const ParsedOptions& options) {
   if (options.has("if-exists") && options.count({"topic", "topic-id"}) == 2) {
     std::puts(
         "Only topic id will be used when both --topic and --topic-id are specified and topicId is not "
         "Uuid.ZERO_UUID");
   }
-  const auto names = co_await described_topics(admin, options);
-  if (!names) co_return fail_with(names.error());
-  if (names->empty()) co_return 0;
+  DOHLE_CO_ASSIGN(const auto names, co_await described_topics(admin, options));
+  if (names.empty()) co_return Checked<>{};
   std::map<std::string, TopicText> topics;
-  auto done = co_await describe_partitions(admin, options, *names, topics);
-  if (done) done = co_await describe_settings(admin, topics);
-  if (done) done = co_await describe_reassignments(admin, topics);
-  if (!done) co_return fail_with(done.error());
-  const auto brokers = co_await admin.brokers();
-  if (!brokers) co_return fail_with(brokers.error());
-  const std::set<std::int32_t> live(brokers->begin(), brokers->end());
+  DOHLE_CO_TRY(co_await describe_partitions(admin, options, names, topics));
+  DOHLE_CO_TRY(co_await describe_settings(admin, topics));
+  DOHLE_CO_TRY(co_await describe_reassignments(admin, topics));
+  DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
+  const std::set<std::int32_t> live(brokers.begin(), brokers.end());
   for (auto& [name, topic] : topics) {
     std::ranges::sort(topic.partitions, {}, &PartitionText::index);
     for (PartitionText& partition : topic.partitions) {
@@ -403,10 +372,10 @@ Task<int> describe(Admin& admin, const ParsedOptions& options) {
     }
     print_topic(options, topic);
   }
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> act(Admin& admin, const ParsedOptions& options) {
+Task<Checked<>> act(Admin& admin, const ParsedOptions& options) {
   if (options.has("create")) return create(admin, options);
   if (options.has("alter")) return alter(admin, options);
   if (options.has("delete")) return remove(admin, options);
@@ -419,7 +388,7 @@ int run_topics(const Arguments& arguments) {
   return run_tool(parser(), arguments, [](const ParsedOptions& options) -> Checked<int> {
     DOHLE_TRY(check(options));
     DOHLE_ASSIGN(const auto properties, admin_properties(options));
-    return with_admin(properties, [&](Admin& admin) { return act(admin, options); });
+    return run_admin(properties, [&](Admin& admin) { return act(admin, options); }, fail_with);
   });
 }
 

@@ -1,0 +1,75 @@
+// The admin requests that several tools send, and the errors in their responses.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <protocol/admin_requests.h>
+#include <protocol/messages/api_versions_request.h>
+#include <protocol/messages/api_versions_response.h>
+#include <protocol/messages/delete_topics_request.h>
+#include <protocol/messages/delete_topics_response.h>
+
+#include "cli/tool.h"
+
+namespace dohle::app {
+
+using protocol::ConfigScope;
+
+// The error of a response or of one of its items, with the broker's message if it has one.
+[[nodiscard]] client::Answer<> check_item(const auto& item) {
+  if (item.error_code == 0) return {};
+  if constexpr (requires { item.error_message; }) {
+    if (item.error_message) return client::failure(item.error_code, item.error_message->str());
+  }
+  return client::failure(item.error_code);
+}
+
+// Fails with the first error.
+[[nodiscard]] client::Answer<> check_items(const auto& items) {
+  for (const auto& item : items) DOHLE_TRY(check_item(item));
+  return {};
+}
+
+// Turns the top-level error of a response into a failure.
+template <typename Response>
+[[nodiscard]] client::Answer<client::Reply<Response>> check_reply(client::Answer<client::Reply<Response>> reply) {
+  if (reply) DOHLE_TRY(check_item(reply->body));
+  return reply;
+}
+
+// Sends a request about one group to its coordinator.
+[[nodiscard]] auto call_group(client::Admin& admin, const std::string& group, auto request) {
+  const auto error_of = [](const auto& body) -> std::int16_t {
+    if constexpr (requires { body.groups; }) {
+      return body.groups.empty() ? 0 : body.groups.front().error_code;
+    } else {
+      return body.error_code;
+    }
+  };
+  return admin.call_coordinator(client::CoordinatorType::kGroup, group, std::move(request), error_of);
+}
+
+// Fails with the first resource that was rejected.
+[[nodiscard]] inline runtime::Task<client::Answer<>> alter_configs(client::Admin& admin,
+                                                                   protocol::IncrementalAlterConfigsRequest request) {
+  DOHLE_CO_ASSIGN(const auto replies, co_await admin.incremental_alter_configs(std::move(request)));
+  for (const auto& reply : replies) DOHLE_CO_TRY(check_items(reply->responses));
+  co_return client::Answer<>{};
+}
+
+[[nodiscard]] inline protocol::ApiVersionsRequest api_versions_request() {
+  return {.client_software_name = "dohle", .client_software_version = kKafkaVersion};
+}
+
+[[nodiscard]] inline protocol::DeleteTopicsRequest deletion_request(const std::vector<std::string>& topics,
+                                                                    std::int64_t timeout_ms = 30'000) {
+  protocol::DeleteTopicsRequest request;
+  request.timeout_ms = static_cast<std::int32_t>(timeout_ms);
+  request.topic_names.assign(topics.begin(), topics.end());
+  for (const std::string& topic : topics) request.topics.emplace_back().name = topic;
+  return request;
+}
+
+}  // namespace dohle::app
