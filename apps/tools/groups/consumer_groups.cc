@@ -19,6 +19,7 @@ namespace dohle::app {
 using client::Admin;
 using client::Answer;
 using client::KafkaError;
+using group_tool::demand;
 using protocol::ErrorCode;
 using runtime::Task;
 
@@ -29,63 +30,50 @@ const std::vector<std::string_view> kActions = {"list", "describe", "delete", "r
 constexpr std::int64_t kTimesSeconds = 10;
 
 OptionParser parser() {
-  return {
-      "This tool helps to list, describe, delete and manage the offsets of consumer groups.",
-      {{"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED, except for --validate-regex."},
-       {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
-       {"group", Takes::kText, "group id", "The group. Can be repeated.", true},
-       {"all-groups", Takes::kNothing, "", "All consumer groups."},
-       {"topic", Takes::kText, "topic", "The topic, or topic:0,1 for some of its partitions. Can be repeated.", true},
-       {"all-topics", Takes::kNothing, "", "All topics the group has offsets for."},
-       {"list", Takes::kNothing, "", "List the groups."},
-       {"describe", Takes::kNothing, "", "Describe a group: its offsets and lag."},
-       {"delete", Takes::kNothing, "", "Delete groups that have no members."},
-       {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
-       {"reset-offsets", Takes::kNothing, "",
-        "Set offsets of a group without members: one of --to-datetime, --by-duration, --to-earliest, --to-latest, "
-        "--shift-by, --from-file, --to-current, --to-offset, for --topic or --all-topics."},
-       {"delete-offsets", Takes::kNothing, "", "Delete the offsets of a group for topics."},
-       {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show what would be set. The default."},
-       {"execute", Takes::kNothing, "", "With --reset-offsets: commit the new offsets."},
-       {"export", Takes::kNothing, "", "With --reset-offsets: show it as CSV for --from-file."},
-       {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
-       {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
-       {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
-       {"by-duration", Takes::kText, "duration", "Reset to this long ago, as PnDTnHnMnS"},
-       {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
-       {"to-latest", Takes::kNothing, "", "Reset to the latest offset."},
-       {"to-current", Takes::kNothing, "", "Reset to the committed offset."},
-       {"shift-by", Takes::kLong, "number-of-offsets", "Shift by this many offsets, backwards when negative."},
-       {"members", Takes::kNothing, "", "With --describe: the members."},
-       {"verbose", Takes::kNothing, "", "With --describe: more columns."},
-       {"offsets", Takes::kNothing, "", "With --describe: offsets and lag. The default."},
-       {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
-       {"times", Takes::kOptionalText, "seconds",
-        "With --describe: the age of the first unread records and the time to catch up, sampled for this many seconds. "
-        "(default: 10) Kafka's tool does not have it."},
-       {"type", Takes::kOptionalText, "", "With --list: types, or groups of them."},
-       {"validate-regex", Takes::kText, "regex", "Check that a regular expression is valid."}}};
+  std::vector<Option> own = {
+      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED, except for --validate-regex."},
+      {"group", Takes::kText, "group id", "The group. Can be repeated.", true},
+      {"all-groups", Takes::kNothing, "", "All consumer groups."},
+      {"topic", Takes::kText, "topic", "The topic, or topic:0,1 for some of its partitions. Can be repeated.", true},
+      {"all-topics", Takes::kNothing, "", "All topics the group has offsets for."},
+      {"describe", Takes::kNothing, "", "Describe a group: its offsets and lag."},
+      {"reset-offsets", Takes::kNothing, "",
+       "Set offsets of a group without members: one of --to-datetime, --by-duration, --to-earliest, --to-latest, "
+       "--shift-by, --from-file, --to-current, --to-offset, for --topic or --all-topics."},
+      {"delete-offsets", Takes::kNothing, "", "Delete the offsets of a group for topics."},
+      {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show what would be set. The default."},
+      {"execute", Takes::kNothing, "", "With --reset-offsets: commit the new offsets."},
+      {"export", Takes::kNothing, "", "With --reset-offsets: show it as CSV for --from-file."},
+      {"by-duration", Takes::kText, "duration", "Reset to this long ago, as PnDTnHnMnS"},
+      {"to-current", Takes::kNothing, "", "Reset to the committed offset."},
+      {"shift-by", Takes::kLong, "number-of-offsets", "Shift by this many offsets, backwards when negative."},
+      {"members", Takes::kNothing, "", "With --describe: the members."},
+      {"offsets", Takes::kNothing, "", "With --describe: offsets and lag. The default."},
+      {"times", Takes::kOptionalText, "seconds",
+       "With --describe: the age of the first unread records and the time to catch up, sampled for this many seconds. "
+       "(default: 10) Kafka's tool does not have it."},
+      {"type", Takes::kOptionalText, "", "With --list: types, or groups of them."},
+      {"validate-regex", Takes::kText, "regex", "Check that a regular expression is valid."}};
+  return group_tool::parser_for("consumer", std::move(own));
+}
+
+Checked<> require_groups(const ParsedOptions& options, std::string_view action) {
+  const bool has_groups = options.count({"group", "all-groups"}) > 0;
+  return demand(options, action, has_groups, "takes one of these options: [group], [all-groups]");
 }
 
 Checked<> check_describe(const ParsedOptions& options) {
-  if (options.count({"group", "all-groups"}) == 0) {
-    return complain_with_usage("Option [describe] takes one of these options: [group], [all-groups]");
-  }
-  if (options.count({"members", "offsets", "state"}) > 1) {
-    return complain_with_usage("Option [describe] takes at most one of these options: [members], [offsets], [state]");
-  }
-  if (options.text("state")) return complain_with_usage("Option [describe] does not take a value for [state]");
-  const auto times = options.text("times");
-  if (times && parse_number(*times).value_or(0) < 1) {
-    return complain_with_usage("Option [times] takes a number of seconds, 1 or more");
-  }
-  return {};
+  DOHLE_TRY(require_groups(options, "describe"));
+  DOHLE_TRY(demand(options, "describe", options.count({"members", "offsets", "state"}) < 2,
+                   "takes at most one of these options: [members], [offsets], [state]"));
+  DOHLE_TRY(demand(options, "describe", !options.text("state"), "does not take a value for [state]"));
+  const std::int64_t seconds = parse_number(options.text("times", "1")).value_or(0);
+  return demand(options, "times", seconds > 0, "takes a number of seconds, 1 or more");
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
-  if (options.count({"dry-run", "execute"}) == 2) {
-    return complain_with_usage("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
-  }
+  DOHLE_TRY(demand(options, "reset-offsets", options.count({"dry-run", "execute"}) < 2,
+                   "only accepts one of [execute] and [dry-run]"));
   if (options.count({"dry-run", "execute"}) == 0) {
     std::fputs(
         "WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will "
@@ -93,10 +81,8 @@ Checked<> check_reset(const ParsedOptions& options) {
         "are scripting this command and want to keep the current default behavior without prompting.\n",
         stderr);
   }
-  if (options.count({"group", "all-groups"}) == 0) {
-    return complain_with_usage("Option [reset-offsets] takes one of these options: [group], [all-groups]");
-  }
-  if (auto checked = group_tool::check_at_most_one_scenario(options); !checked) return checked;
+  DOHLE_TRY(require_groups(options, "reset-offsets"));
+  DOHLE_TRY(group_tool::check_at_most_one_scenario(options));
   if (options.count({"all-topics", "topic", "from-file"}) == 0) {
     return complain_with_usage("One of the reset scopes should be defined: --all-topics, --topic.");
   }
@@ -104,26 +90,17 @@ Checked<> check_reset(const ParsedOptions& options) {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server"}); !checked) return checked;
-  if (options.has("describe")) {
-    if (auto checked = check_describe(options); !checked) return checked;
+  DOHLE_TRY(require(options, {"bootstrap-server"}));
+  if (options.has("describe")) DOHLE_TRY(check_describe(options));
+  DOHLE_TRY(require_groups(options, "delete"));
+  if (options.count({"delete", "topic"}) == 2) {
+    return complain_with_usage("The consumer does not support topic-specific offset deletion from a consumer group.");
   }
-  if (options.has("delete")) {
-    if (options.count({"group", "all-groups"}) == 0) {
-      return complain_with_usage("Option [delete] takes one of these options: [group], [all-groups]");
-    }
-    if (options.has("topic")) {
-      return complain_with_usage("The consumer does not support topic-specific offset deletion from a consumer group.");
-    }
-  }
-  if (options.has("delete-offsets") && options.count({"group", "topic"}) != 2) {
-    return complain_with_usage("Option [delete-offsets] takes the following options: [group], [topic]");
-  }
-  if (options.has("reset-offsets")) {
-    if (auto checked = check_reset(options); !checked) return checked;
-  }
-  if (auto checked = forbid(options, "group", {"all-groups", "list"}); !checked) return checked;
-  if (auto checked = forbid(options, "topic", {"list", "describe"}); !checked) return checked;
+  DOHLE_TRY(demand(options, "delete-offsets", options.count({"group", "topic"}) == 2,
+                   "takes the following options: [group], [topic]"));
+  if (options.has("reset-offsets")) DOHLE_TRY(check_reset(options));
+  DOHLE_TRY(forbid(options, "group", {"all-groups", "list"}));
+  DOHLE_TRY(forbid(options, "topic", {"list", "describe"}));
   if (!options.has("describe")) {
     for (const std::string_view only : {"members", "offsets", "verbose", "times"}) {
       if (options.has(only)) {
@@ -267,26 +244,9 @@ Task<int> describe(Admin& admin, const ParsedOptions& options) {
 Task<int> remove(Admin& admin, const ParsedOptions& options) {
   const auto names = co_await groups_of(admin, options);
   if (!names) co_return fail_with(names.error());
-  std::vector<std::string> deleted;
-  std::map<std::string, KafkaError> failed;
-  for (const std::string& name : *names) {
-    if (const auto done = co_await group_tool::delete_group(admin, name); !done) {
-      failed[name] = done.error();
-    } else {
-      deleted.push_back(name);
-    }
-  }
-  if (failed.empty()) {
-    fmt::print("Deletion of requested consumer groups ({}) was successful.\n", group_tool::quoted_list(deleted));
-    co_return 0;
-  }
-  group_tool::print_error("Deletion of some consumer groups failed:");
-  for (const auto& [name, error] : failed) {
-    fmt::print("* Group '{}' could not be deleted due to: {}\n", name, exception_text(error));
-  }
-  if (!deleted.empty()) {
-    fmt::print("\nThese consumer groups were deleted successfully: {}\n", group_tool::quoted_list(deleted));
-  }
+  group_tool::DeletionReport report;
+  for (const std::string& name : *names) report.add(name, co_await group_tool::delete_group(admin, name));
+  report.print("consumer");
   co_return 0;
 }
 
@@ -341,42 +301,28 @@ int validate_regex(const std::string& text) {
   return 0;
 }
 
-struct Prepared {
-  std::vector<std::string> states;
-  std::vector<std::string> types;
-  group_tool::ResetInput reset;
-};
-
-// What can be wrong before there is a connection.
-Checked<Prepared> prepare(const ParsedOptions& options) {
-  Prepared out;
-  if (options.has("list")) {
-    DOHLE_ASSIGN(auto states, group_tool::choose(options.text("state", ""), "state", "states",
-                                                 {"Assigning", "CompletingRebalance", "Dead", "Empty",
-                                                  "PreparingRebalance", "Reconciling", "Stable"}));
-    DOHLE_ASSIGN(auto types, group_tool::choose(options.text("type", ""), "types", "types", {"Classic", "Consumer"}));
-    out.states = std::move(states);
-    out.types = std::move(types);
-  }
-  DOHLE_ASSIGN(out.reset, group_tool::read_reset_input(options));
-  return out;
-}
-
 Checked<int> run(const ParsedOptions& options) {
   if (const auto regex = options.text("validate-regex")) return validate_regex(*regex);
   DOHLE_TRY(check(options));
-  DOHLE_ASSIGN(const auto prepared, prepare(options));
-  if (prepared.reset.failure) return fail_with(*prepared.reset.failure);
-  DOHLE_ASSIGN(auto properties, admin_properties(options));
-  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  std::vector<std::string> states;
+  std::vector<std::string> types;
+  if (options.has("list")) {
+    DOHLE_ASSIGN(states, group_tool::choose(options.text("state", ""), "state", "states",
+                                            {"Assigning", "CompletingRebalance", "Dead", "Empty", "PreparingRebalance",
+                                             "Reconciling", "Stable"}));
+    DOHLE_ASSIGN(types, group_tool::choose(options.text("type", ""), "types", "types", {"Classic", "Consumer"}));
+  }
+  DOHLE_ASSIGN(const auto input, group_tool::read_reset_input(options));
+  if (input.failure) return fail_with(*input.failure);
+  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
   return with_admin(properties, [&](Admin& admin) -> Task<int> {
-    if (options.has("list")) return list(admin, options, prepared.states, prepared.types);
+    if (options.has("list")) return list(admin, options, states, types);
     if (options.has("describe")) return describe(admin, options);
     if (options.has("delete")) return remove(admin, options);
     if (options.has("delete-offsets")) {
       return group_tool::delete_offsets(admin, options.text("group", ""), options.all("topic"));
     }
-    return reset(admin, options, prepared.reset.file_plan);
+    return reset(admin, options, input.file_plan);
   });
 }
 

@@ -1,6 +1,7 @@
 #include "groups/group_commands.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -21,7 +22,6 @@ namespace dohle::app::group_tool {
 
 using client::Admin;
 using client::Answer;
-using client::CommittedOffset;
 using client::KafkaError;
 using protocol::ErrorCode;
 using runtime::Task;
@@ -67,6 +67,47 @@ void say_outcome(const std::string& group, ErrorCode code) {
 }
 
 }  // namespace
+
+OptionParser parser_for(std::string_view type, std::vector<Option> own) {
+  std::vector<Option> options = {
+      {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
+      {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
+      {"list", Takes::kNothing, "", "List the groups."},
+      {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
+      {"verbose", Takes::kNothing, "", "With --describe: more columns."},
+      {"delete", Takes::kNothing, "", "Delete groups that have no members."},
+      {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
+      {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
+      {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
+      {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
+      {"to-latest", Takes::kNothing, "", "Reset to the latest offset."}};
+  std::ranges::move(own, std::back_inserter(options));
+  return {fmt::format("This tool helps to list, describe, delete and manage the offsets of {} groups.", type), options};
+}
+
+Checked<client::Properties> client_properties(const ParsedOptions& options) {
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  return properties;
+}
+
+Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition, std::string_view rule) {
+  if (condition || !options.has(action)) return {};
+  return complain_with_usage(fmt::format("Option [{}] {}", action, rule));
+}
+
+void DeletionReport::add(const std::string& group, const Checked<>& outcome) {
+  if (outcome) return deleted.push_back(group);
+  failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, outcome.error().message);
+}
+
+void DeletionReport::print(std::string_view type) const {
+  const std::string names = quoted_list(deleted);
+  if (failures.empty()) return fmt::print("Deletion of requested {} groups ({}) was successful.\n", type, names);
+  fmt::print("\nError: Deletion of some {} groups failed:\n{}", type, failures);
+  if (deleted.empty()) return;
+  fmt::print("\nThese {} groups were deleted successfully: {}{}\n", type, names, type == "streams" ? "." : "");
+}
 
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
@@ -198,12 +239,7 @@ Task<Answer<PartitionOffsets>> reset_offsets(Admin& admin, const ParsedOptions& 
                                              Partitions partitions, const ResetPlan& file_plan) {
   auto offsets = co_await new_offsets(admin, options, group, std::move(partitions), file_plan);
   if (!offsets || !options.has("execute") || offsets->empty()) co_return offsets;
-  std::map<TopicPartition, CommittedOffset> commits;
-  for (const auto& [partition, offset] : *offsets) commits[partition] = {.offset = offset, .metadata = ""};
-  DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(group, std::move(commits)));
-  for (const auto& [partition, done] : altered) {
-    if (!done) co_return std::unexpected(done.error());
-  }
+  DOHLE_CO_TRY(co_await commit_offsets(admin, group, *offsets));
   co_return offsets;
 }
 
@@ -235,10 +271,9 @@ Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::strin
     topic.name = Text(name);
     for (const std::int32_t index : indexes) topic.partitions.emplace_back().partition_index = index;
   }
-  const auto answer = co_await call_group(admin, group, std::move(request));
+  const auto answer = check_reply(co_await call_group(admin, group, std::move(request)));
   std::optional<KafkaError> whole;
   if (!answer) whole = answer.error();
-  if (answer && answer->body.error_code != 0) whole = item_error(answer->body.error_code, std::nullopt);
   for (const auto& [name, indexes] : topics) {
     for (const std::int32_t index : indexes) outcomes[{name, index}] = whole;
   }

@@ -12,6 +12,22 @@
 
 namespace dohle::app::group_tool {
 
+// The options that all three tools have, and `own`. `type` is "consumer", "share" or "streams".
+[[nodiscard]] OptionParser parser_for(std::string_view type, std::vector<Option> own);
+[[nodiscard]] Checked<client::Properties> client_properties(const ParsedOptions& options);
+// Fails with "Option [action] rule", unless `condition` holds or the action is absent.
+[[nodiscard]] Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition,
+                               std::string_view rule);
+
+// The outcome of --delete.
+struct DeletionReport {
+  std::vector<std::string> deleted;
+  std::string failures;
+
+  void add(const std::string& group, const Checked<>& outcome);
+  void print(std::string_view type) const;
+};
+
 // On standard output, like Kafka's tools.
 void print_error(std::string_view message);
 // "'a', 'b'"

@@ -191,6 +191,14 @@ Task<Answer<std::map<TopicPartition, client::CommittedOffset>>> committed_offset
   co_return out;
 }
 
+Task<Answer<>> commit_offsets(Admin& admin, std::string group, PartitionOffsets offsets) {
+  client::Offsets commits;
+  for (const auto& [partition, offset] : offsets) commits[partition].offset = offset;
+  DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(std::move(group), std::move(commits)));
+  for (const auto& [partition, done] : altered) DOHLE_CO_TRY(done);
+  co_return Answer<>{};
+}
+
 Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, std::int64_t timestamp) {
   PartitionOffsets wanted;
   for (const auto& partition : partitions) wanted[partition] = timestamp;

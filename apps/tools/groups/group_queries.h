@@ -32,6 +32,9 @@ using PartitionOffsets = std::map<TopicPartition, std::int64_t>;
                                                                       std::vector<std::string> topics);
 [[nodiscard]] runtime::Task<client::Answer<std::map<TopicPartition, client::CommittedOffset>>> committed_offsets(
     client::Admin& admin, std::string group);
+// Fails with the first failure of a partition.
+[[nodiscard]] runtime::Task<client::Answer<>> commit_offsets(client::Admin& admin, std::string group,
+                                                             PartitionOffsets offsets);
 // Offsets at one time; fails with the first failure of a partition.
 [[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> offsets_at(client::Admin& admin, Partitions partitions,
                                                                          std::int64_t timestamp);

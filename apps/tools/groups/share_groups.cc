@@ -16,6 +16,7 @@ namespace dohle::app::share_tool {
 using client::Admin;
 using client::Answer;
 using client::ShareGroupDescription;
+using group_tool::demand;
 using group_tool::print_error;
 using protocol::ErrorCode;
 using runtime::Task;
@@ -25,38 +26,22 @@ namespace {
 using Names = std::vector<std::string>;
 
 OptionParser parser() {
-  return {"This tool helps to list, describe, delete and manage the offsets of share groups.",
-          {{"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
-           {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
-           {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
-           {"group", Takes::kText, "group id", "The share group. Can be repeated with --describe and --delete.", true},
-           {"all-groups", Takes::kNothing, "", "All share groups."},
-           {"topic", Takes::kText, "topic", "A topic; with --reset-offsets also topic:0,1. Can be repeated.", true},
-           {"all-topics", Takes::kNothing, "", "With --reset-offsets: all topics for which the group has state."},
-           {"list", Takes::kNothing, "", "List the groups."},
-           {"describe", Takes::kNothing, "", "Show a group; by default its offsets."},
-           {"members", Takes::kNothing, "", "With --describe: the members and their partitions."},
-           {"offsets", Takes::kNothing, "", "With --describe: start offsets and lag."},
-           {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
-           {"verbose", Takes::kNothing, "", "With --describe: more columns."},
-           {"delete", Takes::kNothing, "", "Delete groups that have no members."},
-           {"delete-offsets", Takes::kNothing, "", "Delete the state of one group for topics."},
-           {"reset-offsets", Takes::kNothing, "", "Set the start offsets of one group that has no members."},
-           {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
-           {"execute", Takes::kNothing, "", "With --reset-offsets: set them."},
-           {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
-           {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
-           {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
-           {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
-           {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
-           {"to-latest", Takes::kNothing, "", "Reset to the latest offset."},
-           {"to-current", Takes::kNothing, "", "Reset to the current start offset."}}};
-}
-
-// Fails unless `condition` holds or the action is absent.
-Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition, std::string_view rule) {
-  if (condition || !options.has(action)) return {};
-  return complain_with_usage(fmt::format("Option [{}] {}", action, rule));
+  std::vector<Option> own = {
+      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
+      {"group", Takes::kText, "group id", "The share group. Can be repeated with --describe and --delete.", true},
+      {"all-groups", Takes::kNothing, "", "All share groups."},
+      {"topic", Takes::kText, "topic", "A topic; with --reset-offsets also topic:0,1. Can be repeated.", true},
+      {"all-topics", Takes::kNothing, "", "With --reset-offsets: all topics for which the group has state."},
+      {"describe", Takes::kNothing, "", "Show a group; by default its offsets."},
+      {"members", Takes::kNothing, "", "With --describe: the members and their partitions."},
+      {"offsets", Takes::kNothing, "", "With --describe: start offsets and lag."},
+      {"delete-offsets", Takes::kNothing, "", "Delete the state of one group for topics."},
+      {"reset-offsets", Takes::kNothing, "", "Set the start offsets of one group that has no members."},
+      {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
+      {"execute", Takes::kNothing, "", "With --reset-offsets: set them."},
+      {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
+      {"to-current", Takes::kNothing, "", "Reset to the current start offset."}};
+  return group_tool::parser_for("share", std::move(own));
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
@@ -189,8 +174,7 @@ Task<Answer<>> describe(Admin& admin, const ParsedOptions& options, Names groups
 
 // DeleteGroups would also delete a group of another type, so each one is looked up in `listed` first.
 Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>& listed) {
-  Names deleted;
-  std::string failures;
+  group_tool::DeletionReport report;
   for (const std::string& group : groups) {
     const auto row = std::ranges::find(listed, group, &ListRow::group);
     Answer<> done;
@@ -201,20 +185,9 @@ Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>&
     } else {
       done = co_await group_tool::delete_group(admin, group);
     }
-    if (done) {
-      deleted.push_back(group);
-    } else {
-      failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, exception_text(done.error()));
-    }
+    report.add(group, done);
   }
-  const std::string names = group_tool::quoted_list(deleted);
-  if (failures.empty()) {
-    fmt::print("Deletion of requested share groups ({}) was successful.\n", names);
-    co_return;
-  }
-  print_error("Deletion of some share groups failed:");
-  fmt::print("{}", failures);
-  if (!deleted.empty()) fmt::print("\nThese share groups were deleted successfully: {}\n", names);
+  report.print("share");
 }
 
 Task<void> delete_offsets(Admin& admin, std::string group, Names topics) {
@@ -305,8 +278,7 @@ Checked<int> run(const ParsedOptions& options) {
                group_tool::choose(options.text("state", ""), "state", "states", {"Dead", "Empty", "Stable"}));
   DOHLE_ASSIGN(const group_tool::ResetInput input, group_tool::read_reset_input(options));
   if (input.failure) return report_failure(*input.failure);
-  DOHLE_ASSIGN(client::Properties properties, admin_properties(options));
-  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
   return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
 }
 

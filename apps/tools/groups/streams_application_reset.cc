@@ -254,14 +254,7 @@ Task<Answer<int>> reset_offsets(Admin& admin, const ParsedOptions& options, cons
     DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp));
     all.insert(ends.begin(), ends.end());
   }
-  if (!job.is_dry) {
-    std::map<TopicPartition, client::CommittedOffset> commits;
-    for (const auto& [partition, offset] : all) commits[partition] = {.offset = offset, .metadata = ""};
-    DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(job.group, std::move(commits)));
-    for (const auto& [partition, done] : altered) {
-      if (!done) co_return std::unexpected(done.error());
-    }
-  }
+  if (!job.is_dry) DOHLE_CO_TRY(co_await commit_offsets(admin, job.group, std::move(all)));
   std::puts("Done.");
   co_return code;
 }

@@ -14,6 +14,7 @@ namespace dohle::app::streams_tool {
 
 using client::Admin;
 using client::Answer;
+using group_tool::demand;
 using group_tool::print_error;
 using group_tool::quoted_list;
 using protocol::ErrorCode;
@@ -24,51 +25,37 @@ namespace {
 using Names = std::vector<std::string>;
 
 OptionParser parser() {
-  return {
-      "This tool helps to list, describe, delete and manage the offsets of streams groups.",
-      {{"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
-       {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
-       {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
-       {"group", Takes::kText, "group id", "The group, which is the application id. Can be repeated.", true},
-       {"all-groups", Takes::kNothing, "", "All streams groups."},
-       {"input-topic", Takes::kText, "topic", "An input topic, or topic:0,1. Can be repeated.", true},
-       {"all-input-topics", Takes::kNothing, "", "All source topics of the topology that have offsets."},
-       {"list", Takes::kNothing, "", "List the groups."},
-       {"describe", Takes::kNothing, "", "Show a group; by default its lag."},
-       {"members", Takes::kNothing, "", "With --describe: the members and their tasks."},
-       {"offsets", Takes::kNothing, "", "With --describe: offsets and lag."},
-       {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
-       {"topology", Takes::kNothing, "", "With --describe: report that no topology description is available."},
-       {"verbose", Takes::kNothing, "", "With --describe: more columns."},
-       {"delete", Takes::kNothing, "", "Delete groups that have no members."},
-       {"delete-offsets", Takes::kNothing, "", "Delete the offsets of one group for input topics."},
-       {"reset-offsets", Takes::kNothing, "", "Set the offsets of a group that has no members."},
-       {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
-       {"execute", Takes::kNothing, "", "With --reset-offsets: commit them."},
-       {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
-       {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
-       {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
-       {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
-       {"by-duration", Takes::kText, "duration", "Reset to this long ago, as PnDTnHnMnS"},
-       {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
-       {"to-latest", Takes::kNothing, "", "Reset to the latest offset."},
-       {"to-current", Takes::kNothing, "", "Reset to the committed offset."},
-       {"shift-by", Takes::kLong, "number-of-offsets", "Shift the offsets, backwards if negative."},
-       {"delete-internal-topic", Takes::kText, "topic", "With --execute: delete this topic. Can be repeated.", true},
-       {"delete-all-internal-topics", Takes::kNothing, "",
-        "With --execute or --delete: delete the repartition and changelog topics."}}};
+  std::vector<Option> own = {
+      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
+      {"group", Takes::kText, "group id", "The group, which is the application id. Can be repeated.", true},
+      {"all-groups", Takes::kNothing, "", "All streams groups."},
+      {"input-topic", Takes::kText, "topic", "An input topic, or topic:0,1. Can be repeated.", true},
+      {"all-input-topics", Takes::kNothing, "", "All source topics of the topology that have offsets."},
+      {"describe", Takes::kNothing, "", "Show a group; by default its lag."},
+      {"members", Takes::kNothing, "", "With --describe: the members and their tasks."},
+      {"offsets", Takes::kNothing, "", "With --describe: offsets and lag."},
+      {"topology", Takes::kNothing, "", "With --describe: report that no topology description is available."},
+      {"delete-offsets", Takes::kNothing, "", "Delete the offsets of one group for input topics."},
+      {"reset-offsets", Takes::kNothing, "", "Set the offsets of a group that has no members."},
+      {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
+      {"execute", Takes::kNothing, "", "With --reset-offsets: commit them."},
+      {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
+      {"by-duration", Takes::kText, "duration", "Reset to this long ago, as PnDTnHnMnS"},
+      {"to-current", Takes::kNothing, "", "Reset to the committed offset."},
+      {"shift-by", Takes::kLong, "number-of-offsets", "Shift the offsets, backwards if negative."},
+      {"delete-internal-topic", Takes::kText, "topic", "With --execute: delete this topic. Can be repeated.", true},
+      {"delete-all-internal-topics", Takes::kNothing, "",
+       "With --execute or --delete: delete the repartition and changelog topics."}};
+  return group_tool::parser_for("streams", std::move(own));
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
-  if (options.count({"dry-run", "execute"}) != 1) {
-    return complain_with_usage(options.has("execute")
-                                   ? "Option [reset-offsets] only accepts one of [execute] and [dry-run]"
-                                   : "Option [reset-offsets] takes the option: [execute] or [dry-run]");
-  }
-  if (auto checked = group_tool::check_at_most_one_scenario(options); !checked) return checked;
-  if (options.has("delete-all-internal-topics") && !options.has("execute")) {
-    return complain_with_usage("Option [delete-all-internal-topics] takes [execute] when [reset-offsets] is used.");
-  }
+  const std::size_t modes = options.count({"dry-run", "execute"});
+  DOHLE_TRY(demand(options, "reset-offsets", modes < 2, "only accepts one of [execute] and [dry-run]"));
+  DOHLE_TRY(demand(options, "reset-offsets", modes > 0, "takes the option: [execute] or [dry-run]"));
+  DOHLE_TRY(group_tool::check_at_most_one_scenario(options));
+  DOHLE_TRY(demand(options, "delete-all-internal-topics", options.has("execute"),
+                   "takes [execute] when [reset-offsets] is used."));
   if (options.count({"all-input-topics", "input-topic", "from-file"}) == 0) {
     return complain_with_usage("One of the reset scopes should be defined: --all-input-topics, --input-topic.");
   }
@@ -80,22 +67,15 @@ Checked<> check_deletions(const ParsedOptions& options) {
   if (options.has("delete") && has_topics) {
     return complain_with_usage("Kafka Streams does not support topic-specific offset deletion from a streams group.");
   }
-  if (options.has("delete-offsets") && (!has_topics || !options.has("group"))) {
-    return complain_with_usage(
-        "Option [delete-offsets] takes the [group] and one of these options: [all-input-topics], [input-topic]");
-  }
-  if (options.has("delete-offsets") && options.all("group").size() > 1) {
-    return complain_with_usage(
-        fmt::format("Option [delete-offsets] supports only one [group] at a time, but found: [{}]",
-                    join(options.all("group"), ", ")));
-  }
-  if (options.has("delete-all-internal-topics") && options.count({"reset-offsets", "delete"}) == 0) {
-    return complain_with_usage(
-        "Option [delete-all-internal-topics] takes one of these options: [delete], [reset-offsets]");
-  }
-  if (options.has("delete-internal-topic") && options.count({"reset-offsets", "execute"}) != 2) {
-    return complain_with_usage("Option [delete-internal-topic] takes [reset-offsets] when [execute] is used.");
-  }
+  const Names groups = options.all("group");
+  DOHLE_TRY(demand(options, "delete-offsets", has_topics && options.has("group"),
+                   "takes the [group] and one of these options: [all-input-topics], [input-topic]"));
+  DOHLE_TRY(demand(options, "delete-offsets", groups.size() < 2,
+                   fmt::format("supports only one [group] at a time, but found: [{}]", join(groups, ", "))));
+  DOHLE_TRY(demand(options, "delete-all-internal-topics", options.count({"reset-offsets", "delete"}) > 0,
+                   "takes one of these options: [delete], [reset-offsets]"));
+  DOHLE_TRY(demand(options, "delete-internal-topic", options.count({"reset-offsets", "execute"}) == 2,
+                   "takes [reset-offsets] when [execute] is used."));
   return {};
 }
 
@@ -105,7 +85,7 @@ Checked<> check(const ParsedOptions& options) {
     return complain_with_usage(
         fmt::format("Option(s) [{}] are unavailable given other options on the command line", name));
   }
-  if (auto checked = require(options, {"bootstrap-server"}); !checked) return checked;
+  DOHLE_TRY(require(options, {"bootstrap-server"}));
   for (const std::string_view action : {"describe", "delete", "reset-offsets"}) {
     if (!options.has(action) || options.count({"group", "all-groups"}) > 0) continue;
     return complain_with_usage(fmt::format("Option [{}] takes one of these options: [all-groups], [group]", action));
@@ -114,17 +94,15 @@ Checked<> check(const ParsedOptions& options) {
     return complain_with_usage(
         "Option [describe] takes at most one of these options: [members], [offsets], [state], [topology]");
   }
-  if (options.has("describe") && options.text("state")) {
-    return complain_with_usage("Option [describe] does not take a value for [state]");
-  }
-  if (auto checked = check_deletions(options); !checked) return checked;
+  DOHLE_TRY(demand(options, "describe", !options.text("state"), "does not take a value for [state]"));
+  DOHLE_TRY(check_deletions(options));
   if (options.has("reset-offsets")) {
-    if (auto checked = check_reset(options); !checked) return checked;
+    DOHLE_TRY(check_reset(options));
   } else if (options.count({"dry-run", "execute"}) > 0) {
     return complain_with_usage("Only Option [reset-offsets] accepts [execute] or [dry-run]");
   }
-  if (auto checked = forbid(options, "group", {"all-groups", "list"}); !checked) return checked;
-  if (auto checked = forbid(options, "input-topic", {"list", "describe"}); !checked) return checked;
+  DOHLE_TRY(forbid(options, "group", {"all-groups", "list"}));
+  DOHLE_TRY(forbid(options, "input-topic", {"list", "describe"}));
   if (options.count({"list", "describe", "delete", "reset-offsets", "delete-offsets"}) == 1) return {};
   return complain_with_usage(
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.");
@@ -202,40 +180,27 @@ Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> to
 }
 
 Task<int> delete_groups(Admin& admin, const ParsedOptions& options, Names groups) {
-  Names deleted;
-  std::string failures;
+  group_tool::DeletionReport report;
   std::map<std::string, Names> topics;
   for (const std::string& group : groups) {
     // DeleteGroups would also delete a group of another type.
     const auto view = co_await describe_streams_group(admin, group);
-    std::string failure;
-    if (!view) {
-      failure = view.error().code != ErrorCode::kGroupIdNotFound
-                    ? exception_text(view.error())
-                    : fmt::format(
-                          "java.lang.IllegalArgumentException: Group '{}' does not exist or is not a streams "
-                          "group.",
-                          group);
+    Checked<> done;
+    if (!view && view.error().code == ErrorCode::kGroupIdNotFound) {
+      done = complain(fmt::format(
+          "java.lang.IllegalArgumentException: Group '{}' does not exist or is not a streams group.", group));
+    } else if (!view) {
+      done = std::unexpected(view.error());
     } else if (!view->group().members.empty()) {
-      failure = exception_text({ErrorCode::kNonEmptyGroup, fmt::format("Streams group '{}' is not EMPTY.", group)});
-    } else if (const auto done = co_await group_tool::delete_group(admin, group); !done) {
-      failure = exception_text(done.error());
+      done = client::failure(ErrorCode::kNonEmptyGroup, fmt::format("Streams group '{}' is not EMPTY.", group));
+    } else {
+      done = co_await group_tool::delete_group(admin, group);
     }
-    if (!failure.empty()) {
-      failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, failure);
-      continue;
-    }
-    deleted.push_back(group);
-    if (!options.has("delete-all-internal-topics")) continue;
+    report.add(group, done);
+    if (!done || !options.has("delete-all-internal-topics")) continue;
     if (Names names = deletable_topics(*view); !names.empty()) topics[group] = std::move(names);
   }
-  if (failures.empty()) {
-    fmt::print("Deletion of requested streams groups ({}) was successful.\n", quoted_list(deleted));
-  } else {
-    print_error("Deletion of some streams groups failed:");
-    fmt::print("{}", failures);
-    if (!deleted.empty()) fmt::print("\nThese streams groups were deleted successfully: {}.\n", quoted_list(deleted));
-  }
+  report.print("streams");
   co_await delete_topics_of_groups(admin, std::move(topics));
   co_return 0;
 }
@@ -351,8 +316,7 @@ Checked<int> run(const ParsedOptions& options) {
                                   {"Assigning", "Dead", "Empty", "NotReady", "Reconciling", "Stable"}));
   DOHLE_ASSIGN(const auto input, group_tool::read_reset_input(options));
   if (input.failure) return report_failure(*input.failure);
-  DOHLE_ASSIGN(auto properties, admin_properties(options));
-  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
   return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
 }
 
