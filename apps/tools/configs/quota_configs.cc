@@ -147,7 +147,7 @@ Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<QuotaSubject>& su
     component.match.reset();
     if (component.match_type == kExact) component.match = *subject.name;
   }
-  co_return co_await admin.call(std::move(request));
+  co_return check_reply(co_await admin.call(std::move(request)));
 }
 
 Task<Checked<>> describe_scram(Admin& admin, const QuotaSubject& user) {
