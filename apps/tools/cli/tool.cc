@@ -8,7 +8,6 @@
 
 #include <base/log.h>
 #include <base/properties.h>
-#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
@@ -16,15 +15,12 @@
 
 #include "cli/closing.h"
 #include "cli/config_providers.h"
-#include "cli/name_matcher.h"
 
 namespace dohle::app {
 
 using runtime::Task;
 
 namespace {
-
-constexpr const char* kKafkaVersion = "4.4.0";
 
 void print_complaint(const Complaint& complaint, const OptionParser& parser) {
   const std::string text =
@@ -88,15 +84,6 @@ Task<void> tell_silence(client::Cluster* cluster) {
   fmt::print(stderr, "{}; trying for {} s (default.api.timeout.ms).\n", node.error().message, limit_s);
 }
 
-constexpr int kSignalExit = 128;
-
-// Values of the form ${provider:key} come from elsewhere, as in every client of Kafka.
-Checked<client::Properties> with_variables(client::Properties properties) {
-  auto resolved = resolve_variables(std::move(properties));
-  if (!resolved) return complain(resolved.error());
-  return std::move(*resolved);
-}
-
 Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
                           const std::function<Task<int>(Session)>& work) {
   client::Cluster cluster(shards.at(0), std::move(config));
@@ -107,6 +94,8 @@ Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
 }
 
 }  // namespace
+
+Complaint::Complaint(const client::KafkaError& error) : message(exception_text(error)), cause(error) {}
 
 std::unexpected<Complaint> complain(std::string message) { return std::unexpected(Complaint{std::move(message)}); }
 std::unexpected<Complaint> complain_with_usage(std::string message) {
@@ -124,7 +113,7 @@ int run_tool(const OptionParser& parser, const Arguments& given,
     if (const auto hint = replacement(arguments); hint && message.ends_with("is not a recognized option")) {
       message += ": " + *hint;
     }
-    print_complaint({message, true}, parser);
+    print_complaint(Complaint(message, true), parser);
     return 1;
   }
   if (arguments.empty() || parsed->has("help")) {
@@ -157,6 +146,13 @@ Checked<> require(const ParsedOptions& options, const std::vector<std::string_vi
   return {};
 }
 
+Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names) {
+  for (const auto name : names) {
+    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
+  }
+  return {};
+}
+
 Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   if (options.count(names) == 1) return {};
   std::vector<std::string> shown;
@@ -179,7 +175,7 @@ Checked<std::string_view> spelling(const ParsedOptions& options, std::string_vie
   if (options.has(name)) {
     return complain_with_usage(fmt::format("Options --{} and --{} cannot be specified together.", name, old_name));
   }
-  fmt::print("{}\n", warning);
+  fmt::print("{}\n", fmt::format(fmt::runtime(warning), old_name, name));
   return old_name;
 }
 
@@ -193,10 +189,7 @@ client::Properties key_values(const std::vector<std::string>& texts) {
 }
 
 Checked<std::string> load_text(const std::string& path) {
-  const auto files = runtime::make_system_files();
-  auto text = runtime::read_file(*files, path);
-  if (!text) return complain(text.error());
-  return std::move(*text);
+  return runtime::read_file(*runtime::make_system_files(), path);
 }
 
 Checked<client::Properties> load_properties(const std::string& path) {
@@ -213,18 +206,14 @@ Checked<client::Properties> file_properties(const ParsedOptions& options, std::s
 
 Checked<client::Properties> merged_properties(const ParsedOptions& options, std::string_view file_option,
                                               std::string_view option) {
-  auto out = file_properties(options, file_option);
-  if (!out) return out;
-  for (const auto& [key, value] : key_values(options.all(option))) (*out)[key] = value;
-  return with_variables(std::move(*out));
+  DOHLE_ASSIGN(auto out, file_properties(options, file_option));
+  for (const auto& [key, value] : key_values(options.all(option))) out[key] = value;
+  return resolve_variables(std::move(out));
 }
 
 Checked<client::Properties> admin_properties(const ParsedOptions& options, std::string_view file_option) {
-  auto loaded = file_properties(options, file_option);
-  if (!loaded) return loaded;
-  auto resolved = with_variables(std::move(*loaded));
-  if (!resolved) return resolved;
-  client::Properties properties = std::move(*resolved);
+  DOHLE_ASSIGN(auto loaded, file_properties(options, file_option));
+  DOHLE_ASSIGN(auto properties, resolve_variables(std::move(loaded)));
   const bool controllers = options.has("bootstrap-controller");
   if (controllers && options.has("bootstrap-server")) {
     return complain_with_usage("You cannot specify both --bootstrap-controller and --bootstrap-server.");
@@ -245,9 +234,8 @@ void end_within(runtime::Duration limit, int exit_code) {
 
 Checked<int> with_cluster(const client::Properties& properties, const std::function<Task<int>(Session)>& work,
                           std::function<void(int)> on_signal) {
-  auto config = client::ClientConfig::from(properties);
-  if (!config) return complain(config.error());
-  DOHLE_TRY(check_servers(*config));
+  DOHLE_ASSIGN(auto config, client::ClientConfig::from(properties));
+  DOHLE_TRY(check_servers(config));
   if (on_signal) {
     on_signal = [on_signal, asked = false](int signal) mutable {
       if (std::exchange(asked, true)) leave(kSignalExit + signal);
@@ -256,7 +244,7 @@ Checked<int> with_cluster(const client::Properties& properties, const std::funct
     };
   }
   runtime::LiveShards shards({.shards = 1, .on_signal = std::move(on_signal)});
-  return shards.run([&] { return connect_and_run(shards, std::move(*config), work); });
+  return shards.run([&] { return connect_and_run(shards, std::move(config), work); });
 }
 
 Checked<int> with_admin(const client::Properties& properties, const std::function<Task<int>(client::Admin&)>& work) {
@@ -271,17 +259,17 @@ Checked<int> with_admin(const client::Properties& properties, const std::functio
   });
 }
 
-Checked<TopicPattern> TopicPattern::parse(std::string_view pattern) {
-  std::string text;
-  for (const char c : trimmed_setting(pattern)) {
-    if (c != ' ') text += c == ',' ? '|' : c;
-  }
-  const auto unquoted = text.find_first_not_of("\"'");
-  text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
-  DOHLE_ASSIGN(auto matches, name_matcher(text));
-  TopicPattern out;
-  out.matches_ = std::move(matches);
-  return out;
+Checked<int> run_admin(const client::Properties& properties, const std::function<Task<Checked<>>(client::Admin&)>& work,
+                       const std::function<int(const Complaint&)>& report) {
+  return with_admin(properties, [&](client::Admin& admin) -> Task<int> {
+    const Checked<> done = co_await work(admin);
+    if (done) co_return 0;
+    co_return report ? report(done.error()) : exit_with(done.error().message);
+  });
+}
+
+std::string name_of(const TopicPartition& partition) {
+  return fmt::format("{}-{}", partition.topic, partition.partition);
 }
 
 client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <base/topic_name.h>
 #include <client/admin.h>
@@ -20,10 +21,21 @@
 
 namespace dohle::app {
 
+// The release of Apache Kafka that the tools report as their version.
+inline constexpr const char* kKafkaVersion = "4.4.0";
+// A tool that a signal has stopped exits with this plus the signal's number.
+inline constexpr int kSignalExit = 128;
+
 // Why a tool cannot go on: told on standard error, exit code 1.
 struct Complaint {
+  explicit Complaint(std::string text, bool usage = false) : message(std::move(text)), with_usage(usage) {}
+  // Implicit, so that DOHLE_TRY and DOHLE_ASSIGN pass these errors on.
+  Complaint(const Error& error) : message(error.message) {}
+  Complaint(const client::KafkaError& error);  // the message is its exception_text()
+
   std::string message;
   bool with_usage = false;
+  std::optional<client::KafkaError> cause;
 };
 template <typename T = void>
 using Checked = std::expected<T, Complaint>;
@@ -40,15 +52,19 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 
 // The checks of Kafka's tools, with their sentences.
 [[nodiscard]] Checked<> require(const ParsedOptions& options, const std::vector<std::string_view>& names);
+// In the words of argparse.
+[[nodiscard]] Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names);
 [[nodiscard]] Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names);
 // None of `others` together with `name`.
 [[nodiscard]] Checked<> forbid(const ParsedOptions& options, std::string_view name,
                                const std::vector<std::string_view>& others);
 
-// The spelling to read: `old_name` when it is the one that was used, which is warned of on standard output with
-// `warning`. Both at once are refused.
-[[nodiscard]] Checked<std::string_view> spelling(const ParsedOptions& options, std::string_view name,
-                                                 std::string_view old_name, std::string_view warning);
+// Returns `old_name` if that option was used, and prints `warning`, formatted with the old and the new name. Otherwise
+// returns `name`. Fails if both were used.
+[[nodiscard]] Checked<std::string_view> spelling(
+    const ParsedOptions& options, std::string_view name, std::string_view old_name,
+    std::string_view warning =
+        "Option --{} has been deprecated and will be removed in a future version. Use --{} instead.");
 
 // key=value each; a missing value is an empty one.
 [[nodiscard]] client::Properties key_values(const std::vector<std::string>& texts);
@@ -73,16 +89,14 @@ struct Session {
                                         std::function<void(int)> on_signal = {});
 [[nodiscard]] Checked<int> with_admin(const client::Properties& properties,
                                       const std::function<runtime::Task<int>(client::Admin&)>& work);
+// Exits with 0 if `work` succeeds. Otherwise `report` prints the failure and returns the exit code; by default as
+// exit_with() does.
+[[nodiscard]] Checked<int> run_admin(const client::Properties& properties,
+                                     const std::function<runtime::Task<Checked<>>(client::Admin&)>& work,
+                                     const std::function<int(const Complaint&)>& report = {});
 
-// Names of topics by Kafka's include pattern: a regular expression where a comma means "or".
-class TopicPattern {
- public:
-  [[nodiscard]] static Checked<TopicPattern> parse(std::string_view pattern);
-  [[nodiscard]] bool matches(std::string_view topic) const { return matches_(topic); }
-
- private:
-  std::function<bool(std::string_view)> matches_;
-};
+// "topic-0"
+[[nodiscard]] std::string name_of(const TopicPartition& partition);
 
 // The error of an answer's item; the broker's own sentence when it gave one.
 [[nodiscard]] client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message);

@@ -1,7 +1,6 @@
 #include "cluster/metadata_quorum_text.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 
 #include <base/ascii.h>
@@ -10,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "cli/options.h"
+#include "cli/table.h"
 
 namespace dohle::app {
 
@@ -17,9 +17,6 @@ using protocol::DescribeQuorumResponse;
 using ReplicaState = DescribeQuorumResponse::ReplicaState;
 
 namespace {
-
-constexpr std::size_t kColumns = 7;
-using Row = std::array<std::string, kColumns>;
 
 const DescribeQuorumResponse::PartitionData& partition_of(const DescribeQuorumResponse& answer) {
   return answer.topics.front().partitions.front();
@@ -72,19 +69,6 @@ std::string time_text(std::int64_t time_ms, bool human_readable, std::int64_t no
   return fmt::format("{} ms ago", std::max<std::int64_t>(now_ms - time_ms, 0));
 }
 
-std::string table(const std::vector<Row>& rows) {
-  std::array<std::size_t, kColumns> widths{};
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < kColumns; ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < kColumns; ++i) out += fmt::format("{:<{}}\t", row[i], widths[i]);
-    out += '\n';
-  }
-  return out;
-}
-
 }  // namespace
 
 Checked<std::string> quorum_status(const std::string& cluster_id, const DescribeQuorumResponse& answer) {
@@ -111,21 +95,20 @@ Checked<std::string> quorum_replication(const DescribeQuorumResponse& answer, bo
                                         std::int64_t now_ms) {
   DOHLE_ASSIGN(const auto found, leader_of(answer));
   const ReplicaState& leader = *found;
-  std::vector<Row> rows = {
-      {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}};
+  auto table = TextTable::tabbed(
+      {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"});
   const auto add = [&](const ReplicaState& replica, std::string_view status) {
-    rows.push_back({std::to_string(replica.replica_id), replica.replica_directory_id.to_string(),
-                    std::to_string(replica.log_end_offset),
-                    std::to_string(leader.log_end_offset - replica.log_end_offset),
-                    time_text(replica.last_fetch_timestamp, human_readable, now_ms),
-                    time_text(replica.last_caught_up_timestamp, human_readable, now_ms), std::string(status)});
+    table.add(replica.replica_id, replica.replica_directory_id.to_string(), replica.log_end_offset,
+              leader.log_end_offset - replica.log_end_offset,
+              time_text(replica.last_fetch_timestamp, human_readable, now_ms),
+              time_text(replica.last_caught_up_timestamp, human_readable, now_ms), status);
   };
   add(leader, "Leader");
   for (const ReplicaState& voter : partition_of(answer).current_voters) {
     if (&voter != &leader) add(voter, "Follower");
   }
   for (const ReplicaState& observer : partition_of(answer).observers) add(observer, "Observer");
-  return table(rows);
+  return table.text();
 }
 
 // ---- add-controller
@@ -134,16 +117,11 @@ namespace {
 
 constexpr std::string_view kAsk = "Is this a valid controller configuration file?";
 
-const std::string* find(const client::Properties& properties, std::string_view key) {
-  const auto found = properties.find(key);
-  return found == properties.end() ? nullptr : &found->second;
-}
-
 std::vector<std::string> list_of(const client::Properties& properties, std::string_view key) {
   std::vector<std::string> out;
-  const std::string* text = find(properties, key);
-  if (text == nullptr) return out;
-  for (const std::string& item : split(*text, ',')) out.emplace_back(trimmed_setting(item));
+  const auto text = properties.find(key);
+  if (text == properties.end()) return out;
+  for (const std::string& item : split(text->second, ',')) out.emplace_back(trimmed_setting(item));
   return out;
 }
 
@@ -156,9 +134,8 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
     for (const std::string& item : items) {
       protocols[ascii_upper(item.substr(0, item.find("://")))] = broker::config::SecurityProtocol::kPlaintext;
     }
-    const auto endpoints = broker::config::parse_endpoints(key, items, protocols, false);
-    if (!endpoints) return complain(endpoints.error());
-    for (const auto& endpoint : *endpoints) {
+    DOHLE_ASSIGN(const auto endpoints, broker::config::parse_endpoints(key, items, protocols, false));
+    for (const auto& endpoint : endpoints) {
       const std::string host = endpoint.host.value_or("localhost");
       out[endpoint.listener] = {endpoint.listener, host.empty() ? "localhost" : host,
                                 static_cast<std::uint16_t>(endpoint.port)};
@@ -168,7 +145,7 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
 }
 
 Checked<std::string> metadata_directory(const client::Properties& properties) {
-  if (const std::string* own = find(properties, "metadata.log.dir")) return *own;
+  if (properties.contains("metadata.log.dir")) return properties.at("metadata.log.dir");
   const auto directories = list_of(properties, "log.dirs");
   if (!directories.empty()) return directories.front();
   return complain(fmt::format("Neither metadata.log.dir nor log.dirs were found. {}", kAsk));
@@ -179,20 +156,19 @@ Checked<std::string> metadata_directory(const client::Properties& properties) {
 std::string NewController::Listener::text() const { return listener_text(name, host, port); }
 
 Checked<NewController> new_controller(const client::Properties& properties) {
-  const std::string* id = find(properties, "node.id");
-  if (id == nullptr) return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
-  const auto number = parse_number(trimmed_setting(*id));
+  if (!properties.contains("node.id"))
+    return complain(fmt::format("node.id not found in configuration file. {}", kAsk));
+  const auto number = parse_number(setting_text(properties, "node.id"));
   if (!number || *number > std::numeric_limits<std::int32_t>::max()) {
-    return complain(fmt::format("node.id must be a number, and is {}", *id));
+    return complain(fmt::format("node.id must be a number, and is {}", properties.at("node.id")));
   }
   if (*number < 0) return complain(fmt::format("node.id was negative in configuration file. {}", kAsk));
-  const std::string* roles = find(properties, "process.roles");
-  if (roles == nullptr || roles->find("controller") == std::string::npos) {
+  if (!setting_text(properties, "process.roles").contains("controller")) {
     return complain(fmt::format("process.roles did not contain 'controller' in configuration file. {}", kAsk));
   }
   DOHLE_ASSIGN(auto directory, metadata_directory(properties));
   DOHLE_ASSIGN(const auto listeners, advertised(properties));
-  if (find(properties, "controller.listener.names") == nullptr) {
+  if (!properties.contains("controller.listener.names")) {
     return complain(fmt::format("controller.listener.names was not found. {}", kAsk));
   }
   NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};

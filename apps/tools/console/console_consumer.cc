@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/ascii.h>
 #include <client/consumer.h>
 #include <fmt/core.h>
 #include <runtime/live/system.h>
@@ -31,7 +32,6 @@ namespace {
 
 constexpr std::int64_t kLongestPollMs = 60'000;
 constexpr std::uint64_t kRandomGroups = 100'000;
-constexpr int kSignalExit = 128;
 constexpr auto kLongestClosing = std::chrono::seconds(5);
 constexpr auto kLongestClosingAlone = std::chrono::milliseconds(500);
 
@@ -78,7 +78,7 @@ Checked<> check(const ParsedOptions& options) {
 Checked<std::string_view> spelling_of(const ParsedOptions& options, const ConsumerPlugin& plugin, std::string_view name,
                                       std::string_view old_name) {
   if (plugin.make) return options.has(name) ? name : old_name;
-  return console_tool::current_or_deprecated(options, name, old_name);
+  return spelling(options, name, old_name, console_tool::kOptionDeprecated);
 }
 
 Checked<> set_offset_reset(const ParsedOptions& options, Properties& properties) {
@@ -118,8 +118,7 @@ Checked<std::int64_t> offset_of(const ParsedOptions& options) {
     return options.has("from-beginning") ? client::kEarliestTimestamp : client::kLatestTimestamp;
   }
   const std::string text = options.text("offset", "");
-  std::string lower = text;
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string lower = ascii_lower(text);
   if (lower == "earliest") return client::kEarliestTimestamp;
   if (lower == "latest") return client::kLatestTimestamp;
   const auto number = parse_number(text);
@@ -274,12 +273,11 @@ Checked<int> run(const ParsedOptions& options, const ConsumerPlugin& plugin) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, consumer_properties(options, plugin));
   DOHLE_ASSIGN(auto job, job_of(options, plugin));
-  auto config = client::ConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(auto config, client::ConsumerConfig::from(properties));
   Consumer* running = nullptr;
   int signal = 0;
   const auto code = with_cluster(
-      properties, [&](Session session) { return consume(session, job, std::move(*config), running, signal); },
+      properties, [&](Session session) { return consume(session, job, std::move(config), running, signal); },
       [&](int number) {
         signal = number;
         if (running != nullptr) running->wakeup();

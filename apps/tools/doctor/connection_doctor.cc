@@ -1,10 +1,9 @@
-#include "doctor/connection_doctor.h"
-
-#include <cctype>
+// dohle doctor --bootstrap-server: says in a sentence why a client cannot use a cluster.
 #include <optional>
 #include <string>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <protocol/messages/describe_delegation_token_request.h>
@@ -15,9 +14,10 @@
 #include <protocol/messages/sasl_handshake_request.h>
 #include <protocol/messages/sasl_handshake_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "doctor/expiry_report.h"
 #include "doctor/tiering_doctor.h"
+#include "tools.h"
 
 namespace dohle::app {
 namespace {
@@ -86,8 +86,7 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
     if (failure.message.ends_with('.')) failure.message.pop_back();
     co_return fmt::format("{}. {}", failure.message, advice_for(*failure.security_cause));
   }
-  std::string configured(setting_text(properties, "security.protocol", "PLAINTEXT"));
-  for (char& c : configured) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  const std::string configured = ascii_upper(setting_text(properties, "security.protocol", "PLAINTEXT"));
   const PortProbe plain = co_await probe_port(shard, properties, address, false);
   const PortProbe port = plain.responds ? plain : co_await probe_port(shard, properties, address, true);
   if (port.tls_failure && !configured.ends_with("SSL")) {
@@ -173,8 +172,7 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
   protocol::HeartbeatRequest request;
   request.group_id = name;
   request.member_id = "dohle-doctor";
-  const auto reply = co_await admin.call_coordinator(client::CoordinatorType::kGroup, name, std::move(request),
-                                                     [](const auto& body) { return body.error_code; });
+  const auto reply = co_await call_group(admin, name, std::move(request));
   const ErrorCode error = reply ? protocol::error_code_from(reply->body.error_code) : reply.error().code;
   if (error == ErrorCode::kGroupAuthorizationFailed) co_return missing_acl("Read", "group", name);
   co_return reply ? Verdict() : "The group's coordinator is not available: " + reply.error().message;

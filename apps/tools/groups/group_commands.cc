@@ -1,9 +1,11 @@
 #include "groups/group_commands.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/duration.h>
 #include <base/property_lists.h>
 #include <fmt/core.h>
@@ -13,11 +15,13 @@
 #include <protocol/messages/offset_delete_response.h>
 #include <runtime/clock.h>
 
+#include "cli/admin_calls.h"
+#include "cli/table.h"
+
 namespace dohle::app::group_tool {
 
 using client::Admin;
 using client::Answer;
-using client::CommittedOffset;
 using client::KafkaError;
 using protocol::ErrorCode;
 using runtime::Task;
@@ -32,15 +36,12 @@ std::vector<std::string_view> scenarios() {
 using Outcomes = std::map<TopicPartition, std::optional<KafkaError>>;
 
 void print_deleted_offsets(const Outcomes& outcomes) {
-  std::size_t width = 15;
-  for (const auto& [partition, error] : outcomes) width = std::max(width, partition.topic.size());
-  fmt::print("\n{:<{}} {:<10} {:<15}", "TOPIC", width, "PARTITION", "STATUS");
+  TextTable table({growing("TOPIC"), {"PARTITION", 10}, {"STATUS", 15}});
   for (const auto& [partition, error] : outcomes) {
-    fmt::print("\n{:<{}} {:<10} {:<15}", partition.topic, width,
-               partition.partition < 0 ? "-" : std::to_string(partition.partition),
-               error ? "Error: " + exception_text(*error) : "Successful");
+    table.add(partition.topic, partition.partition < 0 ? "-" : std::to_string(partition.partition),
+              error ? "Error: " + exception_text(*error) : "Successful");
   }
-  fmt::print("\n");
+  fmt::print("\n{}", table.text());
 }
 
 // The request's top-level error, or else the first partition error.
@@ -67,6 +68,47 @@ void say_outcome(const std::string& group, ErrorCode code) {
 
 }  // namespace
 
+OptionParser parser_for(std::string_view type, std::vector<Option> own) {
+  std::vector<Option> options = {
+      {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
+      {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
+      {"list", Takes::kNothing, "", "List the groups."},
+      {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
+      {"verbose", Takes::kNothing, "", "With --describe: more columns."},
+      {"delete", Takes::kNothing, "", "Delete groups that have no members."},
+      {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
+      {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
+      {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
+      {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
+      {"to-latest", Takes::kNothing, "", "Reset to the latest offset."}};
+  std::ranges::move(own, std::back_inserter(options));
+  return {fmt::format("This tool helps to list, describe, delete and manage the offsets of {} groups.", type), options};
+}
+
+Checked<client::Properties> client_properties(const ParsedOptions& options) {
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  return properties;
+}
+
+Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition, std::string_view rule) {
+  if (condition || !options.has(action)) return {};
+  return complain_with_usage(fmt::format("Option [{}] {}", action, rule));
+}
+
+void DeletionReport::add(const std::string& group, const Checked<>& outcome) {
+  if (outcome) return deleted.push_back(group);
+  failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, outcome.error().message);
+}
+
+void DeletionReport::print(std::string_view type) const {
+  const std::string names = quoted_list(deleted);
+  if (failures.empty()) return fmt::print("Deletion of requested {} groups ({}) was successful.\n", type, names);
+  fmt::print("\nError: Deletion of some {} groups failed:\n{}", type, failures);
+  if (deleted.empty()) return;
+  fmt::print("\nThese {} groups were deleted successfully: {}{}\n", type, names, type == "streams" ? "." : "");
+}
+
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
 std::string quoted_list(const std::vector<std::string>& names) {
@@ -78,14 +120,9 @@ std::string quoted_list(const std::vector<std::string>& names) {
 
 Checked<std::vector<std::string>> choose(std::string_view text, std::string_view one_list, std::string_view what,
                                          const std::vector<std::string>& valid) {
-  const auto lower = [](std::string_view word) {
-    std::string out(word);
-    std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return out;
-  };
   std::vector<std::string> out;
   for (const std::string& one : split(text, ',')) {
-    const auto found = std::ranges::find(valid, lower(trimmed_setting(one)), lower);
+    const auto found = std::ranges::find(valid, ascii_lower(trimmed_setting(one)), ascii_lower);
     if (found == valid.end()) {
       return complain_with_usage(
           fmt::format("Invalid {} list '{}'. Valid {} are: {}", one_list, text, what, join(valid, ", ")));
@@ -140,17 +177,14 @@ Checked<ResetInput> read_reset_input(const ParsedOptions& options) {
 // The state filter is applied here, because Kafka's brokers do not match "NotReady".
 void print_groups(const std::vector<ListRow>& rows, const ParsedOptions& options,
                   const std::vector<std::string>& states) {
-  std::vector<ListRow> shown = rows;
-  std::erase_if(shown,
-                [&](const ListRow& row) { return !states.empty() && std::ranges::count(states, row.state) == 0; });
-  if (!options.has("state")) {
-    for (const ListRow& row : shown) fmt::print("{}\n", row.group);
-    return;
+  TextTable table({growing("GROUP"), {"STATE"}});
+  std::string names;
+  for (const ListRow& row : rows) {
+    if (!states.empty() && std::ranges::count(states, row.state) == 0) continue;
+    table.add(row.group, row.state);
+    names += row.group + '\n';
   }
-  std::size_t width = 15;
-  for (const ListRow& row : shown) width = std::max(width, row.group.size());
-  fmt::print("{:<{}} STATE\n", "GROUP", width);
-  for (const ListRow& row : shown) fmt::print("{:<{}} {}\n", row.group, width, row.state);
+  fmt::print("{}", options.has("state") ? table.text() : names);
 }
 
 Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& options, std::string group,
@@ -205,12 +239,7 @@ Task<Answer<PartitionOffsets>> reset_offsets(Admin& admin, const ParsedOptions& 
                                              Partitions partitions, const ResetPlan& file_plan) {
   auto offsets = co_await new_offsets(admin, options, group, std::move(partitions), file_plan);
   if (!offsets || !options.has("execute") || offsets->empty()) co_return offsets;
-  std::map<TopicPartition, CommittedOffset> commits;
-  for (const auto& [partition, offset] : *offsets) commits[partition] = {.offset = offset, .metadata = ""};
-  DOHLE_CO_ASSIGN(const auto altered, co_await admin.alter_group_offsets(group, std::move(commits)));
-  for (const auto& [partition, done] : altered) {
-    if (!done) co_return std::unexpected(done.error());
-  }
+  DOHLE_CO_TRY(co_await commit_offsets(admin, group, *offsets));
   co_return offsets;
 }
 
@@ -221,10 +250,7 @@ Task<Answer<>> delete_group(Admin& admin, std::string group) {
       client::CoordinatorType::kGroup, group, std::move(request),
       [](const auto& body) { return body.results.empty() ? std::int16_t{0} : body.results.front().error_code; });
   if (!response) co_return std::unexpected(response.error());
-  for (const auto& result : response->body.results) {
-    if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-  }
-  co_return Answer<>{};
+  co_return check_items(response->body.results);
 }
 
 Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::string> topic_arguments) {
@@ -245,11 +271,9 @@ Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::strin
     topic.name = Text(name);
     for (const std::int32_t index : indexes) topic.partitions.emplace_back().partition_index = index;
   }
-  const auto answer = co_await admin.call_coordinator(client::CoordinatorType::kGroup, group, std::move(request),
-                                                      [](const auto& body) { return body.error_code; });
+  const auto answer = check_reply(co_await call_group(admin, group, std::move(request)));
   std::optional<KafkaError> whole;
   if (!answer) whole = answer.error();
-  if (answer && answer->body.error_code != 0) whole = item_error(answer->body.error_code, std::nullopt);
   for (const auto& [name, indexes] : topics) {
     for (const std::int32_t index : indexes) outcomes[{name, index}] = whole;
   }

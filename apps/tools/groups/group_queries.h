@@ -10,28 +10,6 @@
 
 namespace dohle::app {
 
-struct DescribedMember {
-  std::string id;
-  std::string instance_id;
-  std::string client_id;
-  std::string host;
-  std::vector<TopicPartition> assignment;
-  // Of groups of the newer protocol.
-  std::optional<std::int32_t> epoch;
-  std::vector<TopicPartition> target;
-  std::optional<bool> upgraded;  // it speaks that protocol itself
-};
-
-struct DescribedGroup {
-  std::string id;
-  std::string state;
-  std::string protocol;  // of assignment: "range"
-  std::string coordinator;
-  std::vector<DescribedMember> members;
-  std::optional<std::int32_t> epoch;  // of groups of the newer protocol
-  std::optional<std::int32_t> target_epoch;
-};
-
 // "host:port  (id)"
 [[nodiscard]] runtime::Task<client::Answer<std::string>> coordinator_text(client::Admin& admin,
                                                                           std::int32_t coordinator);
@@ -54,6 +32,9 @@ using PartitionOffsets = std::map<TopicPartition, std::int64_t>;
                                                                       std::vector<std::string> topics);
 [[nodiscard]] runtime::Task<client::Answer<std::map<TopicPartition, client::CommittedOffset>>> committed_offsets(
     client::Admin& admin, std::string group);
+// Fails with the first failure of a partition.
+[[nodiscard]] runtime::Task<client::Answer<>> commit_offsets(client::Admin& admin, std::string group,
+                                                             PartitionOffsets offsets);
 // Offsets at one time; fails with the first failure of a partition.
 [[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> offsets_at(client::Admin& admin, Partitions partitions,
                                                                          std::int64_t timestamp);

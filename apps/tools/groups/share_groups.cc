@@ -6,6 +6,7 @@
 #include <client/share_admin.h>
 #include <fmt/core.h>
 
+#include "cli/table.h"
 #include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "tools.h"
@@ -15,6 +16,7 @@ namespace dohle::app::share_tool {
 using client::Admin;
 using client::Answer;
 using client::ShareGroupDescription;
+using group_tool::demand;
 using group_tool::print_error;
 using protocol::ErrorCode;
 using runtime::Task;
@@ -24,38 +26,22 @@ namespace {
 using Names = std::vector<std::string>;
 
 OptionParser parser() {
-  return {"This tool helps to list, describe, delete and manage the offsets of share groups.",
-          {{"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
-           {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
-           {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
-           {"group", Takes::kText, "group id", "The share group. Can be repeated with --describe and --delete.", true},
-           {"all-groups", Takes::kNothing, "", "All share groups."},
-           {"topic", Takes::kText, "topic", "A topic; with --reset-offsets also topic:0,1. Can be repeated.", true},
-           {"all-topics", Takes::kNothing, "", "With --reset-offsets: all topics for which the group has state."},
-           {"list", Takes::kNothing, "", "List the groups."},
-           {"describe", Takes::kNothing, "", "Show a group; by default its offsets."},
-           {"members", Takes::kNothing, "", "With --describe: the members and their partitions."},
-           {"offsets", Takes::kNothing, "", "With --describe: start offsets and lag."},
-           {"state", Takes::kOptionalText, "", "With --describe: the state. With --list: states, or groups in them."},
-           {"verbose", Takes::kNothing, "", "With --describe: more columns."},
-           {"delete", Takes::kNothing, "", "Delete groups that have no members."},
-           {"delete-offsets", Takes::kNothing, "", "Delete the state of one group for topics."},
-           {"reset-offsets", Takes::kNothing, "", "Set the start offsets of one group that has no members."},
-           {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
-           {"execute", Takes::kNothing, "", "With --reset-offsets: set them."},
-           {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
-           {"to-offset", Takes::kLong, "offset", "Reset to this offset."},
-           {"from-file", Takes::kText, "path to CSV file", "Reset to the offsets in the file."},
-           {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
-           {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
-           {"to-latest", Takes::kNothing, "", "Reset to the latest offset."},
-           {"to-current", Takes::kNothing, "", "Reset to the current start offset."}}};
-}
-
-// Fails unless `condition` holds or the action is absent.
-Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition, std::string_view rule) {
-  if (condition || !options.has(action)) return {};
-  return complain_with_usage(fmt::format("Option [{}] {}", action, rule));
+  std::vector<Option> own = {
+      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED."},
+      {"group", Takes::kText, "group id", "The share group. Can be repeated with --describe and --delete.", true},
+      {"all-groups", Takes::kNothing, "", "All share groups."},
+      {"topic", Takes::kText, "topic", "A topic; with --reset-offsets also topic:0,1. Can be repeated.", true},
+      {"all-topics", Takes::kNothing, "", "With --reset-offsets: all topics for which the group has state."},
+      {"describe", Takes::kNothing, "", "Show a group; by default its offsets."},
+      {"members", Takes::kNothing, "", "With --describe: the members and their partitions."},
+      {"offsets", Takes::kNothing, "", "With --describe: start offsets and lag."},
+      {"delete-offsets", Takes::kNothing, "", "Delete the state of one group for topics."},
+      {"reset-offsets", Takes::kNothing, "", "Set the start offsets of one group that has no members."},
+      {"dry-run", Takes::kNothing, "", "With --reset-offsets: only show the new offsets."},
+      {"execute", Takes::kNothing, "", "With --reset-offsets: set them."},
+      {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
+      {"to-current", Takes::kNothing, "", "Reset to the current start offset."}};
+  return group_tool::parser_for("share", std::move(own));
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
@@ -111,39 +97,6 @@ int report_failure(std::string_view reason) {
   return 0;
 }
 
-// A table that prints an empty line, its heading and its rows. Columns grow with their cells.
-class Table {
- public:
-  struct Column {
-    std::string_view heading;
-    std::size_t min_width;
-    bool shown = true;
-  };
-  explicit Table(std::vector<Column> columns) : columns_(std::move(columns)), rows_(1) {
-    for (const Column& column : columns_) rows_.front().emplace_back(column.heading);
-  }
-  void add(Names cells) {
-    for (std::size_t i = 0; i + 1 < cells.size(); ++i) {
-      columns_[i].min_width = std::max(columns_[i].min_width, cells[i].size());
-    }
-    rows_.push_back(std::move(cells));
-  }
-  void print() const {
-    for (const Names& row : rows_) {
-      Names cells;
-      for (std::size_t i = 0; i < row.size(); ++i) {
-        if (columns_[i].shown) cells.push_back(fmt::format("{:<{}}", row[i], columns_[i].min_width));
-      }
-      fmt::print("\n{}", join(cells, " "));
-    }
-    fmt::print("\n");
-  }
-
- private:
-  std::vector<Column> columns_;
-  std::vector<Names> rows_;
-};
-
 std::string number_or_dash(std::int64_t value) { return value < 0 ? "-" : std::to_string(value); }
 
 // Partitions with an error are left out with a warning.
@@ -166,47 +119,35 @@ Task<Answer<>> print_offsets(Admin& admin, std::string group, bool verbose) {
     fmt::print("\nShare group '{}' has no offset information.\n", group);
     co_return Answer<>{};
   }
-  Table table({{"GROUP", 15},
-               {"TOPIC", 15},
-               {"PARTITION", 10},
-               {"LEADER-EPOCH", 13, verbose},
-               {"START-OFFSET", 13},
-               {"LAG", 0}});
+  TextTable table({growing("GROUP"), growing("TOPIC"), growing("PARTITION", 10), growing("LEADER-EPOCH", 13, verbose),
+                   growing("START-OFFSET", 13), TextColumn{"LAG"}});
   for (const auto& [partition, offset] : offsets) {
-    table.add({group, partition.topic, std::to_string(partition.partition), number_or_dash(offset.leader_epoch),
-               number_or_dash(offset.start_offset), number_or_dash(offset.lag)});
+    table.add(group, partition.topic, partition.partition, number_or_dash(offset.leader_epoch),
+              number_or_dash(offset.start_offset), number_or_dash(offset.lag));
   }
-  table.print();
+  fmt::print("\n{}", table.text());
   co_return Answer<>{};
 }
 
 void print_members(const std::string& group, const ShareGroupDescription& described, bool verbose) {
   if (described.members.empty()) return;
-  Table table({{"GROUP", 15},
-               {"CONSUMER-ID", 15},
-               {"HOST", 15},
-               {"CLIENT-ID", 15},
-               {"#PARTITIONS", 12},
-               {"MEMBER-EPOCH", 13, verbose},
-               {"ASSIGNMENT", 0}});
+  TextTable table({growing("GROUP"), growing("CONSUMER-ID"), growing("HOST"), growing("CLIENT-ID"),
+                   growing("#PARTITIONS", 12), growing("MEMBER-EPOCH", 13, verbose), TextColumn{"ASSIGNMENT"}});
   for (const auto& member : described.members) {
-    table.add({group, member.member_id, member.host, member.client_id, std::to_string(member.assignment.size()),
-               std::to_string(member.epoch), assignment_text(member.assignment)});
+    table.add(group, member.member_id, member.host, member.client_id, member.assignment.size(), member.epoch,
+              assignment_text(member.assignment));
   }
-  table.print();
+  fmt::print("\n{}", table.text());
 }
 
 void print_state(const std::string& group, const ShareGroupDescription& described, const std::string& coordinator,
                  bool verbose) {
-  Table table({{"GROUP", 15},
-               {"COORDINATOR (ID)", 25},
-               {"STATE", 15},
-               {"GROUP-EPOCH", 12, verbose},
-               {"ASSIGNMENT-EPOCH", 17, verbose},
-               {"#MEMBERS", 0}});
-  table.add({group, coordinator, described.state, std::to_string(described.group_epoch),
-             std::to_string(described.assignment_epoch), std::to_string(described.members.size())});
-  table.print();
+  TextTable table({growing("GROUP"), growing("COORDINATOR (ID)", 25), growing("STATE"),
+                   growing("GROUP-EPOCH", 12, verbose), growing("ASSIGNMENT-EPOCH", 17, verbose),
+                   TextColumn{"#MEMBERS"}});
+  table.add(group, coordinator, described.state, described.group_epoch, described.assignment_epoch,
+            described.members.size());
+  fmt::print("\n{}", table.text());
 }
 
 Task<Answer<>> describe(Admin& admin, const ParsedOptions& options, Names groups) {
@@ -233,8 +174,7 @@ Task<Answer<>> describe(Admin& admin, const ParsedOptions& options, Names groups
 
 // DeleteGroups would also delete a group of another type, so each one is looked up in `listed` first.
 Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>& listed) {
-  Names deleted;
-  std::string failures;
+  group_tool::DeletionReport report;
   for (const std::string& group : groups) {
     const auto row = std::ranges::find(listed, group, &ListRow::group);
     Answer<> done;
@@ -245,33 +185,22 @@ Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>&
     } else {
       done = co_await group_tool::delete_group(admin, group);
     }
-    if (done) {
-      deleted.push_back(group);
-    } else {
-      failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, exception_text(done.error()));
-    }
+    report.add(group, done);
   }
-  const std::string names = group_tool::quoted_list(deleted);
-  if (failures.empty()) {
-    fmt::print("Deletion of requested share groups ({}) was successful.\n", names);
-    co_return;
-  }
-  print_error("Deletion of some share groups failed:");
-  fmt::print("{}", failures);
-  if (!deleted.empty()) fmt::print("\nThese share groups were deleted successfully: {}\n", names);
+  report.print("share");
 }
 
 Task<void> delete_offsets(Admin& admin, std::string group, Names topics) {
   auto outcomes = co_await client::delete_share_group_offsets(admin, std::move(group), topics);
   if (!outcomes) print_error(outcomes.error().message);
-  Table table({{"TOPIC", 15}, {"STATUS", 0}});
+  TextTable table({growing("TOPIC"), TextColumn{"STATUS"}});
   for (const std::string& topic : std::set(topics.begin(), topics.end())) {
     Answer<> outcome = client::failure(ErrorCode::kUnknownServerError);
     if (!outcomes) outcome = std::unexpected(outcomes.error());
     if (outcomes && outcomes->contains(topic)) outcome = outcomes->at(topic);
-    table.add({topic, outcome ? "Successful" : "Error: " + outcome.error().message});
+    table.add(topic, outcome ? "Successful" : "Error: " + outcome.error().message);
   }
-  table.print();
+  fmt::print("\n{}", table.text());
 }
 
 Task<Answer<PartitionOffsets>> plan_reset(Admin& admin, const ParsedOptions& options, std::string group,
@@ -349,8 +278,7 @@ Checked<int> run(const ParsedOptions& options) {
                group_tool::choose(options.text("state", ""), "state", "states", {"Dead", "Empty", "Stable"}));
   DOHLE_ASSIGN(const group_tool::ResetInput input, group_tool::read_reset_input(options));
   if (input.failure) return report_failure(*input.failure);
-  DOHLE_ASSIGN(client::Properties properties, admin_properties(options));
-  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
   return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
 }
 

@@ -1,16 +1,16 @@
 // kafka-verifiable-share-consumer: reads a topic as a member of a share group, and prints its events as JSON.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <map>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <client/share_consumer.h>
 #include <fmt/core.h>
 
+#include "cli/admin_calls.h"
 #include "cli/closing.h"
-#include "cli/tool.h"
 #include "perf/test_events.h"
 #include "tools.h"
 
@@ -22,10 +22,8 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kExitAfterSignal = 128;
 constexpr std::int64_t kPollTimeoutMs = 1'000;
 constexpr auto kCloseTimeout = std::chrono::seconds(30);
-constexpr std::int8_t kGroupResource = 32;
 // By the value of their AcknowledgeType, from 1.
 constexpr std::array<std::string_view, 4> kTypeNames{"ACCEPT", "RELEASE", "REJECT", "RENEW"};
 
@@ -47,24 +45,18 @@ OptionParser parser() {
        {"command-config", Takes::kText, "CONFIG-FILE", "Properties file for the consumer."}}};
 }
 
-std::string in_case(std::string_view text, int (*convert)(int)) {
-  std::string out(trimmed_setting(text));
-  for (char& c : out) c = static_cast<char>(convert(static_cast<unsigned char>(c)));
-  return out;
-}
-
 struct Plan {
   std::string mode;
   std::vector<AcknowledgeType> pattern;  // empty: implicit acknowledgement
 };
 
 Checked<Plan> read_plan(const ParsedOptions& options) {
-  Plan plan{in_case(options.text("acknowledgement-mode", "auto"), std::tolower), {}};
+  Plan plan{ascii_lower(trimmed_setting(options.text("acknowledgement-mode", "auto"))), {}};
   if (plan.mode != "auto" && plan.mode != "sync" && plan.mode != "async") {
     return complain("--acknowledgement-mode must be auto, sync or async");
   }
   for (const std::string& word : split(options.text("ack-pattern", ""), ',')) {
-    const auto* found = std::ranges::find(kTypeNames, in_case(word, std::toupper));
+    const auto* found = std::ranges::find(kTypeNames, ascii_upper(trimmed_setting(word)));
     if (found == kTypeNames.end()) {
       return complain(fmt::format("'{}' in --ack-pattern is not accept, release, reject or renew", word));
     }
@@ -107,7 +99,7 @@ class Verifier {
     consumer_ = nullptr;
     event("shutdown_complete");
     if (signal_ == 0) event("shutdown_requested");  // Kafka's tool prints it on every exit
-    co_return signal_ == 0 ? 0 : kExitAfterSignal + signal_;
+    co_return signal_ == 0 ? 0 : kSignalExit + signal_;
   }
 
   void on_signal(int signal) {
@@ -126,23 +118,15 @@ class Verifier {
 
   Task<Answer<>> set_offset_reset(std::string strategy) {
     protocol::IncrementalAlterConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kGroupResource;
-    resource.resource_name = Text(options_.text("group-id", ""));
-    auto& config = resource.configs.emplace_back();
-    config.name = "share.auto.offset.reset";
-    config.value = Text(strategy);
+    add_updates(request, ConfigScope::kGroup, options_.text("group-id", ""), {{"share.auto.offset.reset", strategy}});
     client::Admin admin(*cluster_);
-    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-    for (const auto& result : reply->responses) {
-      if (result.error_code != 0) co_return std::unexpected(item_error(result.error_code, result.error_message));
-    }
+    DOHLE_CO_TRY(co_await alter_configs(admin, std::move(request)));
     event("offset_reset_strategy_set", {{"offsetResetStrategy", Json(strategy)}});
     co_return Answer<>{};
   }
 
   Task<Answer<>> consume() {
-    const std::string strategy = in_case(options_.text("offset-reset-strategy", ""), std::tolower);
+    const std::string strategy = ascii_lower(trimmed_setting(options_.text("offset-reset-strategy", "")));
     if (!strategy.empty()) DOHLE_CO_TRY(co_await set_offset_reset(strategy));
     consumer_->subscribe({options_.text("topic", "")});
     const std::int64_t max_messages = options_.number("max-messages", -1);
@@ -219,19 +203,16 @@ class Verifier {
 };
 
 Checked<int> run(const ParsedOptions& options) {
-  for (const std::string_view name : {"topic", "group-id", "bootstrap-server"}) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
-  }
+  DOHLE_TRY(require_arguments(options, {"topic", "group-id", "bootstrap-server"}));
   DOHLE_ASSIGN(Plan plan, read_plan(options));
   DOHLE_ASSIGN(client::Properties properties, file_properties(options, "command-config"));
   properties["group.id"] = options.text("group-id", "");
   properties["bootstrap.servers"] = options.text("bootstrap-server", "");
   if (!plan.pattern.empty()) properties["share.acknowledgement.mode"] = "explicit";
-  const auto config = client::ShareConsumerConfig::from(properties);
-  if (!config) return complain(config.error());
+  DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   Verifier verifier(options, std::move(plan));
   return with_cluster(
-      properties, [&](Session session) { return verifier.run(session.cluster, *config); },
+      properties, [&](Session session) { return verifier.run(session.cluster, config); },
       [&](int signal) { verifier.on_signal(signal); });
 }
 
