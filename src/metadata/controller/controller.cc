@@ -160,7 +160,7 @@ ApiError Controller::append_batch(std::vector<EncodedRecord> batch) {
     log::warn(kModule, "The metadata log rejected records of epoch {}: {}", term_->epoch.value(),
               last.error().message);
     if (last.error().code == Errc::kRecordTooLarge) {
-      return {ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."};
+      return batch_too_large();
     }
     // Earlier batches may be in the log: only a new epoch knows which.
     const LeaderEpoch epoch = term_->epoch;

@@ -21,6 +21,7 @@
 #include <controller/partitions/topic_control.h>
 #include <controller/security/token_control.h>
 #include <metadata/controller.h>
+#include <metadata/error_responses.h>
 #include <runtime/sync.h>
 
 namespace dohle::metadata {
@@ -88,6 +89,12 @@ runtime::Task<std::expected<T, ApiError>> Controller::write(Decide decide, Appen
   note_processed(start);
   if (ApiError error = co_await settle(term, *last); error.failed()) co_return std::unexpected(std::move(error));
   co_return std::move(decided->response);
+}
+
+template <typename Request, typename Decide>
+runtime::Task<typename Request::Response> Controller::respond(const Request& request, Decide decide) {
+  auto done = co_await write<typename Request::Response>(std::move(decide));
+  co_return done ? std::move(*done) : error_response(request, done.error());
 }
 
 }  // namespace dohle::metadata

@@ -4,6 +4,7 @@
 #include <controller/cluster/feature_control.h>
 #include <controller/cluster/producer_id_control.h>
 #include <controller/controller_state.h>
+#include <metadata/error_responses.h>
 #include <metadata/restore.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
 #include <protocol/messages/allocate_producer_ids_response.h>
@@ -18,22 +19,8 @@
 #include <protocol/messages/update_features_response.h>
 
 namespace dohle::metadata {
-namespace {
 
 using protocol::ErrorCode;
-
-template <typename Response>
-Response failure(const ApiError& error) {
-  Response response;
-  response.error_code = error.number();
-  if constexpr (requires { response.error_message; }) {
-    response.error_message.reset();
-    if (error.message) response.error_message = *error.message;
-  }
-  return response;
-}
-
-}  // namespace
 
 runtime::Task<protocol::AllocateProducerIdsResponse> Controller::execute(
     const protocol::AllocateProducerIdsRequest& request, ControllerRequestContext /*context*/) {
@@ -43,7 +30,7 @@ runtime::Task<protocol::AllocateProducerIdsResponse> Controller::execute(
     const std::int64_t min_first = term.epoch > LeaderEpoch(1) ? producer_id_floor(shard_.clock().wall_ms()) : 0;
     return allocate_producer_ids(term.view(), request.broker_id, request.broker_epoch, min_first);
   });
-  if (!block) co_return failure<Response>(block.error());
+  if (!block) co_return error_response(request, block.error());
   Response response;
   response.producer_id_start = block->first;
   response.producer_id_len = block->size;
@@ -62,7 +49,7 @@ runtime::Task<protocol::BrokerRegistrationResponse> Controller::execute(
                                                .request_version = version,
                                                .now = shard_.clock().now()});
   });
-  if (!epoch) co_return failure<Response>(epoch.error());
+  if (!epoch) co_return error_response(request, epoch.error());
   Response response;
   response.broker_epoch = *epoch;
   co_return response;
@@ -82,9 +69,9 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::
   using Response = protocol::BrokerHeartbeatResponse;
   const auto pass = gate_.enter();
   const std::shared_ptr<Term> term = term_;
-  if (term == nullptr || term->calls.is_closed()) co_return failure<Response>(ErrorCode::kNotController);
+  if (term == nullptr || term->calls.is_closed()) co_return Response{.error_code = number(ErrorCode::kNotController)};
   if (const ApiError error = term->view().check_broker_epoch(broker, frame.broker_epoch); error.failed()) {
-    co_return failure<Response>(error);
+    co_return Response{.error_code = error.number()};
   }
   const CallFrame call = co_await term->calls.exchange(broker, std::move(frame));
   Response response;
@@ -119,7 +106,7 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const proto
         if (decided.in_controlled_shutdown)
           term.heartbeats.set_controlled_shutdown_offset(request.broker_id, end.value());
       });
-  if (!reply) co_return failure<Response>(reply.error());
+  if (!reply) co_return error_response(request, reply.error());
   Response response = reply->response;
   if (ended) add_ended_brokers(response.unknown_tags);
   co_return response;
@@ -130,7 +117,7 @@ runtime::Task<protocol::ControllerRegistrationResponse> Controller::execute(
   using Response = protocol::ControllerRegistrationResponse;
   const auto done = co_await write<bool>(
       [this, &request](Term& term) { return managers_->cluster.register_controller(term.view(), request); });
-  co_return done ? Response{} : failure<Response>(done.error());
+  co_return done ? Response{} : error_response(request, done.error());
 }
 
 runtime::Task<protocol::UnregisterBrokerResponse> Controller::execute(const protocol::UnregisterBrokerRequest& request,
@@ -138,7 +125,7 @@ runtime::Task<protocol::UnregisterBrokerResponse> Controller::execute(const prot
   using Response = protocol::UnregisterBrokerResponse;
   const auto done = co_await write<bool>(
       [this, &request](Term& term) { return managers_->cluster.unregister_broker(term.view(), request.broker_id); });
-  co_return done ? Response{} : failure<Response>(done.error());
+  co_return done ? Response{} : error_response(request, done.error());
 }
 
 runtime::Task<protocol::UnregisterControllerResponse> Controller::execute(
@@ -147,7 +134,7 @@ runtime::Task<protocol::UnregisterControllerResponse> Controller::execute(
   const auto done = co_await write<bool>([this, &request](const Term& term) {
     return ClusterControl::unregister_controller(term.view(), request.controller_id, config_.node_id);
   });
-  co_return done ? Response{} : failure<Response>(done.error());
+  co_return done ? Response{} : error_response(request, done.error());
 }
 
 runtime::Task<protocol::UpdateFeaturesResponse> Controller::execute(const protocol::UpdateFeaturesRequest& request,
@@ -182,9 +169,10 @@ runtime::Task<protocol::UpdateFeaturesResponse> Controller::execute(const protoc
     if (request.validate_only) decision.records.clear();
     return decision;
   });
-  if (!done) co_return failure<Response>(done.error());
+  if (!done) co_return error_response(request, done.error());
   if (done->failed()) {
-    co_return failure<Response>(
+    co_return error_response(
+        request,
         {done->code, fmt::format("The update failed for all features since the following feature had an error: {}",
                                  done->message.value_or(""))});
   }

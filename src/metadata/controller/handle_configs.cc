@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <controller/controller_state.h>
+#include <metadata/error_responses.h>
 #include <protocol/messages/alter_configs_request.h>
 #include <protocol/messages/alter_configs_response.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
@@ -18,9 +19,7 @@ using protocol::ErrorCode;
 template <typename Response>
 void answer(Response& response, std::int8_t type, std::string_view name, const ApiError& error) {
   auto& result = response.responses.emplace_back();
-  result.error_code = error.number();
-  result.error_message.reset();
-  if (error.message) result.error_message = *error.message;
+  set_error(result, error);
   result.resource_type = type;
   result.resource_name = name;
 }
@@ -70,16 +69,6 @@ Response failure(const Request& request, const ApiError& error) {
   return response;
 }
 
-template <typename Response>
-Decided<Response> finish(Response response, RecordList records, bool validate_only) {
-  if (records.size() > kMaxRecordsPerBatch) {
-    return std::unexpected(
-        ApiError(ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."));
-  }
-  if (validate_only) records.clear();
-  return Decision<Response>{std::move(records), std::move(response)};
-}
-
 }  // namespace
 
 runtime::Task<protocol::IncrementalAlterConfigsResponse> Controller::execute(
@@ -96,7 +85,7 @@ runtime::Task<protocol::IncrementalAlterConfigsResponse> Controller::execute(
       }
       return managers_->configs.alter_incrementally(view, resource, changes, false, forwarded, records);
     });
-    return finish(std::move(response), std::move(records), request.validate_only);
+    return finish_decision<Response>({std::move(records), std::move(response)}, request.validate_only);
   });
   co_return done ? std::move(*done) : failure<Response>(request, done.error());
 }
@@ -114,7 +103,7 @@ runtime::Task<protocol::AlterConfigsResponse> Controller::execute(const protocol
       }
       return managers_->configs.alter_legacy(view, resource, values, forwarded, records);
     });
-    return finish(std::move(response), std::move(records), request.validate_only);
+    return finish_decision<Response>({std::move(records), std::move(response)}, request.validate_only);
   });
   co_return done ? std::move(*done) : failure<Response>(request, done.error());
 }

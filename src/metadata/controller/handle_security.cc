@@ -11,37 +11,27 @@ namespace dohle::metadata {
 
 runtime::Task<protocol::AlterClientQuotasResponse> Controller::execute(
     const protocol::AlterClientQuotasRequest& request, ControllerRequestContext /*context*/) {
-  using Response = protocol::AlterClientQuotasResponse;
-  auto done = co_await write<Response>(
-      [&request](const Term& term) -> Decided<Response> { return alter_client_quotas(term.view(), request); });
-  co_return done ? std::move(*done) : error_response(request, done.error());
+  co_return co_await respond(request,
+                             [&request](const Term& term) { return alter_client_quotas(term.view(), request); });
 }
 
 runtime::Task<protocol::AlterUserScramCredentialsResponse> Controller::execute(
     const protocol::AlterUserScramCredentialsRequest& request, ControllerRequestContext /*context*/) {
-  using Response = protocol::AlterUserScramCredentialsResponse;
-  auto done = co_await write<Response>(
-      [&request](const Term& term) -> Decided<Response> { return alter_scram_credentials(term.view(), request); });
-  co_return done ? std::move(*done) : error_response(request, done.error());
+  co_return co_await respond(request,
+                             [&request](const Term& term) { return alter_scram_credentials(term.view(), request); });
 }
 
 runtime::Task<protocol::CreateAclsResponse> Controller::execute(const protocol::CreateAclsRequest& request,
                                                                 ControllerRequestContext /*context*/) {
-  using Response = protocol::CreateAclsResponse;
   if (!authorizer_.is_enabled()) co_return error_response(request, no_authorizer_error());
-  auto done = co_await write<Response>([this, &request](const Term& term) -> Decided<Response> {
-    return create_acls(term.view(), request, shard_.random());
-  });
-  co_return done ? std::move(*done) : error_response(request, done.error());
+  co_return co_await respond(
+      request, [this, &request](const Term& term) { return create_acls(term.view(), request, shard_.random()); });
 }
 
 runtime::Task<protocol::DeleteAclsResponse> Controller::execute(const protocol::DeleteAclsRequest& request,
                                                                 ControllerRequestContext /*context*/) {
-  using Response = protocol::DeleteAclsResponse;
   if (!authorizer_.is_enabled()) co_return error_response(request, no_authorizer_error());
-  auto done = co_await write<Response>(
-      [&request](const Term& term) -> Decided<Response> { return delete_acls(term.view(), request); });
-  co_return done ? std::move(*done) : error_response(request, done.error());
+  co_return co_await respond(request, [&request](const Term& term) { return delete_acls(term.view(), request); });
 }
 
 runtime::Task<protocol::CreateDelegationTokenResponse> Controller::execute(
@@ -55,20 +45,16 @@ runtime::Task<protocol::CreateDelegationTokenResponse> Controller::execute(
 
 runtime::Task<protocol::RenewDelegationTokenResponse> Controller::execute(
     const protocol::RenewDelegationTokenRequest& request, ControllerRequestContext context) {
-  using Response = protocol::RenewDelegationTokenResponse;
-  auto done = co_await write<Response>([this, &request, &context](const Term& term) -> Decided<Response> {
+  co_return co_await respond(request, [this, &request, &context](const Term& term) {
     return managers_->tokens.renew({term.view(), context.principal, shard_.clock().wall_ms()}, request);
   });
-  co_return done ? std::move(*done) : error_response(request, done.error());
 }
 
 runtime::Task<protocol::ExpireDelegationTokenResponse> Controller::execute(
     const protocol::ExpireDelegationTokenRequest& request, ControllerRequestContext context) {
-  using Response = protocol::ExpireDelegationTokenResponse;
-  auto done = co_await write<Response>([this, &request, &context](const Term& term) -> Decided<Response> {
+  co_return co_await respond(request, [this, &request, &context](const Term& term) {
     return managers_->tokens.expire({term.view(), context.principal, shard_.clock().wall_ms()}, request);
   });
-  co_return done ? std::move(*done) : error_response(request, done.error());
 }
 
 void Controller::remove_expired_tokens() {

@@ -1,23 +1,18 @@
 // Controller: CreateTopics, DeleteTopics, CreatePartitions, and what they answer when the whole request fails.
 #include <controller/controller_state.h>
+#include <metadata/error_responses.h>
 
 namespace dohle::metadata {
 namespace {
 
 using protocol::ErrorCode;
 
-void set_message(std::optional<Text>& to, const ApiError& error) {
-  to.reset();
-  if (error.message) to = *error.message;
-}
-
 protocol::CreateTopicsResponse failure(const protocol::CreateTopicsRequest& request, const ApiError& error) {
   protocol::CreateTopicsResponse response;
   for (const auto& topic : request.topics) {
     auto& result = response.topics.emplace_back();
     result.name = topic.name.str();
-    result.error_code = error.number();
-    set_message(result.error_message, error);
+    set_error(result, error);
   }
   return response;
 }
@@ -44,8 +39,7 @@ protocol::CreatePartitionsResponse failure(const protocol::CreatePartitionsReque
   for (const auto& topic : request.topics) {
     auto& result = response.results.emplace_back();
     result.name = topic.name.str();
-    result.error_code = error.number();
-    set_message(result.error_message, error);
+    set_error(result, error);
   }
   return response;
 }

@@ -15,6 +15,10 @@ namespace dohle::metadata {
 // More than this in one user's operation is refused with POLICY_VIOLATION; other operations are split.
 inline constexpr std::size_t kMaxRecordsPerBatch = 10000;
 
+[[nodiscard]] inline ApiError batch_too_large() {
+  return {protocol::ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."};
+}
+
 class RecordList {
  public:
   template <typename T>
@@ -44,5 +48,13 @@ struct Decision {
 
 template <typename T>
 using Decided = std::expected<Decision<T>, ApiError>;
+
+// Rejects a user's operation that exceeds one batch, and drops the records of one that is only validated.
+template <typename T>
+[[nodiscard]] Decided<T> finish_decision(Decision<T> decision, bool validate_only = false) {
+  if (decision.records.size() > kMaxRecordsPerBatch) return std::unexpected(batch_too_large());
+  if (validate_only) decision.records.clear();
+  return decision;
+}
 
 }  // namespace dohle::metadata

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <controller/partitions/topic_control.h>
+#include <metadata/error_responses.h>
 #include <protocol/messages/remove_topic_record.h>
 
 namespace dohle::metadata {
@@ -30,15 +31,9 @@ struct Wanted {
 void answer(protocol::DeleteTopicsResponse& response, std::optional<std::string> name, const Uuid& id,
             const ApiError& error) {
   auto& result = response.responses.emplace_back();
-  if (name) {
-    result.name = std::move(*name);
-  } else {
-    result.name.reset();
-  }
+  result.name = std::move(name);
   result.topic_id = id;
-  result.error_code = error.number();
-  result.error_message.reset();
-  if (error.message) result.error_message = *error.message;
+  set_error(result, error);
 }
 
 Wanted sort_out(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response) {
@@ -103,11 +98,7 @@ Decided<protocol::DeleteTopicsResponse> TopicControl::delete_topics(
     decision.records.add(record, 0);
     answer(response, name, id, {});
   }
-  if (decision.records.size() > kMaxRecordsPerBatch) {
-    return std::unexpected(
-        ApiError(ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."));
-  }
-  return decision;
+  return finish_decision(std::move(decision));
 }
 
 }  // namespace dohle::metadata

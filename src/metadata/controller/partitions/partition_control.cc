@@ -6,6 +6,7 @@
 #include <controller/partitions/recovery_tracker.h>
 #include <fmt/format.h>
 #include <image/partition_records.h>
+#include <metadata/error_responses.h>
 
 namespace dohle::metadata {
 namespace {
@@ -13,14 +14,6 @@ namespace {
 using protocol::ErrorCode;
 
 bool contains(const ReplicaIds& ids, std::int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
-
-void set_message(std::optional<Text>& to, const ApiError& error) {
-  if (error.message) {
-    to = *error.message;
-  } else {
-    to.reset();
-  }
-}
 
 }  // namespace
 
@@ -170,8 +163,7 @@ Decided<protocol::ElectLeadersResponse> PartitionControl::elect_leaders(
     if (all && error.code == ErrorCode::kElectionNotNeeded) return;
     auto& partition = result.partition_result.emplace_back();
     partition.partition_id = id;
-    partition.error_code = error.number();
-    set_message(partition.error_message, error);
+    set_error(partition, error);
   };
   if (request.topic_partitions) {
     for (const auto& topic : *request.topic_partitions) {

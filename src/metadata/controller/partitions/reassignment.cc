@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <controller/partitions/partition_control.h>
+#include <metadata/error_responses.h>
 
 namespace dohle::metadata {
 namespace {
@@ -147,9 +148,7 @@ Decided<protocol::AlterPartitionReassignmentsResponse> PartitionControl::alter_r
           reassign_one(view, asked.name.get(), target, request.allow_replication_factor_change, decision.records);
       auto& result = topic.partitions.emplace_back();
       result.partition_index = target.partition_index;
-      result.error_code = error.number();
-      result.error_message.reset();
-      if (error.message) result.error_message = *error.message;
+      set_error(result, error);
     }
   }
   return decision;

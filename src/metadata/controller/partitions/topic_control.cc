@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <image/partition_records.h>
+#include <metadata/error_responses.h>
 #include <placement/settings.h>
 #include <protocol/messages/remove_topic_record.h>
 #include <protocol/messages/topic_record.h>
@@ -69,11 +70,6 @@ ApiError all_inactive(std::size_t replication_factor) {
           fmt::format("Unable to replicate the partition {} time(s): All brokers are currently fenced or in controlled "
                       "shutdown.",
                       replication_factor)};
-}
-
-bool too_many(const RecordList& records) { return records.size() > kMaxRecordsPerBatch; }
-ApiError too_many_error() {
-  return {ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."};
 }
 
 }  // namespace
@@ -142,16 +138,12 @@ Decided<protocol::CreateTopicsResponse> TopicControl::create_topics(const Contro
     } else {
       error = create_topic(view, topic, forwarded, decision.records, result);
     }
-    result.error_code = error.number();
-    result.error_message.reset();
-    if (error.message) result.error_message = *error.message;
+    set_error(result, error);
     auto& results = duplicate || metadata ? refused : decision.response.topics;
     results.push_back(std::move(result));
   }
   std::ranges::move(refused, std::back_inserter(decision.response.topics));
-  if (too_many(decision.records)) return std::unexpected(too_many_error());
-  if (request.validate_only) decision.records.clear();
-  return decision;
+  return finish_decision(std::move(decision), request.validate_only);
 }
 
 ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopic& topic, bool forwarded,
@@ -302,7 +294,8 @@ ApiError TopicControl::grow_topic(const ControlView& view,
                         existing, wanted.count)};
   }
   const std::int32_t additional = wanted.count - existing;
-  if (std::cmp_greater(out.size() + static_cast<std::size_t>(additional), kMaxRecordsPerBatch)) return too_many_error();
+  if (std::cmp_greater(out.size() + static_cast<std::size_t>(additional), kMaxRecordsPerBatch))
+    return batch_too_large();
   if (wanted.assignments && std::cmp_not_equal(wanted.assignments->size(), additional)) {
     return {ErrorCode::kInvalidReplicaAssignment,
             fmt::format("Attempted to add {} additional partition(s), but only {} assignment(s) were specified.",
@@ -353,9 +346,7 @@ Decided<protocol::CreatePartitionsResponse> TopicControl::create_partitions(
                                      : grow_topic(view, topic, decision.records);
     auto& result = decision.response.results.emplace_back();
     result.name = topic.name.str();
-    result.error_code = error.number();
-    result.error_message.reset();
-    if (error.message) result.error_message = *error.message;
+    set_error(result, error);
   }
   if (request.validate_only) decision.records.clear();
   return decision;

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <metadata/error_responses.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/client_quota_record.h>
@@ -102,19 +103,33 @@ ApiError alter(const ControlView& view, const QuotaEntity& entity, const Changes
   return {};
 }
 
-}  // namespace
+// Types that are named twice count once, with the last name.
+QuotaEntity entity_of(const auto& parts) {
+  std::map<std::string, std::optional<std::string>> by_type;
+  for (const auto& part : parts) {
+    by_type[part.entity_type.str()] = part.entity_name ? std::optional(part.entity_name->str()) : std::nullopt;
+  }
+  return {by_type.begin(), by_type.end()};
+}
 
 void answer_entity(protocol::AlterClientQuotasResponse& response, const QuotaEntity& entity, const ApiError& error) {
   auto& row = response.entries.emplace_back();
-  row.error_code = error.number();
-  row.error_message.reset();
-  if (error.message) row.error_message = *error.message;
+  set_error(row, error);
   for (const auto& [type, name] : entity) {
     auto& part = row.entity.emplace_back();
     part.entity_type = type;
     part.entity_name.reset();
     if (name) part.entity_name = *name;
   }
+}
+
+}  // namespace
+
+protocol::AlterClientQuotasResponse error_response(const protocol::AlterClientQuotasRequest& request,
+                                                   const ApiError& error) {
+  protocol::AlterClientQuotasResponse response;
+  for (const auto& entry : request.entries) answer_entity(response, entity_of(entry.entity), error);
+  return response;
 }
 
 Decided<protocol::AlterClientQuotasResponse> alter_client_quotas(const ControlView& view,
@@ -132,13 +147,8 @@ Decided<protocol::AlterClientQuotasResponse> alter_client_quotas(const ControlVi
     outcomes[entity] = twice ? invalid("An entity, and each of its quotas, may be named once in a request.")
                              : alter(view, entity, changes, decision.records);
   }
-  if (decision.records.size() > kMaxRecordsPerBatch) {
-    return std::unexpected(
-        ApiError(ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."));
-  }
   for (const auto& [entity, error] : outcomes) answer_entity(decision.response, entity, error);
-  if (request.validate_only) decision.records.clear();
-  return decision;
+  return finish_decision(std::move(decision), request.validate_only);
 }
 
 }  // namespace dohle::metadata

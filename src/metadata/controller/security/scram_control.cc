@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include <metadata/error_responses.h>
 #include <metadata/scram.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
 #include <protocol/messages/alter_user_scram_credentials_response.h>
@@ -89,9 +90,7 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(co
   for (const auto& [user, change] : changes) {
     auto& result = decision.response.results.emplace_back();
     result.user = user;
-    result.error_code = change.error.number();
-    result.error_message.reset();
-    if (change.error.message) result.error_message = *change.error.message;
+    set_error(result, change.error);
     if (!change.error.failed()) write(change, decision.records);
   }
   return decision;

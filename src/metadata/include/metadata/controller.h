@@ -140,6 +140,9 @@ class Controller final : public LeadershipListener {
   };
   template <typename T, typename Decide, typename Appended = NothingMore>
   runtime::Task<std::expected<T, ApiError>> write(Decide decide, Appended appended = {});
+  // write() for a decision that yields the response; a failure becomes the request's error_response().
+  template <typename Request, typename Decide>
+  runtime::Task<typename Request::Response> respond(const Request& request, Decide decide);
   void start_periodic(runtime::Duration interval, void (Controller::*task)());
   runtime::Task<void> run_periodic(runtime::Gate::Pass pass, std::shared_ptr<Term> term, runtime::Duration interval,
                                    void (Controller::*task)());

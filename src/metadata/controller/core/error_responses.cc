@@ -4,16 +4,8 @@
 #include <string_view>
 
 #include <controller/core/controller_messages.h>
-#include <controller/security/client_quota_control.h>
 
 namespace dohle::metadata {
-
-protocol::AlterClientQuotasResponse error_response(const protocol::AlterClientQuotasRequest& request,
-                                                   const ApiError& error) {
-  protocol::AlterClientQuotasResponse response;
-  for (const auto& entry : request.entries) answer_entity(response, entity_of(entry.entity), error);
-  return response;
-}
 
 protocol::AlterPartitionReassignmentsResponse error_response(
     const protocol::AlterPartitionReassignmentsRequest& request, const ApiError& error) {
