@@ -14,78 +14,6 @@
 #include <runtime/shard.h>
 #include <runtime/task.h>
 
-namespace dohle::protocol {
-struct AddRaftVoterRequest;
-struct AddRaftVoterResponse;
-struct AllocateProducerIdsRequest;
-struct AllocateProducerIdsResponse;
-struct AlterClientQuotasRequest;
-struct AlterClientQuotasResponse;
-struct AlterConfigsRequest;
-struct AlterConfigsResponse;
-struct AlterPartitionReassignmentsRequest;
-struct AlterPartitionReassignmentsResponse;
-struct AlterPartitionRequest;
-struct AlterPartitionResponse;
-struct AlterUserScramCredentialsRequest;
-struct AlterUserScramCredentialsResponse;
-struct AssignReplicasToDirsRequest;
-struct AssignReplicasToDirsResponse;
-struct BrokerHeartbeatRequest;
-struct BrokerHeartbeatResponse;
-struct BrokerRegistrationRequest;
-struct BrokerRegistrationResponse;
-struct ControllerRegistrationRequest;
-struct ControllerRegistrationResponse;
-struct CreateAclsRequest;
-struct CreateAclsResponse;
-struct CreateDelegationTokenRequest;
-struct CreateDelegationTokenResponse;
-struct CreatePartitionsRequest;
-struct CreatePartitionsResponse;
-struct CreateTopicsRequest;
-struct CreateTopicsResponse;
-struct DeleteAclsRequest;
-struct DeleteAclsResponse;
-struct DeleteTopicsRequest;
-struct DeleteTopicsResponse;
-struct DescribeQuorumRequest;
-struct DescribeQuorumResponse;
-struct ElectLeadersRequest;
-struct ElectLeadersResponse;
-struct ExpireDelegationTokenRequest;
-struct ExpireDelegationTokenResponse;
-struct IncrementalAlterConfigsRequest;
-struct IncrementalAlterConfigsResponse;
-struct ListPartitionReassignmentsRequest;
-struct ListPartitionReassignmentsResponse;
-struct RemoveRaftVoterRequest;
-struct RemoveRaftVoterResponse;
-struct RenewDelegationTokenRequest;
-struct RenewDelegationTokenResponse;
-struct UnregisterBrokerRequest;
-struct UnregisterBrokerResponse;
-struct UnregisterControllerRequest;
-struct UnregisterControllerResponse;
-struct UpdateFeaturesRequest;
-struct UpdateFeaturesResponse;
-}  // namespace dohle::protocol
-
-namespace dohle::metadata {
-
-// Who asks, and in which version of the message.
-struct ControllerRequestContext {
-  std::int16_t api_version = 0;
-  std::string principal = "User:ANONYMOUS";
-  std::string client_id;
-  std::string client_host;  // in digits; empty where a node asks for itself
-  bool forwarded = true;    // by a broker that has checked it; false when a client asked the controller itself
-  bool token_authenticated = false;
-  // The node's own request. The controller of this process does not authorize it; another one authorizes the
-  // principal of the node's connection. Channels set it for the messages that no client can have forwarded.
-  bool from_this_node = false;
-};
-
 // X(message name): one overload each of ControllerChannel::send and Controller::handle.
 #define DOHLE_CONTROLLER_MESSAGES(X) \
   X(AddRaftVoter)                    \
@@ -115,6 +43,29 @@ struct ControllerRequestContext {
   X(UnregisterBroker)                \
   X(UnregisterController)            \
   X(UpdateFeatures)
+
+namespace dohle::protocol {
+#define DOHLE_X(name)   \
+  struct name##Request; \
+  struct name##Response;
+DOHLE_CONTROLLER_MESSAGES(DOHLE_X)
+#undef DOHLE_X
+}  // namespace dohle::protocol
+
+namespace dohle::metadata {
+
+// Who asks, and in which version of the message.
+struct ControllerRequestContext {
+  std::int16_t api_version = 0;
+  std::string principal = "User:ANONYMOUS";
+  std::string client_id;
+  std::string client_host;  // in digits; empty where a node asks for itself
+  bool forwarded = true;    // by a broker that has checked it; false when a client asked the controller itself
+  bool token_authenticated = false;
+  // The node's own request. The controller of this process does not authorize it; another one authorizes the
+  // principal of the node's connection. Channels set it for the messages that no client can have forwarded.
+  bool from_this_node = false;
+};
 
 // Whether brokers forward this API for clients, in an Envelope (KIP-590).
 [[nodiscard]] constexpr bool is_forwarded(std::int16_t api_key) {
