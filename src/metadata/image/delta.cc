@@ -5,30 +5,13 @@
 
 #include <fmt/format.h>
 
+#include <base/reader.h>
 #include <image/partition_records.h>
+#include <image/record_builders.h>
 #include <image/record_codec.h>
 #include <image/security_records.h>
 #include <metadata/features.h>
-#include <protocol/messages/access_control_entry_record.h>
-#include <protocol/messages/broker_registration_change_record.h>
-#include <protocol/messages/clear_elr_record.h>
-#include <protocol/messages/client_quota_record.h>
-#include <protocol/messages/config_record.h>
-#include <protocol/messages/delegation_token_record.h>
-#include <protocol/messages/feature_level_record.h>
-#include <protocol/messages/fence_broker_record.h>
-#include <protocol/messages/producer_ids_record.h>
-#include <protocol/messages/register_broker_record.h>
-#include <protocol/messages/register_controller_record.h>
-#include <protocol/messages/remove_access_control_entry_record.h>
-#include <protocol/messages/remove_delegation_token_record.h>
-#include <protocol/messages/remove_topic_record.h>
-#include <protocol/messages/remove_user_scram_credential_record.h>
-#include <protocol/messages/topic_record.h>
-#include <protocol/messages/unfence_broker_record.h>
-#include <protocol/messages/unregister_broker_record.h>
-#include <protocol/messages/unregister_controller_record.h>
-#include <protocol/messages/user_scram_credential_record.h>
+#include <protocol/metadata_records.h>
 
 namespace dohle::metadata {
 namespace {
@@ -36,14 +19,6 @@ namespace {
 std::vector<Uuid> sorted(std::vector<Uuid> ids) {
   std::ranges::sort(ids);
   return ids;
-}
-
-template <typename Endpoints>
-std::vector<EndpointImage> endpoints_of(const Endpoints& endpoints) {
-  std::vector<EndpointImage> out;
-  out.reserve(endpoints.size());
-  for (const auto& e : endpoints) out.push_back({e.name.str(), e.host.str(), e.port, e.security_protocol});
-  return out;
 }
 
 template <typename Features>
@@ -73,24 +48,6 @@ Result<RecordFrame> parse_frame(Bytes framed_record) {
                 fmt::format("A metadata record has frame version {}; only 1 is supported.", frame_version));
   }
   return RecordFrame{static_cast<std::int16_t>(type), static_cast<std::int16_t>(version), reader.rest()};
-}
-
-std::unexpected<Error> trailing_bytes(const RecordFrame& frame, std::size_t count) {
-  return fail(Errc::kMalformed, fmt::format("A metadata record of type {} ends {} bytes early.", frame.type, count));
-}
-
-EncodedRecord frame_body(std::int16_t type, std::int16_t version, Bytes body) {
-  EncodedRecord out;
-  out.reserve(body.size() + 5);
-  const auto put = [&out](std::uint32_t value) {
-    for (; value >= 0x80; value >>= 7U) out.push_back(static_cast<std::uint8_t>(value | 0x80U));
-    out.push_back(static_cast<std::uint8_t>(value));
-  };
-  put(1);
-  put(static_cast<std::uint32_t>(type));
-  put(static_cast<std::uint32_t>(version));
-  out.insert(out.end(), body.begin(), body.end());
-  return out;
 }
 
 MetadataDelta::MetadataDelta(ImageRef base) : base_(std::move(base)), image_(*base_) {}
@@ -409,7 +366,12 @@ struct MetadataDelta::Replay {
 
   template <typename T>
   Result<> decode_and_replay() const {
-    DOHLE_ASSIGN(const T record, decode_record<T>(frame));
+    Reader reader(frame.body);
+    DOHLE_ASSIGN(const T record, T::decode(reader, frame.version));
+    if (reader.remaining() > 0) {
+      return fail(Errc::kMalformed,
+                  fmt::format("A metadata record of type {} ends {} bytes early.", frame.type, reader.remaining()));
+    }
     return on(record);
   }
 

@@ -33,10 +33,9 @@ protocol::BrokerRegistrationRequest registration_of(const BrokerLifecycleConfig&
   request.broker_id = config.broker_id;
   request.cluster_id = config.cluster_id;
   request.incarnation_id = config.incarnation_id;
-  add_listeners(request, config.endpoints);
+  add_listeners(request.listeners, config.endpoints);
   add_features(request);
-  request.rack.reset();
-  if (config.rack) request.rack = *config.rack;
+  request.rack = config.rack;
   request.log_dirs = config.directories;
   request.previous_broker_epoch = config.previous_broker_epoch;
   return request;

@@ -23,7 +23,7 @@ protocol::ControllerRegistrationRequest registration_of(const ControllerRegistra
   protocol::ControllerRegistrationRequest request;
   request.controller_id = config.controller_id;
   request.incarnation_id = config.incarnation_id;
-  add_listeners(request, config.endpoints);
+  add_listeners(request.listeners, config.endpoints);
   add_features(request);
   return request;
 }

@@ -10,8 +10,8 @@
 #include <fmt/ranges.h>
 
 #include <base/trim.h>
+#include <image/record_builders.h>
 #include <image/record_codec.h>
-#include <protocol/messages/feature_level_record.h>
 #include <storage_format/scram_arguments.h>
 
 namespace dohle::metadata {
@@ -197,10 +197,7 @@ Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::str
 std::vector<EncodedRecord> bootstrap_records(MetadataVersion version, const FeatureLevels& levels) {
   std::vector<EncodedRecord> out;
   const auto add = [&out](std::string_view name, std::int16_t level) {
-    protocol::FeatureLevelRecord record;
-    record.name = name;
-    record.feature_level = level;
-    out.push_back(encode_record(record, 0));
+    out.push_back(encode_record(feature_level_record(name, level), 0));
   };
   add(kMetadataVersionFeature, version.level());
   for (const auto& [name, level] : levels) {

@@ -4,13 +4,12 @@
 #include <string>
 
 #include <image/partition_records.h>
+#include <image/record_builders.h>
 #include <metadata/features.h>
 #include <metadata/restore.h>
 #include <protocol/messages/abort_transaction_record.h>
 #include <protocol/messages/begin_transaction_record.h>
-#include <protocol/messages/config_record.h>
 #include <protocol/messages/end_transaction_record.h>
-#include <protocol/messages/producer_ids_record.h>
 
 namespace dohle::metadata {
 namespace {
@@ -22,12 +21,7 @@ protocol::AbortTransactionRecord abort_record() {
 }
 
 protocol::ConfigRecord cluster_setting(std::string_view name, std::int64_t value) {
-  protocol::ConfigRecord record;
-  record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-  record.resource_name = "";
-  record.name = name;
-  record.value = std::to_string(value);
-  return record;
+  return config_record({ConfigResourceType::kBroker, ""}, name, std::to_string(value));
 }
 
 PartitionRegistration after_restore(PartitionRegistration partition, std::int32_t min_epoch) {
@@ -85,12 +79,9 @@ RecordList restore_records(const MetadataImage& image, std::int64_t wall_ms) {
   // If the ids are ahead of the clock, it was wrong at some time, and says nothing about how many were used.
   constexpr std::int64_t kBlindJump = 1'000'000'000;
   const std::int64_t next = image.producer_ids().next_producer_id;
-  protocol::ProducerIdsRecord ids;
-  ids.broker_id = -1;
-  ids.broker_epoch = -1;
-  ids.next_producer_id = next < producer_id_floor(wall_ms) ? producer_id_floor(wall_ms) : next + kBlindJump;
-  records.add(ids, 0);
-  records.add(cluster_setting(kMinProducerIdSetting, ids.next_producer_id), 0);
+  const std::int64_t first = next < producer_id_floor(wall_ms) ? producer_id_floor(wall_ms) : next + kBlindJump;
+  records.add(next_producer_id_record(first), 0);
+  records.add(cluster_setting(kMinProducerIdSetting, first), 0);
   return records;
 }
 

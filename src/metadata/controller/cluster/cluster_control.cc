@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <base/log.h>
+#include <image/record_builders.h>
 #include <protocol/messages/broker_registration_change_record.h>
 #include <protocol/messages/register_broker_record.h>
 #include <protocol/messages/register_controller_record.h>
@@ -19,22 +20,15 @@ namespace {
 using protocol::ErrorCode;
 constexpr std::string_view kModule = "metadata";
 
-template <typename To, typename From>
-To endpoint_record(const From& from) {
-  To to;
-  to.name = from.name.str();
-  to.host = from.host.str();
-  to.port = from.port;
-  to.security_protocol = from.security_protocol;
-  return to;
-}
-template <typename To, typename From>
-To feature_record(const From& from) {
-  To to;
-  to.name = from.name.str();
-  to.min_supported_version = from.min_supported_version;
-  to.max_supported_version = from.max_supported_version;
-  return to;
+// What the registrations of brokers and controllers have in common.
+template <typename Record, typename Request>
+Record registration_record(const Request& request) {
+  Record record{.incarnation_id = request.incarnation_id};
+  add_listeners(record.end_points, endpoints_of(request.listeners));
+  for (const auto& feature : request.features) {
+    add_feature(record.features, feature.name, {feature.min_supported_version, feature.max_supported_version});
+  }
+  return record;
 }
 
 // BrokerRegistrationChangeRecord's values.
@@ -132,17 +126,10 @@ Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
   }
 
   Decision<std::int64_t> decision{.records = {}, .response = registration.next_write_offset, .atomic = false};
-  protocol::RegisterBrokerRecord record;
+  auto record = registration_record<protocol::RegisterBrokerRecord>(request);
   record.broker_id = request.broker_id;
-  record.incarnation_id = request.incarnation_id;
   record.rack.reset();  // the schema's default is an empty string
   if (request.rack) record.rack = request.rack->str();
-  using Record = protocol::RegisterBrokerRecord;
-  for (const auto& listener : request.listeners) {
-    record.end_points.push_back(endpoint_record<Record::BrokerEndpoint>(listener));
-  }
-  for (const auto& feature : request.features)
-    record.features.push_back(feature_record<Record::BrokerFeature>(feature));
   if (version.has_directory_assignment()) record.log_dirs = request.log_dirs;
   if (same_incarnation) {
     decision.response = existing->epoch;
@@ -186,17 +173,9 @@ Decided<bool> ClusterControl::register_controller(const ControlView& view,
     return std::unexpected(ApiError(ErrorCode::kUnsupportedVersion,
                                     "The current metadata.version is too old to support controller registrations."));
   }
-  using Record = protocol::RegisterControllerRecord;
-  Record record;
+  auto record = registration_record<protocol::RegisterControllerRecord>(request);
   record.controller_id = request.controller_id;
-  record.incarnation_id = request.incarnation_id;
   record.zk_migration_ready = false;
-  for (const auto& listener : request.listeners) {
-    record.end_points.push_back(endpoint_record<Record::ControllerEndpoint>(listener));
-  }
-  for (const auto& feature : request.features) {
-    record.features.push_back(feature_record<Record::ControllerFeature>(feature));
-  }
   Decision<bool> decision{.records = {}, .response = true};
   decision.records.add(record, 0);
   return decision;

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <protocol/messages/feature_level_record.h>
+#include <image/record_builders.h>
 
 namespace dohle::metadata {
 namespace {
@@ -111,10 +111,7 @@ Decision<ApiError> update_features(const ControlView& view, const QuorumSetting&
       return decision;
     }
     if (update.name == kKRaftVersionFeature) continue;
-    protocol::FeatureLevelRecord record;
-    record.name = update.name;
-    record.feature_level = update.level;
-    decision.records.add(record, 0);
+    decision.records.add(feature_level_record(update.name, update.level), 0);
   }
   return decision;
 }

@@ -7,8 +7,8 @@
 #include <fmt/ranges.h>
 
 #include <base/property_lists.h>
+#include <image/record_builders.h>
 #include <protocol/messages/clear_elr_record.h>
-#include <protocol/messages/config_record.h>
 
 namespace dohle::metadata {
 namespace {
@@ -19,20 +19,6 @@ constexpr std::string_view kMinInSyncReplicas = "min.insync.replicas";
 constexpr std::string_view kUncleanElection = "unclean.leader.election.enable";
 constexpr std::string_view kCordonedLogDirs = "cordoned.log.dirs";
 constexpr std::size_t kMaxValueLength = 32767;
-
-protocol::ConfigRecord config_record(const ConfigResource& resource, std::string_view name,
-                                     const std::optional<std::string>& value) {
-  protocol::ConfigRecord record;
-  record.resource_type = static_cast<std::int8_t>(resource.type);
-  record.resource_name = resource.name;
-  record.name = name;
-  if (value) {
-    record.value = *value;
-  } else {
-    record.value.reset();
-  }
-  return record;
-}
 
 std::vector<std::string> split_trimmed(std::string_view text) {
   std::vector<std::string> out = split_at_commas(text);

@@ -9,10 +9,10 @@
 
 #include <fmt/format.h>
 
+#include <image/record_builders.h>
 #include <metadata/error_responses.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
-#include <protocol/messages/client_quota_record.h>
 #include <security/client_address.h>
 
 namespace dohle::metadata {
@@ -71,20 +71,6 @@ ApiError check_value(const QuotaEntity& entity, std::string_view key, double val
   return {};
 }
 
-protocol::ClientQuotaRecord record_of(const QuotaEntity& entity, std::string_view key, std::optional<double> value) {
-  protocol::ClientQuotaRecord record;
-  for (const auto& [type, name] : entity) {
-    auto& part = record.entity.emplace_back();
-    part.entity_type = type;
-    part.entity_name.reset();
-    if (name) part.entity_name = *name;
-  }
-  record.key = key;
-  record.value = value.value_or(0);
-  record.remove = !value;
-  return record;
-}
-
 using Changes = std::map<std::string, std::optional<double>>;  // nothing: remove
 
 ApiError alter(const ControlView& view, const QuotaEntity& entity, const Changes& changes, RecordList& out) {
@@ -96,7 +82,7 @@ ApiError alter(const ControlView& view, const QuotaEntity& entity, const Changes
       if (ApiError error = check_value(entity, key, *value); error.failed()) return error;
     }
     if (value ? before == nullptr || *before != *value : before != nullptr) {
-      records.add(record_of(entity, key, value), 0);
+      records.add(quota_record(entity, key, value), 0);
     }
   }
   out.append(std::move(records));
@@ -118,8 +104,7 @@ void answer_entity(protocol::AlterClientQuotasResponse& response, const QuotaEnt
   for (const auto& [type, name] : entity) {
     auto& part = row.entity.emplace_back();
     part.entity_type = type;
-    part.entity_name.reset();
-    if (name) part.entity_name = *name;
+    part.entity_name = name;
   }
 }
 
