@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <image/record_builders.h>
 #include <image/record_codec.h>
@@ -180,11 +181,8 @@ Result<std::optional<raft::VoterSet>> choose_voters(const StorageSettings& setti
 Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::string_view listener) {
   std::vector<raft::Voter> voters;
   std::set<std::int32_t> ids;
-  std::size_t from = 0;
-  while (from <= text.size()) {
-    const std::size_t comma = std::min(text.find(',', from), text.size());
-    const std::string_view part = trimmed(text.substr(from, comma - from), " ");
-    from = comma + 1;
+  for (const std::string& item : split_at_commas(text)) {
+    const std::string_view part = trimmed(item, " ");
     if (part.empty()) continue;
     DOHLE_ASSIGN(raft::Voter voter, parse_voter(part, listener));
     if (!ids.insert(voter.key.id).second) return refuse("Node id {} was specified more than once.", voter.key.id);

@@ -1,7 +1,6 @@
 #include <storage_format/scram_arguments.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -10,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <image/record_codec.h>
 #include <metadata/scram.h>
@@ -46,20 +46,19 @@ std::optional<std::string> take(Parts& parts, const std::string& name) {
 
 Result<std::int32_t> parse_iterations(const std::optional<std::string>& text, std::string_view mechanism) {
   if (!text) return kMinScramIterations;
-  std::int32_t out = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), out);
-  if (error != std::errc{} || end != text->data() + text->size()) {
+  const auto out = parse_number<std::int32_t>(*text);
+  if (!out) {
     return refuse("Failed to parse iterations count: {}", *text);
   }
   std::string constant(mechanism);
   std::ranges::replace(constant, '-', '_');
-  if (out < kMinScramIterations) {
+  if (*out < kMinScramIterations) {
     return refuse("The 'iterations' value must be >= {} for add-scram using {}", kMinScramIterations, constant);
   }
-  if (out > kMaxScramIterations) {
+  if (*out > kMaxScramIterations) {
     return refuse("The 'iterations' value must be <= {} for add-scram using {}", kMaxScramIterations, constant);
   }
-  return out;
+  return *out;
 }
 
 Result<EncodedRecord> scram_record(std::string_view argument, runtime::Random& random) {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <image/record_builders.h>
 #include <protocol/messages/clear_elr_record.h>
@@ -24,20 +25,6 @@ std::vector<std::string> split_trimmed(std::string_view text) {
   std::vector<std::string> out = split_at_commas(text);
   for (std::string& part : out) part = std::string(trimmed(part, " \t"));
   return out;
-}
-
-std::string_view operation_name(ConfigOperation operation) {
-  switch (operation) {
-    case ConfigOperation::kSet:
-      return "SET";
-    case ConfigOperation::kDelete:
-      return "DELETE";
-    case ConfigOperation::kAppend:
-      return "APPEND";
-    case ConfigOperation::kSubtract:
-      return "SUBTRACT";
-  }
-  return "UNKNOWN";
 }
 
 bool is_broker(const ConfigResource& resource) { return resource.type == ConfigResourceType::kBroker; }
@@ -66,8 +53,9 @@ ApiError ConfigurationControl::alter_incrementally(const ControlView& view, cons
       case ConfigOperation::kAppend:
       case ConfigOperation::kSubtract: {
         if (!validator_.is_list(resource.type, name)) {
-          return {ErrorCode::kInvalidConfig, fmt::format("Can't {} to key {} because its type is not LIST.",
-                                                         operation_name(change.operation), name)};
+          return {ErrorCode::kInvalidConfig,
+                  fmt::format("Can't {} to key {} because its type is not LIST.",
+                              change.operation == ConfigOperation::kAppend ? "APPEND" : "SUBTRACT", name)};
         }
         if (!change.value) return {ErrorCode::kInvalidRequest, fmt::format("No value to change key {} with.", name)};
         std::vector<std::string> parts =
@@ -166,11 +154,9 @@ ApiError ConfigurationControl::check_exists(const ControlView& view, const Confi
     return {ErrorCode::kUnknownTopicOrPartition, fmt::format("The topic '{}' does not exist.", resource.name)};
   }
   if (!is_broker(resource) || resource.name.empty()) return {};
-  std::int32_t id = -1;
-  const auto [end, parsed] = std::from_chars(resource.name.data(), resource.name.data() + resource.name.size(), id);
-  const bool is_number = parsed == std::errc{} && end == resource.name.data() + resource.name.size();
+  const auto id = parse_number<std::int32_t>(resource.name);
   const ClusterImage& cluster = view.image.cluster();
-  if (is_number && (cluster.brokers.contains(id) || cluster.controllers.contains(id) || resource.name == node_name_))
+  if (id && (cluster.brokers.contains(*id) || cluster.controllers.contains(*id) || resource.name == node_name_))
     return {};
   return {ErrorCode::kBrokerIdNotRegistered, fmt::format("No node with id {} found.", resource.name)};
 }
@@ -204,9 +190,7 @@ std::vector<EffectiveConfig> ConfigurationControl::new_topic_configs(const Metad
 }
 
 bool ConfigurationControl::unclean_leader_election(const MetadataImage& image, std::string_view topic) const {
-  const auto value = topic_config(image, topic, kUncleanElection).value.value_or("false");
-  return std::ranges::equal(value, std::string_view("true"),
-                            [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
+  return ascii_lower(topic_config(image, topic, kUncleanElection).value.value_or("false")) == "true";
 }
 
 std::int32_t ConfigurationControl::effective_min_isr(const MetadataImage& image, const TopicImage& topic) const {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/topic_name.h>
 #include <image/partition_records.h>
 #include <metadata/error_responses.h>
 #include <placement/settings.h>
@@ -17,9 +18,6 @@ namespace dohle::metadata {
 namespace {
 
 using protocol::ErrorCode;
-
-constexpr std::size_t kMaxTopicNameLength = 249;
-constexpr std::string_view kClusterMetadataTopic = "__cluster_metadata";
 
 // Leaves out the drained brokers that the replication factor does not need. Counting as fenced is not enough: the placer
 // prefers a fenced broker to a second replica in one rack.
@@ -74,32 +72,19 @@ ApiError all_inactive(std::size_t replication_factor) {
 
 }  // namespace
 
-std::optional<std::string> topic_name_problem(std::string_view name) {
-  if (name.empty()) return "the empty string is not allowed";
-  if (name == "." || name == "..") return fmt::format("'{}' is not allowed", name);
-  if (name.size() > kMaxTopicNameLength) {
-    return fmt::format("the length of '{}' is longer than the max allowed length {}", name, kMaxTopicNameLength);
-  }
-  const bool legal = std::ranges::all_of(name, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
-           c == '-';
-  });
-  if (legal) return std::nullopt;
-  return fmt::format("'{}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'", name);
-}
-
 ApiError TopicControl::check_name(const ControlView& view, std::string_view name) const {
   if (view.image.topics().find(name) != nullptr) {
     return {ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name)};
   }
-  const auto problem = topic_name_problem(name);
   if (name.find_first_of("._") != std::string_view::npos) {
     if (const auto other = find_colliding(view.image.topics().by_name(), std::string(name), 0)) {
       return {ErrorCode::kInvalidTopicException,
               fmt::format("Topic '{}' collides with existing topic: {}", name, *other)};
     }
   }
-  if (problem) return {ErrorCode::kInvalidTopicException, fmt::format("Topic name is invalid: {}", *problem)};
+  if (const auto valid = validate_topic_name(name); !valid) {
+    return {ErrorCode::kInvalidTopicException, valid.error().message};
+  }
   return {};
 }
 
@@ -212,6 +197,18 @@ void TopicControl::add_partition(const ControlView& view, const TopicId& topic, 
   out.add(to_record(partition, topic, id, view.version(), view.elr_enabled()), view.version().partition_record());
 }
 
+ApiError TopicControl::assign(const ControlView& view, std::int32_t index, const ReplicaIds& replicas,
+                              std::size_t replication_factor, Placement& out) {
+  ApiError error = PartitionControl::check_manual_assignment(view, replicas, replication_factor);
+  if (error.failed()) return error;
+  out = {replicas, active_of(view, replicas)};
+  if (!out.isr.empty()) return {};
+  return {ErrorCode::kInvalidReplicaAssignment,
+          fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
+                      "controlled shutdown.",
+                      index)};
+}
+
 ApiError TopicControl::place_by_hand(const ControlView& view, const CreatableTopic& topic, Placements& out) const {
   if (topic.replication_factor != -1) {
     return {ErrorCode::kInvalidRequest,
@@ -229,17 +226,9 @@ ApiError TopicControl::place_by_hand(const ControlView& view, const CreatableTop
       return {ErrorCode::kInvalidReplicaAssignment,
               fmt::format("Found multiple manual partition assignments for partition {}", index)};
     }
-    ApiError error = PartitionControl::check_manual_assignment(view, assignment.broker_ids, replication_factor);
+    ApiError error = assign(view, index, assignment.broker_ids, replication_factor, placements[index]);
     if (error.failed()) return error;
     replication_factor = assignment.broker_ids.size();
-    Placement placement{assignment.broker_ids, active_of(view, assignment.broker_ids)};
-    if (placement.isr.empty()) {
-      return {ErrorCode::kInvalidReplicaAssignment,
-              fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
-                          "controlled shutdown.",
-                          index)};
-    }
-    placements.emplace(index, std::move(placement));
   }
   std::int32_t expected = 0;
   for (auto& [index, placement] : placements) {
@@ -312,17 +301,9 @@ ApiError TopicControl::grow_topic(const ControlView& view,
   Placements placements;
   if (wanted.assignments) {
     for (const auto& assignment : *wanted.assignments) {
-      ApiError error = PartitionControl::check_manual_assignment(view, assignment.broker_ids, replication_factor);
+      const std::int32_t index = existing + static_cast<std::int32_t>(placements.size());
+      ApiError error = assign(view, index, assignment.broker_ids, replication_factor, placements.emplace_back());
       if (error.failed()) return error;
-      Placement placement{assignment.broker_ids, active_of(view, assignment.broker_ids)};
-      if (placement.isr.empty()) {
-        return {
-            ErrorCode::kInvalidReplicaAssignment,
-            fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
-                        "controlled shutdown.",
-                        existing + static_cast<std::int32_t>(placements.size()))};
-      }
-      placements.push_back(std::move(placement));
     }
   } else {
     ApiError error = place(view, additional, static_cast<std::int16_t>(replication_factor), false, placements);

@@ -21,9 +21,6 @@
 
 namespace dohle::metadata {
 
-// Why a name is no topic name; nothing when it is one.
-[[nodiscard]] std::optional<std::string> topic_name_problem(std::string_view name);
-
 class TopicControl {
  public:
   struct Defaults {
@@ -53,6 +50,9 @@ class TopicControl {
   [[nodiscard]] ApiError create_topic(const ControlView& view, const CreatableTopic& topic, bool forwarded,
                                       RecordList& out, CreatableTopicResult& result) const;
   [[nodiscard]] ApiError place_by_hand(const ControlView& view, const CreatableTopic& topic, Placements& out) const;
+  // Places partition `index` on `replicas`. `replication_factor` is 0 when any number will do.
+  [[nodiscard]] static ApiError assign(const ControlView& view, std::int32_t index, const ReplicaIds& replicas,
+                                       std::size_t replication_factor, Placement& out);
   [[nodiscard]] ApiError place(const ControlView& view, std::int32_t partitions, std::int16_t replication_factor,
                                bool creates_topic, Placements& out) const;
   [[nodiscard]] ApiError grow_topic(const ControlView& view,
