@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include <base/check.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <protocol/messages/user_scram_credential_record.h>
+#include <security/digest.h>
 
 namespace dohle::metadata {
 namespace {
@@ -18,16 +16,11 @@ struct Named {
 constexpr std::array<Named, 2> kMechanisms = {
     {{ScramMechanism::kSha256, "SCRAM-SHA-256"}, {ScramMechanism::kSha512, "SCRAM-SHA-512"}}};
 
-const EVP_MD* hash_of(ScramMechanism mechanism) {
-  return mechanism == ScramMechanism::kSha256 ? EVP_sha256() : EVP_sha512();
+security::HashAlgorithm algorithm_of(ScramMechanism mechanism) {
+  return mechanism == ScramMechanism::kSha256 ? security::HashAlgorithm::kSha256 : security::HashAlgorithm::kSha512;
 }
 
-std::vector<std::uint8_t> hmac(const EVP_MD* hash, Bytes key, std::string_view text) {
-  std::vector<std::uint8_t> out(EVP_MD_get_size(hash));
-  DOHLE_CHECK(HMAC(hash, key.data(), static_cast<int>(key.size()), as_bytes(text).data(), text.size(), out.data(),
-                   nullptr) != nullptr);
-  return out;
-}
+std::vector<std::uint8_t> digest_bytes(std::string_view digest) { return {digest.begin(), digest.end()}; }
 
 }  // namespace
 
@@ -52,22 +45,16 @@ std::vector<std::uint8_t> make_salt(runtime::Random& random) {
 
 std::vector<std::uint8_t> salt_password(ScramMechanism mechanism, std::string_view password, Bytes salt,
                                         std::int32_t iterations) {
-  std::vector<std::uint8_t> out(EVP_MD_get_size(hash_of(mechanism)));
   // OpenSSL rejects fewer than one iteration; Kafka computes one.
-  DOHLE_CHECK(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), salt.data(),
-                                static_cast<int>(salt.size()), std::max(iterations, 1), hash_of(mechanism),
-                                static_cast<int>(out.size()), out.data()) == 1);
-  return out;
+  return digest_bytes(security::pbkdf2_of(algorithm_of(mechanism), password, as_text(salt), std::max(iterations, 1)));
 }
 
 ScramCredential make_credential(ScramMechanism mechanism, Bytes salted_password, Bytes salt, std::int32_t iterations) {
-  const EVP_MD* hash = hash_of(mechanism);
-  const std::vector<std::uint8_t> client_key = hmac(hash, salted_password, "Client Key");
-  std::vector<std::uint8_t> stored_key(client_key.size());
-  DOHLE_CHECK(EVP_Digest(client_key.data(), client_key.size(), stored_key.data(), nullptr, hash, nullptr) == 1);
+  const security::HashAlgorithm hash = algorithm_of(mechanism);
+  const std::string client_key = security::hmac_of(hash, as_text(salted_password), "Client Key");
   return {.salt = {salt.begin(), salt.end()},
-          .stored_key = stored_key,
-          .server_key = hmac(hash, salted_password, "Server Key"),
+          .stored_key = digest_bytes(security::hash_of(hash, client_key)),
+          .server_key = digest_bytes(security::hmac_of(hash, as_text(salted_password), "Server Key")),
           .iterations = iterations};
 }
 

@@ -1,4 +1,4 @@
-#include "sasl/digest.h"
+#include <security/digest.h>
 
 #include <base/bytes.h>
 #include <base/check.h>

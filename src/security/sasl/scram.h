@@ -8,9 +8,8 @@
 
 #include <base/result.h>
 #include <runtime/random.h>
+#include <security/digest.h>
 #include <security/sasl.h>
-
-#include "sasl/digest.h"
 
 namespace dohle::security {
 

@@ -7,8 +7,9 @@
 
 #include <fmt/format.h>
 
+#include <security/digest.h>
+
 #include "ascii.h"
-#include "sasl/digest.h"
 #include "sasl/ldap/ldap_directory.h"
 #include "sasl/server/server_mechanism.h"
 
