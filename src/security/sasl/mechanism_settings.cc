@@ -37,10 +37,7 @@ bool is_option_true(const JaasEntry& entry, std::string_view name) {
 }
 
 Result<SaslMechanism> read_mechanism_name(std::string_view setting, std::string_view name) {
-  for (const auto mechanism : {SaslMechanism::kPlain, SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
-                               SaslMechanism::kOAuthBearer, SaslMechanism::kGssapi}) {
-    if (ascii_lower(to_string(mechanism)) == ascii_lower(trimmed(name))) return mechanism;
-  }
+  if (const auto mechanism = parse_sasl_mechanism(ascii_upper(trimmed(name)))) return *mechanism;
   return fail(Errc::kInvalidConfig,
               fmt::format("{}: unsupported SASL mechanism '{}'; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER "
                           "or GSSAPI",

@@ -80,9 +80,7 @@ Result<std::optional<std::string>> KerberosRules::apply(const Rule& rule, const 
                                          : rule.pattern->replace_first(name, rule.replacement));
   }
   if (rule.to_lower) return ascii_lower(name);
-  if (rule.to_upper) {
-    for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  }
+  if (rule.to_upper) return ascii_upper(name);
   return name;
 }
 

@@ -22,7 +22,7 @@ struct OAuthOverPlainSettings {
   bool takes_user_from_token = false;  // only Strimzi's principal builder does; Kafka's takes the PLAIN user name
 };
 
-class OAuthOverPlainServer final : public ServerMechanism {
+class OAuthOverPlainServer final : public SingleStepMechanism {
  public:
   OAuthOverPlainServer(const OAuthOverPlainSettings& settings, const SaslRuntime& runtime)
       : settings_(settings), validator_(make_strimzi_validator(settings.validator, runtime)) {
@@ -35,38 +35,29 @@ class OAuthOverPlainServer final : public ServerMechanism {
     validator_->cancel();
     if (tokens_) tokens_->cancel();
   }
-  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<Exchange>(*this); }
+
+  runtime::Task<SaslServerStep> evaluate(std::string message) override {
+    std::string_view password = message;
+    const auto authorization_id = consume_until(password, '\0');
+    const auto user = consume_until(password, '\0');
+    if (!user || user->empty() || password.empty() || password.contains('\0')) {
+      co_return failed_step("malformed PLAIN message");
+    }
+    if (!authorization_id->empty() && authorization_id != user) {
+      co_return failed_step(
+          fmt::format("user '{}' asked to act as '{}'", abbreviated(*user), abbreviated(*authorization_id)),
+          kForeignAuthorizationId);
+    }
+    auto name = co_await authenticate(*user, password);
+    // As in Kafka, a PLAIN session does not end with its token; connections.max.reauth.ms limits it.
+    if (name) co_return authenticated_step({.user = std::move(*name)}, "");
+    SaslServerStep step = failed_step(fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
+    step.identity.user = *user;
+    step.is_retriable = is_unavailable(name.error());
+    co_return step;
+  }
 
  private:
-  class Exchange final : public SaslServerExchange {
-   public:
-    explicit Exchange(OAuthOverPlainServer& server) : server_(server) {}
-
-    runtime::Task<SaslServerStep> evaluate(std::string message) override {
-      std::string_view password = message;
-      const auto authorization_id = consume_until(password, '\0');
-      const auto user = consume_until(password, '\0');
-      if (!user || user->empty() || password.empty() || password.contains('\0')) {
-        co_return failed_step("malformed PLAIN message");
-      }
-      if (!authorization_id->empty() && authorization_id != user) {
-        co_return failed_step(
-            fmt::format("user '{}' asked to act as '{}'", abbreviated(*user), abbreviated(*authorization_id)),
-            kForeignAuthorizationId);
-      }
-      auto name = co_await server_.authenticate(*user, password);
-      // As in Kafka, a PLAIN session does not end with its token; connections.max.reauth.ms limits it.
-      if (name) co_return authenticated_step({.user = std::move(*name)}, "");
-      SaslServerStep step = failed_step(fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
-      step.identity.user = *user;
-      step.is_retriable = is_unavailable(name.error());
-      co_return step;
-    }
-
-   private:
-    OAuthOverPlainServer& server_;
-  };
-
   // Returns the name of the principal. The arguments must outlive the task.
   runtime::Task<Result<std::string>> authenticate(std::string_view user, std::string_view password) {
     const bool is_token = consume_prefix(password, "$accessToken:") || !tokens_;

@@ -23,18 +23,7 @@ constexpr std::string_view kStrimziValidator = "io.strimzi.kafka.oauth.server.Ja
 class KafkaTokenValidator final : public TokenValidator {
  public:
   KafkaTokenValidator(const OAuthValidatorSettings& settings, const SaslRuntime& runtime)
-      : rules_(settings.rules),
-        clock_(runtime.shard->clock()),
-        keys_(settings.jwks ? std::make_unique<JwksCache>(*settings.jwks, runtime) : nullptr) {}
-
-  runtime::Task<Result<>> start() override {
-    if (!keys_) co_return Result<>();
-    co_return co_await keys_->start();
-  }
-  void cancel() override {
-    if (keys_) keys_->cancel();
-  }
-  JwksCache* key_set() override { return keys_.get(); }
+      : TokenValidator(settings.jwks, runtime), rules_(settings.rules), clock_(runtime.shard->clock()) {}
 
   runtime::Task<Result<ValidToken>> validate(std::string token) override {
     DOHLE_CO_ASSIGN(const Jwt jwt, parse_jwt(token));
@@ -56,7 +45,6 @@ class KafkaTokenValidator final : public TokenValidator {
  private:
   const ClaimRules& rules_;
   runtime::Clock& clock_;
-  std::unique_ptr<JwksCache> keys_;  // null for unsigned tokens
 };
 
 class OAuthServerExchange final : public SaslServerExchange {
@@ -103,32 +91,21 @@ class OAuthServerExchange final : public SaslServerExchange {
   std::optional<SaslServerStep> rejection_;
 };
 
-class OAuthServer final : public ServerMechanism {
- public:
-  explicit OAuthServer(std::unique_ptr<TokenValidator> validator) : validator_(std::move(validator)) {}
-
-  runtime::Task<Result<>> start() override { return validator_->start(); }
-  void cancel() override { validator_->cancel(); }
-  JwksCache* key_set() override { return validator_->key_set(); }
-  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<OAuthServerExchange>(*validator_); }
-
- private:
-  std::unique_ptr<TokenValidator> validator_;
-};
-
 }  // namespace
+
+std::unique_ptr<SaslServerExchange> TokenValidator::begin() { return std::make_unique<OAuthServerExchange>(*this); }
 
 Result<ServerMechanismFactory> configure_oauth_server(const MechanismSettings& settings) {
   if (settings.scoped_text(kServerHandlerSetting) == kStrimziValidator) {
     DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
     DOHLE_ASSIGN(StrimziValidatorSettings validator, read_strimzi_validator(StrimziOptions(settings, login)));
     return [validator = std::move(validator)](const ServerContext& context) {
-      return std::make_unique<OAuthServer>(make_strimzi_validator(validator, context.runtime));
+      return make_strimzi_validator(validator, context.runtime);
     };
   }
   DOHLE_ASSIGN(OAuthValidatorSettings validator, read_oauth_validator_settings(settings));
   return [validator = std::move(validator)](const ServerContext& context) {
-    return std::make_unique<OAuthServer>(std::make_unique<KafkaTokenValidator>(validator, context.runtime));
+    return std::make_unique<KafkaTokenValidator>(validator, context.runtime);
   };
 }
 

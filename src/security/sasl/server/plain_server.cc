@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <base/property_lists.h>
 #include <security/digest.h>
 
 #include "ascii.h"
@@ -67,9 +68,9 @@ SaslServerStep check_plain_message(std::string_view message, const PropertyMap& 
   return admit_plain_user(*login, std::string(user));
 }
 
-class PlainServerExchange final : public SaslServerExchange {
+class PlainServer final : public SingleStepMechanism {
  public:
-  explicit PlainServerExchange(const PropertyMap& passwords) : passwords_(passwords) {}
+  explicit PlainServer(const PropertyMap& passwords) : passwords_(passwords) {}
   runtime::Task<SaslServerStep> evaluate(std::string message) override {
     co_return check_plain_message(message, passwords_);
   }
@@ -78,18 +79,11 @@ class PlainServerExchange final : public SaslServerExchange {
   const PropertyMap& passwords_;
 };
 
-class PlainServer final : public ServerMechanism {
+class LdapPlainServer final : public SingleStepMechanism {
  public:
-  explicit PlainServer(const PropertyMap& passwords) : passwords_(passwords) {}
-  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<PlainServerExchange>(passwords_); }
-
- private:
-  const PropertyMap& passwords_;
-};
-
-class LdapPlainExchange final : public SaslServerExchange {
- public:
-  explicit LdapPlainExchange(LdapDirectory& directory) : directory_(directory) {}
+  LdapPlainServer(const LdapSettings& settings, const SaslRuntime& runtime) : directory_(settings, runtime) {}
+  runtime::Task<Result<>> start() override { return directory_.prepare(); }
+  void cancel() override { directory_.cancel(); }
   runtime::Task<SaslServerStep> evaluate(std::string message) override {
     const auto login = parse_plain_message(message);
     if (!login) co_return login.error();
@@ -101,17 +95,6 @@ class LdapPlainExchange final : public SaslServerExchange {
     step.is_retriable = principal.error().code != Errc::kAuthenticationFailed;
     co_return step;
   }
-
- private:
-  LdapDirectory& directory_;
-};
-
-class LdapPlainServer final : public ServerMechanism {
- public:
-  LdapPlainServer(const LdapSettings& settings, const SaslRuntime& runtime) : directory_(settings, runtime) {}
-  runtime::Task<Result<>> start() override { return directory_.prepare(); }
-  void cancel() override { directory_.cancel(); }
-  std::unique_ptr<SaslServerExchange> begin() override { return std::make_unique<LdapPlainExchange>(directory_); }
 
  private:
   LdapDirectory directory_;
@@ -129,10 +112,7 @@ Result<ServerMechanismFactory> configure_plain_server(const MechanismSettings& s
   }
   DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"plain.internals.PlainServerCallbackHandler"}));
   DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
-  PropertyMap passwords;
-  for (const auto& [option, password] : login.options) {
-    if (std::string_view user = option; consume_prefix(user, "user_")) passwords.emplace(user, password);
-  }
+  PropertyMap passwords = settings_under(login.options, "user_");
   return [passwords = std::move(passwords)](const ServerContext&) { return std::make_unique<PlainServer>(passwords); };
 }
 

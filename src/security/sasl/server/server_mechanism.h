@@ -37,6 +37,21 @@ class ServerMechanism {
   [[nodiscard]] virtual std::unique_ptr<SaslServerExchange> begin() = 0;
 };
 
+// A mechanism whose exchanges have one step, and therefore no state.
+class SingleStepMechanism : public ServerMechanism {
+ public:
+  [[nodiscard]] std::unique_ptr<SaslServerExchange> begin() final { return std::make_unique<Exchange>(*this); }
+  [[nodiscard]] virtual runtime::Task<SaslServerStep> evaluate(std::string message) = 0;
+
+ private:
+  struct Exchange final : SaslServerExchange {
+    explicit Exchange(SingleStepMechanism& of) : owner(of) {}
+    runtime::Task<SaslServerStep> evaluate(std::string message) override { return owner.evaluate(std::move(message)); }
+
+    SingleStepMechanism& owner;
+  };
+};
+
 // Holds the mechanism's settings, and outlives what it makes.
 using ServerMechanismFactory = std::function<std::unique_ptr<ServerMechanism>(const ServerContext&)>;
 

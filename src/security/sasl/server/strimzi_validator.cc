@@ -149,24 +149,16 @@ Result<std::int64_t> check_strimzi_claims(const Json& claims, const StrimziValid
 class StrimziTokenValidator final : public TokenValidator {
  public:
   StrimziTokenValidator(const StrimziValidatorSettings& settings, const SaslRuntime& runtime)
-      : settings_(settings), clock_(runtime.shard->clock()) {
-    if (settings.jwks) keys_.emplace(*settings.jwks, runtime);
+      : TokenValidator(settings.jwks, runtime), settings_(settings), clock_(runtime.shard->clock()) {
     if (settings.introspection) introspection_.emplace(*settings.introspection, runtime);
     if (settings.user_info) user_info_.emplace(*settings.user_info, runtime);
   }
 
-  runtime::Task<Result<>> start() override {
-    if (!keys_) co_return Result<>();
-    co_return co_await keys_->start();
-  }
-
   void cancel() override {
-    if (keys_) keys_->cancel();
+    TokenValidator::cancel();
     if (introspection_) introspection_->cancel();
     if (user_info_) user_info_->cancel();
   }
-
-  JwksCache* key_set() override { return keys_ ? &*keys_ : nullptr; }
 
   runtime::Task<Result<ValidToken>> validate(std::string token) override {
     if (token.size() > kMaxJwtBytes) {
@@ -202,7 +194,6 @@ class StrimziTokenValidator final : public TokenValidator {
 
   const StrimziValidatorSettings& settings_;
   runtime::Clock& clock_;
-  std::optional<JwksCache> keys_;
   std::optional<EndpointPool> introspection_;
   std::optional<EndpointPool> user_info_;
 };

@@ -1,6 +1,8 @@
 // Validation of access tokens on one shard, for OAUTHBEARER and for OAuth over PLAIN.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,25 +10,33 @@
 #include <runtime/task.h>
 
 #include "sasl/oauth/jwt.h"
+#include "sasl/server/jwks_cache.h"
+#include "sasl/server/server_mechanism.h"
 
 namespace dohle::security {
-
-class JwksCache;
 
 struct ValidToken {
   TokenSubject subject;
   std::vector<std::string> lacking_scopes;  // not empty: the listener requires these, and the token does not admit
 };
 
-class TokenValidator {
+// As a mechanism, it is OAUTHBEARER. Its arguments must outlive it.
+class TokenValidator : public ServerMechanism {
  public:
-  virtual ~TokenValidator() = default;
-  [[nodiscard]] virtual runtime::Task<Result<>> start() = 0;
-  virtual void cancel() = 0;
-  // Null if it verifies no signatures.
-  [[nodiscard]] virtual JwksCache* key_set() = 0;
+  TokenValidator(const std::optional<JwksSettings>& jwks, const SaslRuntime& runtime)
+      : keys_(jwks ? std::make_unique<JwksCache>(*jwks, runtime) : nullptr) {}
+
+  [[nodiscard]] runtime::Task<Result<>> start() final { return keys_ ? keys_->start() : ServerMechanism::start(); }
+  void cancel() override {
+    if (keys_) keys_->cancel();
+  }
+  [[nodiscard]] JwksCache* key_set() final { return keys_.get(); }
+  [[nodiscard]] std::unique_ptr<SaslServerExchange> begin() final;
   // An error for which is_unavailable() holds says nothing about the token. Messages do not contain it.
   [[nodiscard]] virtual runtime::Task<Result<ValidToken>> validate(std::string token) = 0;
+
+ protected:
+  std::unique_ptr<JwksCache> keys_;  // null if it verifies no signatures
 };
 
 }  // namespace dohle::security
