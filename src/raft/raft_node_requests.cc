@@ -72,11 +72,7 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::Fetc
   TimeMs max_wait_ms = request.max_wait_ms;
   note_health_report(request);
   if (max_wait_ms < 0) {
-    const ReplyHead head{.error = ErrorCode::kInvalidRequest,
-                         .epoch = core_.epoch(),
-                         .leader = core_.leader(),
-                         .leader_endpoints = core_.leader_endpoints()};
-    co_return wire::to_response(FetchReply{.head = head}, log_->start(), context);
+    co_return wire::to_response(FetchReply{.head = core_.head(ErrorCode::kInvalidRequest)}, log_->start(), context);
   }
   const auto pass = gate_.enter();
   const TimeMs delay_ms = is_leader() ? std::min(core_.leading()->progress.fetch_delay(call->replica), max_wait_ms) : 0;
@@ -138,10 +134,7 @@ runtime::Task<protocol::FetchSnapshotResponse> RaftNodeImpl::handle(const protoc
   const auto call = wire::to_call(request);
   if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
   if (!wire::names_metadata(request)) {
-    FetchSnapshotReply reply{.head = {.error = ErrorCode::kUnknownTopicOrPartition,
-                                      .epoch = core_.epoch(),
-                                      .leader = core_.leader(),
-                                      .leader_endpoints = core_.leader_endpoints()}};
+    FetchSnapshotReply reply{.head = core_.head(ErrorCode::kUnknownTopicOrPartition)};
     Response response = wire::to_response(reply, context);
     response.topics[0].name = request.topics[0].name.str();
     response.topics[0].partitions[0].index = request.topics[0].partitions[0].partition;

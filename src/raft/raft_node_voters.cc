@@ -26,6 +26,13 @@ std::unexpected<Refusal> refuse(ErrorCode error, std::string why) {
   return std::unexpected(Refusal{error, std::move(why)});
 }
 
+Allowed<> check_voter_key(const auto& request) {
+  if (request.voter_id >= 0 && !request.voter_directory_id.is_zero()) return {};
+  return refuse(ErrorCode::kInvalidRequest,
+                fmt::format("A voter needs a non-negative id and the id of its metadata directory, not {} and {}.",
+                            request.voter_id, request.voter_directory_id.to_string()));
+}
+
 template <typename Response>
 Response answer(const Allowed<>& done) {
   Response response;
@@ -169,12 +176,7 @@ runtime::Task<protocol::AddRaftVoterResponse> RaftNodeImpl::handle(const protoco
                                                                    RequestContext) {
   using Response = protocol::AddRaftVoterResponse;
   if (auto may = may_ask_for_voters(request.cluster_id); !may) co_return answer<Response>(may);
-  if (request.voter_id < 0 || request.voter_directory_id.is_zero()) {
-    co_return answer<Response>(
-        refuse(ErrorCode::kInvalidRequest,
-               fmt::format("A voter needs a non-negative id and the id of its metadata directory, not {} and {}.",
-                           request.voter_id, request.voter_directory_id.to_string())));
-  }
+  if (auto valid = check_voter_key(request); !valid) co_return answer<Response>(valid);
   Voter voter{.key = {request.voter_id, request.voter_directory_id}, .endpoints = {}};
   for (const auto& at : request.listeners) voter.endpoints.push_back({at.name.str(), at.host.str(), at.port});
   co_return answer<Response>(co_await add_voter(std::move(voter), request.timeout_ms, request.ack_when_committed));
@@ -199,12 +201,7 @@ runtime::Task<protocol::RemoveRaftVoterResponse> RaftNodeImpl::handle(const prot
                                                                       RequestContext) {
   using Response = protocol::RemoveRaftVoterResponse;
   if (auto may = may_ask_for_voters(request.cluster_id); !may) co_return answer<Response>(may);
-  if (request.voter_id < 0 || request.voter_directory_id.is_zero()) {
-    co_return answer<Response>(
-        refuse(ErrorCode::kInvalidRequest,
-               fmt::format("A voter needs a non-negative id and the id of its metadata directory, not {} and {}.",
-                           request.voter_id, request.voter_directory_id.to_string())));
-  }
+  if (auto valid = check_voter_key(request); !valid) co_return answer<Response>(valid);
   co_return answer<Response>(co_await remove_voter({request.voter_id, request.voter_directory_id}));
 }
 

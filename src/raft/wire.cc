@@ -51,15 +51,16 @@ void fill_leader_endpoint(Response& response, const ReplyHead& head, const Reque
   }
 }
 
-template <typename Response>
-std::vector<VoterEndpoint> leader_endpoint(const Response& response, std::optional<NodeId> leader,
-                                           const std::string& listener) {
+// `current` is the part of `response` that names the leader and its epoch.
+template <typename Response, typename Leader>
+ReplyHead reply_head(const Response& response, std::int16_t error, const Leader& current, const std::string& listener) {
+  ReplyHead head{static_cast<ErrorCode>(error), LeaderEpoch(current.leader_epoch), leader_of(current.leader_id)};
   for (const auto& node : response.node_endpoints) {
-    if (node.node_id == leader && node.port >= 0 && node.port <= 0xffff) {
-      return {{listener, node.host.str(), static_cast<std::uint16_t>(node.port)}};
-    }
+    if (node.node_id != head.leader || node.port < 0 || node.port > 0xffff) continue;
+    head.leader_endpoints = {{listener, node.host.str(), static_cast<std::uint16_t>(node.port)}};
+    break;
   }
-  return {};
+  return head;
 }
 
 template <typename Response, typename Reply>
@@ -79,11 +80,7 @@ template <typename Response>
 std::optional<ReplyHead> quorum_reply_head(const Response& response, const std::string& listener) {
   const auto* partition = metadata_partition(response);
   if (response.error_code != 0 || partition == nullptr) return std::nullopt;
-  const auto leader = leader_of(partition->leader_id);
-  return ReplyHead{.error = static_cast<ErrorCode>(partition->error_code),
-                   .epoch = LeaderEpoch(partition->leader_epoch),
-                   .leader = leader,
-                   .leader_endpoints = leader_endpoint(response, leader, listener)};
+  return reply_head(response, partition->error_code, *partition, listener);
 }
 
 template <typename Request>
@@ -379,11 +376,7 @@ std::optional<FetchReply> to_reply(const protocol::FetchResponse& response, cons
                     response.responses[0].partitions[0].partition_index == 0;
   if (!ours) return std::nullopt;
   const auto& in = response.responses[0].partitions[0];
-  const auto leader = leader_of(in.current_leader.leader_id);
-  FetchReply reply{.head = {.error = static_cast<ErrorCode>(in.error_code),
-                            .epoch = LeaderEpoch(in.current_leader.leader_epoch),
-                            .leader = leader,
-                            .leader_endpoints = leader_endpoint(response, leader, listener)},
+  FetchReply reply{.head = reply_head(response, in.error_code, in.current_leader, listener),
                    .high_watermark = Offset(in.high_watermark)};
   if (in.diverging_epoch.epoch >= 0) {
     reply.diverging = {Offset(in.diverging_epoch.end_offset), LeaderEpoch(in.diverging_epoch.epoch)};
@@ -400,11 +393,7 @@ std::optional<FetchSnapshotReply> to_reply(const protocol::FetchSnapshotResponse
     return std::nullopt;
   }
   const auto& in = response.topics[0].partitions[0];
-  const auto leader = leader_of(in.current_leader.leader_id);
-  return FetchSnapshotReply{.head = {.error = static_cast<ErrorCode>(in.error_code),
-                                     .epoch = LeaderEpoch(in.current_leader.leader_epoch),
-                                     .leader = leader,
-                                     .leader_endpoints = leader_endpoint(response, leader, listener)},
+  return FetchSnapshotReply{.head = reply_head(response, in.error_code, in.current_leader, listener),
                             .snapshot = {Offset(in.snapshot_id.end_offset), LeaderEpoch(in.snapshot_id.epoch)},
                             .size = in.size,
                             .position = in.position};

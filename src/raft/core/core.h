@@ -114,6 +114,7 @@ class Core {
   VoteReply handle(const VoteCall& call, TimeMs now);
   BeginEpochReply handle(const BeginEpochCall& call, TimeMs now);
   EndEpochReply handle(const EndEpochCall& call, TimeMs now);
+  [[nodiscard]] ReplyHead head(ErrorCode error) const;
   // Without an error, a divergence or a snapshot, records from `call.offset` may be sent along.
   FetchReply handle(const FetchCall& call, TimeMs now);
   FetchSnapshotReply handle(const FetchSnapshotCall& call, std::int64_t snapshot_size, TimeMs now);
@@ -237,7 +238,6 @@ class Core {
   [[nodiscard]] std::optional<Call> wanted_change(const Following& state) const;
 
   [[nodiscard]] Allowed<> voters_may_change() const;
-  [[nodiscard]] ReplyHead head(ErrorCode error) const;
   [[nodiscard]] ErrorCode check_from_voter(NodeId from, LeaderEpoch epoch) const;
   [[nodiscard]] ErrorCode check_for_leader(LeaderEpoch epoch) const;
   [[nodiscard]] bool meant_for_us(const std::optional<ReplicaKey>& voter) const;
