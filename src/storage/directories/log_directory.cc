@@ -28,9 +28,6 @@ constexpr std::string_view kLockFile = ".lock";
 constexpr std::uint64_t kMostSummaryBytes = 1U << 30U;
 constexpr std::array<std::string_view, CheckpointLedger::kFiles> kCheckpointFiles{kRecoveryPointFile, kLogStartFile,
                                                                                   kHighWatermarkFile, kCleanedFile};
-}  // namespace
-
-namespace {
 // The name of .dohle-incarnations after a clean stop. It counts only together with the clean marker: without that,
 // Apache Kafka or an earlier release has run here since, and has not recorded its run. It keeps this name for as long
 // as the marker exists, so a .dohle-incarnations beside both shows that a backup was copied over the directory.
@@ -82,16 +79,7 @@ class LogDirectory::State {
     return true;
   }
 
-  // The next four run on the owner shard.
-  runtime::Task<LogCheckpoint> initial_checkpoint(TopicPartition partition) const {
-    co_return ledger.initial(partition);
-  }
-
-  runtime::Task<runtime::Unit> begin_collecting() {
-    ledger.begin_collecting();
-    co_return runtime::Unit{};
-  }
-
+  // The next two run on the owner shard.
   runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits) {
     if (!ledger.lower(partition, limits)) co_return Result<>{};
     DOHLE_MARK("storage.checkpoint_lowered");
@@ -318,7 +306,7 @@ Result<DirectoryCheckpoints> LogDirectory::read_checkpoints() {
 
 runtime::Task<LogCheckpoint> LogDirectory::initial_checkpoint(TopicPartition partition) {
   return runtime::submit_to(
-      state_->owner(), [state = state_.get(), name = std::move(partition)] { return state->initial_checkpoint(name); });
+      state_->owner(), [state = state_.get(), name = std::move(partition)] { return state->ledger.initial(name); });
 }
 
 runtime::Task<Result<>> LogDirectory::lower_checkpoints(TopicPartition partition, LogCheckpoint limits) {
@@ -328,7 +316,10 @@ runtime::Task<Result<>> LogDirectory::lower_checkpoints(TopicPartition partition
 }
 
 runtime::Task<runtime::Unit> LogDirectory::begin_collecting_offsets() {
-  return runtime::submit_to(state_->owner(), [state = state_.get()] { return state->begin_collecting(); });
+  return runtime::submit_to(state_->owner(), [state = state_.get()] {
+    state->ledger.begin_collecting();
+    return runtime::Unit{};
+  });
 }
 
 LogSummaries LogDirectory::take_log_summaries() {

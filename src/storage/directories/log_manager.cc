@@ -43,7 +43,6 @@ Result<std::unique_ptr<LogManager>> LogManager::open(runtime::Shards& shards, Lo
     }
     auto directory = std::move(*opened);
     directory->make_room_to_start(state->config.reserve_bytes);
-    state->clean.push_back(directory->had_clean_shutdown());
     if (paths[i] == metadata) state->metadata_index = state->directories.size();
     const bool holds_logs = std::ranges::find(state->config.log_dirs, paths[i]) != state->config.log_dirs.end();
     if (holds_logs) {
@@ -170,8 +169,7 @@ runtime::Task<std::vector<DirectoryDescription>> LogManager::describe() {
     }
   }
   for (auto& logs : state->shard_logs) {
-    auto replicas =
-        co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return State::describe_on(logs); });
+    auto replicas = co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return logs->describe(); });
     for (std::size_t i = 0; i < out.size(); ++i) {
       std::ranges::move(replicas[i], std::back_inserter(out[i].replicas));
     }
@@ -183,15 +181,6 @@ runtime::Task<std::vector<DirectoryDescription>> LogManager::describe() {
 
 runtime::Task<Result<>> LogManager::shutdown(std::int64_t broker_epoch) {
   return State::shutdown(state_.get(), broker_epoch);
-}
-
-runtime::Task<std::vector<std::vector<DirectoryDescription::Replica>>> LogManager::State::describe_on(
-    ShardLogsImpl* logs) {
-  co_return logs->describe();
-}
-
-runtime::Task<std::vector<ShardOffsets>> LogManager::State::offsets_on(ShardLogsImpl* logs) {
-  co_return logs->offsets();
 }
 
 namespace {
@@ -207,7 +196,7 @@ void take(OffsetMap& all, OffsetMap& part) {
 runtime::Task<std::vector<ShardOffsets>> LogManager::State::gather(State* self) {
   std::vector<ShardOffsets> all(self->slots.size());
   for (auto& logs : self->shard_logs) {
-    auto part = co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return offsets_on(logs); });
+    auto part = co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return logs->offsets(); });
     for (std::size_t i = 0; i < all.size(); ++i) {
       take(all[i].recovery_points, part[i].recovery_points);
       take(all[i].log_starts, part[i].log_starts);

@@ -21,13 +21,6 @@ namespace {
 
 constexpr std::int64_t kReportMs = 1000;
 
-// Lets what else is due on this shard run in between.
-struct Yield {
-  [[nodiscard]] bool await_ready() const { return false; }
-  void await_suspend(std::coroutine_handle<> handle) const { runtime::Executor::current()->resume_later(handle); }
-  void await_resume() const {}
-};
-
 bool is_no_partition(std::string_view name) {
   return name == "lost+found" || name == "remote-log-index-cache" || name == "__cluster_metadata-0";
 }
@@ -252,11 +245,6 @@ Result<LogManager::State::FoundList> LogManager::State::identify_part(FoundList 
   return part;
 }
 
-runtime::Task<Result<LogManager::State::FoundList>> LogManager::State::identify_here(const State* self,
-                                                                                     FoundList part) {
-  co_return self->identify_part(std::move(part));
-}
-
 // On all shards at once, and on a thread of a directory: one shard alone would leave the other cores idle.
 runtime::Task<Result<LogManager::State::FoundList>> LogManager::State::identify(State* self, FoundList found) {
   const std::size_t count = found.size();
@@ -268,7 +256,7 @@ runtime::Task<Result<LogManager::State::FoundList>> LogManager::State::identify(
       self->directories.front()->commit_log().writes(),
       [self, part = std::move(parts.front())]() mutable { return self->identify_part(std::move(part)); }));
   for (std::size_t shard = 0; shard < self->shards.size(); ++shard) {
-    auto work = [self, part = std::move(parts[shard + 1])]() mutable { return identify_here(self, std::move(part)); };
+    auto work = [self, part = std::move(parts[shard + 1])]() mutable { return self->identify_part(std::move(part)); };
     tasks.push_back(runtime::submit_to(self->shards.at(shard), std::move(work)));
   }
   auto results = co_await runtime::start_all(std::move(tasks));
@@ -461,7 +449,7 @@ class LogManager::State::Loading {
       if (self->manager_.shards.at(0).executor().is_current()) {
         self->manager_.report(self->progress_, self->options_, false);
       }
-      co_await Yield{};
+      co_await runtime::yield();
     }
     co_return Result<>{};
   }

@@ -70,16 +70,12 @@ class LogManager::State {
   [[nodiscard]] static runtime::Task<Result<>> keep_clock(State* self);
   [[nodiscard]] static runtime::Task<Result<>> shutdown(State* self, std::int64_t broker_epoch);
   [[nodiscard]] static runtime::Task<std::vector<ShardOffsets>> gather(State* self);
-  [[nodiscard]] static runtime::Task<std::vector<ShardOffsets>> offsets_on(ShardLogsImpl* logs);
-  [[nodiscard]] static runtime::Task<std::vector<std::vector<DirectoryDescription::Replica>>> describe_on(
-      ShardLogsImpl* logs);
 
   runtime::Shards& shards;
   LogManagerConfig config;
   std::vector<std::unique_ptr<LogDirectory>> directories;  // all, the metadata log's too
   std::size_t metadata_index = 0;
   std::optional<std::int64_t> settled_ms;  // the wall clock that was believed before this process began
-  std::vector<bool> clean;                 // by directory, as it was found
   DirectorySlots slots;                    // those of log.dirs
   PartitionNames names;                    // of all logs on all shards
   std::vector<std::unique_ptr<ShardLogsImpl>> shard_logs;
@@ -103,7 +99,6 @@ class LogManager::State {
   void find_lost_replicas(const Scanned& all, const LoadOptions& options);
   void compare_with_summary(Found& found);
   [[nodiscard]] static runtime::Task<Result<FoundList>> identify(State* self, FoundList found);
-  [[nodiscard]] static runtime::Task<Result<FoundList>> identify_here(const State* self, FoundList part);
   [[nodiscard]] Result<FoundList> identify_part(FoundList part) const;
   [[nodiscard]] bool is_known(Found& found) const;
   [[nodiscard]] Result<> settle_moves(Scanned& all);

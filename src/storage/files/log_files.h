@@ -23,7 +23,6 @@ inline constexpr std::string_view kDamagedSuffix = ".damaged";  // bytes that a 
 
 inline constexpr std::string_view kLeaderEpochFile = "leader-epoch-checkpoint";
 inline constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
-inline constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
 // The directory that holds `path`.
 [[nodiscard]] std::string parent_of(std::string_view path);
