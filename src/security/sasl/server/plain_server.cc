@@ -5,9 +5,8 @@
 #include <string>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include <base/property_lists.h>
+#include <fmt/format.h>
 #include <security/digest.h>
 
 #include "ascii.h"
