@@ -9,9 +9,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/property_lists.h>
 #include <base/trim.h>
+#include <image/record_builders.h>
 #include <image/record_codec.h>
-#include <protocol/messages/feature_level_record.h>
 #include <storage_format/scram_arguments.h>
 
 namespace dohle::metadata {
@@ -180,11 +181,8 @@ Result<std::optional<raft::VoterSet>> choose_voters(const StorageSettings& setti
 Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::string_view listener) {
   std::vector<raft::Voter> voters;
   std::set<std::int32_t> ids;
-  std::size_t from = 0;
-  while (from <= text.size()) {
-    const std::size_t comma = std::min(text.find(',', from), text.size());
-    const std::string_view part = trimmed(text.substr(from, comma - from), " ");
-    from = comma + 1;
+  for (const std::string& item : split_at_commas(text)) {
+    const std::string_view part = trimmed(item, " ");
     if (part.empty()) continue;
     DOHLE_ASSIGN(raft::Voter voter, parse_voter(part, listener));
     if (!ids.insert(voter.key.id).second) return refuse("Node id {} was specified more than once.", voter.key.id);
@@ -197,10 +195,7 @@ Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::str
 std::vector<EncodedRecord> bootstrap_records(MetadataVersion version, const FeatureLevels& levels) {
   std::vector<EncodedRecord> out;
   const auto add = [&out](std::string_view name, std::int16_t level) {
-    protocol::FeatureLevelRecord record;
-    record.name = name;
-    record.feature_level = level;
-    out.push_back(encode_record(record, 0));
+    out.push_back(encode_record(feature_level_record(name, level), 0));
   };
   add(kMetadataVersionFeature, version.level());
   for (const auto& [name, level] : levels) {

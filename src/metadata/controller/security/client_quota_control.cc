@@ -9,9 +9,10 @@
 
 #include <fmt/format.h>
 
+#include <image/record_builders.h>
+#include <metadata/error_responses.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
-#include <protocol/messages/client_quota_record.h>
 #include <security/client_address.h>
 
 namespace dohle::metadata {
@@ -70,20 +71,6 @@ ApiError check_value(const QuotaEntity& entity, std::string_view key, double val
   return {};
 }
 
-protocol::ClientQuotaRecord record_of(const QuotaEntity& entity, std::string_view key, std::optional<double> value) {
-  protocol::ClientQuotaRecord record;
-  for (const auto& [type, name] : entity) {
-    auto& part = record.entity.emplace_back();
-    part.entity_type = type;
-    part.entity_name.reset();
-    if (name) part.entity_name = *name;
-  }
-  record.key = key;
-  record.value = value.value_or(0);
-  record.remove = !value;
-  return record;
-}
-
 using Changes = std::map<std::string, std::optional<double>>;  // nothing: remove
 
 ApiError alter(const ControlView& view, const QuotaEntity& entity, const Changes& changes, RecordList& out) {
@@ -95,26 +82,39 @@ ApiError alter(const ControlView& view, const QuotaEntity& entity, const Changes
       if (ApiError error = check_value(entity, key, *value); error.failed()) return error;
     }
     if (value ? before == nullptr || *before != *value : before != nullptr) {
-      records.add(record_of(entity, key, value), 0);
+      records.add(quota_record(entity, key, value), 0);
     }
   }
   out.append(std::move(records));
   return {};
 }
 
-}  // namespace
+// Types that are named twice count once, with the last name.
+QuotaEntity entity_of(const auto& parts) {
+  std::map<std::string, std::optional<std::string>> by_type;
+  for (const auto& part : parts) {
+    by_type[part.entity_type.str()] = part.entity_name ? std::optional(part.entity_name->str()) : std::nullopt;
+  }
+  return {by_type.begin(), by_type.end()};
+}
 
 void answer_entity(protocol::AlterClientQuotasResponse& response, const QuotaEntity& entity, const ApiError& error) {
   auto& row = response.entries.emplace_back();
-  row.error_code = error.number();
-  row.error_message.reset();
-  if (error.message) row.error_message = *error.message;
+  set_error(row, error);
   for (const auto& [type, name] : entity) {
     auto& part = row.entity.emplace_back();
     part.entity_type = type;
-    part.entity_name.reset();
-    if (name) part.entity_name = *name;
+    part.entity_name = name;
   }
+}
+
+}  // namespace
+
+protocol::AlterClientQuotasResponse error_response(const protocol::AlterClientQuotasRequest& request,
+                                                   const ApiError& error) {
+  protocol::AlterClientQuotasResponse response;
+  for (const auto& entry : request.entries) answer_entity(response, entity_of(entry.entity), error);
+  return response;
 }
 
 Decided<protocol::AlterClientQuotasResponse> alter_client_quotas(const ControlView& view,
@@ -132,13 +132,8 @@ Decided<protocol::AlterClientQuotasResponse> alter_client_quotas(const ControlVi
     outcomes[entity] = twice ? invalid("An entity, and each of its quotas, may be named once in a request.")
                              : alter(view, entity, changes, decision.records);
   }
-  if (decision.records.size() > kMaxRecordsPerBatch) {
-    return std::unexpected(
-        ApiError(ErrorCode::kPolicyViolation, "Unable to perform excessively large batch operation."));
-  }
   for (const auto& [entity, error] : outcomes) answer_entity(decision.response, entity, error);
-  if (request.validate_only) decision.records.clear();
-  return decision;
+  return finish_decision(std::move(decision), request.validate_only);
 }
 
 }  // namespace dohle::metadata
