@@ -17,8 +17,6 @@
 #include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
-#include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <protocol/messages/offset_commit_request.h>
 #include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/txn_offset_commit_request.h>

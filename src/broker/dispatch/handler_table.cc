@@ -162,6 +162,7 @@
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
 
+#include "handlers/group_request.h"
 #include "handlers/handlers.h"
 #include "shard/broker.h"
 
@@ -171,6 +172,11 @@ namespace {
 using namespace protocol;  // NOLINT: the names of all messages, in this table only
 using namespace rule;      // NOLINT: likewise
 using enum AclOperation;
+
+template <typename Request, auto kMethod>
+constexpr HandlerRow group_row() {
+  return row<Request, handle_in_group<Request, kMethod>, OnGroup<kRead>>();
+}
 
 constexpr std::array kTable{
     // Old clients decide from the announced minimum whether they can produce at all (KAFKA-18659); versions below 3
@@ -183,10 +189,10 @@ constexpr std::array kTable{
     row<OffsetCommitRequest, handle_offset_commit, PerResource<OnGroup<kRead>>>(),
     row<OffsetFetchRequest, handle_offset_fetch, PerResource<>>(),
     row<FindCoordinatorRequest, handle_find_coordinator, PerResource<>>(),
-    row<JoinGroupRequest, handle_join_group, OnGroup<kRead>>(),
-    row<HeartbeatRequest, handle_heartbeat, OnGroup<kRead>>(),
-    row<LeaveGroupRequest, handle_leave_group, OnGroup<kRead>>(),
-    row<SyncGroupRequest, handle_sync_group, OnGroup<kRead>>(),
+    group_row<JoinGroupRequest, &GroupCoordinator::join_group>(),
+    group_row<HeartbeatRequest, &GroupCoordinator::heartbeat>(),
+    group_row<LeaveGroupRequest, &GroupCoordinator::leave_group>(),
+    group_row<SyncGroupRequest, &GroupCoordinator::sync_group>(),
     row<DescribeGroupsRequest, handle_describe_groups, PerResource<>>(),
     row<ListGroupsRequest, handle_list_groups, PerResource<>>(),
     row<SaslHandshakeRequest, handle_sasl_handshake, Unrestricted>(),

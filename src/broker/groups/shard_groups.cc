@@ -8,24 +8,18 @@
 
 namespace dohle::broker {
 
-ShardGroups::ShardGroups(BrokerShard& here, ShareStateClient& share_state, metadata::ShardMetadata& metadata,
+ShardGroups::ShardGroups(BrokerShard& here, runtime::Shards& shards,
+                         const runtime::PerShard<coordinator::GroupCoordinator>& coordinators,
+                         ShareStateClient& share_state, metadata::ShardMetadata& metadata,
                          const coordinator::GroupConfig& config)
-    : share_state_(share_state),
-      serves_consumer_protocol_(config.consumer.enabled),
+    : serves_consumer_protocol_(config.consumer.enabled),
       serves_streams_protocol_(config.streams.enabled),
       streams_topic_creator_(here.broker().controller(), here.shard().clock(), here.broker().audit_log()),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
       metadata_(metadata, config, here.settings()),
-      coordinator_(here.shard(), partitions_, *this, here.settled_clock(), metadata_, config) {}
-
-void ShardGroups::connect(runtime::Shards& shards, std::vector<coordinator::GroupCoordinator*> coordinators) {
-  router_.emplace(shards, std::move(coordinators),
-                  coordinator::GroupPlacement{
-                      .partitions = [this] { return partitions_.count(); },
-                      .shard_of = [this](std::int32_t partition) { return partitions_.shard_of(partition); },
-                  });
-}
+      coordinator_(here.shard(), partitions_, share_state, here.settled_clock(), metadata_, config),
+      router_(shards, coordinators, partitions_.placement()) {}
 
 runtime::Task<std::vector<coordinator::CommittedPosition>> ShardGroups::committed_positions() {
   std::vector<coordinator::CommittedPosition> out;
@@ -43,16 +37,6 @@ runtime::Task<void> ShardGroups::stop() {
   co_await streams_topic_creator_.close();
   co_await end_offsets_.close();
   metadata_.close();
-}
-
-runtime::Task<protocol::InitializeShareGroupStateResponse> ShardGroups::initialize(
-    protocol::InitializeShareGroupStateRequest request) {
-  return share_state_.initialize(std::move(request));
-}
-
-runtime::Task<protocol::DeleteShareGroupStateResponse> ShardGroups::remove(
-    protocol::DeleteShareGroupStateRequest request) {
-  return share_state_.remove(std::move(request));
 }
 
 void ShardGroups::on_leading(const PartitionRef& partition) {

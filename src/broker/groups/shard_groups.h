@@ -2,13 +2,11 @@
 // partitions under it, and the way from any group to its coordinator.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include <base/topic_name.h>
 #include <coordinator/group/group_coordinator.h>
-#include <coordinator/group/group_router.h>
 #include <replication/leadership_listener.h>
 #include <runtime/shard.h>
 
@@ -21,16 +19,15 @@
 
 namespace dohle::broker {
 
-class ShardGroups final : public replication::LeadershipListener, private coordinator::ShareStatePersister {
+class ShardGroups final : public replication::LeadershipListener {
  public:
-  // On the shard of `here`, which must outlive this object, as must `share_state` and `metadata`.
-  ShardGroups(BrokerShard& here, ShareStateClient& share_state, metadata::ShardMetadata& metadata,
-              const coordinator::GroupConfig& config);
+  // On the shard of `here`. All arguments but `config` must outlive this object.
+  ShardGroups(BrokerShard& here, runtime::Shards& shards,
+              const runtime::PerShard<coordinator::GroupCoordinator>& coordinators, ShareStateClient& share_state,
+              metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config);
 
-  // Once every shard has its own, and before the first request.
-  void connect(runtime::Shards& shards, std::vector<coordinator::GroupCoordinator*> coordinators);
   [[nodiscard]] coordinator::GroupCoordinator& coordinator() { return coordinator_; }
-  [[nodiscard]] coordinator::GroupRouter& router() { return *router_; }
+  [[nodiscard]] coordinator::Router<coordinator::GroupCoordinator>& router() { return router_; }
   [[nodiscard]] const coordinator::MetadataView& metadata_view() const { return metadata_; }
   [[nodiscard]] const LedPartitions& partitions() const { return partitions_; }
   // Whether group.coordinator.rebalance.protocols has the consumer protocol.
@@ -49,13 +46,6 @@ class ShardGroups final : public replication::LeadershipListener, private coordi
   void on_topics_deleted(const std::vector<TopicId>& ids, const std::vector<std::string>& names) override;
 
  private:
-  // ShareStatePersister
-  [[nodiscard]] runtime::Task<protocol::InitializeShareGroupStateResponse> initialize(
-      protocol::InitializeShareGroupStateRequest request) override;
-  [[nodiscard]] runtime::Task<protocol::DeleteShareGroupStateResponse> remove(
-      protocol::DeleteShareGroupStateRequest request) override;
-
-  ShareStateClient& share_state_;
   const bool serves_consumer_protocol_;
   const bool serves_streams_protocol_;
   StreamsTopicCreator streams_topic_creator_;
@@ -63,7 +53,7 @@ class ShardGroups final : public replication::LeadershipListener, private coordi
   LedPartitions partitions_;
   GroupMetadata metadata_;
   coordinator::GroupCoordinator coordinator_;
-  std::optional<coordinator::GroupRouter> router_;
+  coordinator::Router<coordinator::GroupCoordinator> router_;
 };
 
 }  // namespace dohle::broker

@@ -24,7 +24,7 @@ Answer<OffsetCommitResponse> handle_offset_commit(RequestContext& ctx, const Off
   known.retention_time_ms = request.retention_time_ms;
   sort_out_topics(*ctx.here.image(), access, request, by_id, known, response);
   if (known.topics.empty()) co_return response;
-  join_topics(response, by_id, co_await groups.router().commit_offsets(group_context(ctx), known));
+  join_topics(response, by_id, co_await ask_coordinator(ctx, groups, &GroupCoordinator::commit_offsets, known));
   co_return response;
 }
 

@@ -96,7 +96,7 @@ runtime::Task<FetchedGroup> fetch_group(RequestContext& ctx, const Access& acces
   const auto image = ctx.here.image();
   std::vector<OffsetFetchResponse::OffsetFetchResponseTopics> refused;
   if (!all_topics) refused = resolve_topics(*image, access, by_id, group);
-  auto fetched = co_await groups.router().fetch_offsets(group_context(ctx), group, require_stable);
+  auto fetched = co_await ask_coordinator(ctx, groups, &GroupCoordinator::fetch_offsets, group, require_stable);
   if (fetched.error_code != 0) co_return fetched;
   if (all_topics) {
     std::erase_if(fetched.topics, [&](const auto& topic) {

@@ -16,7 +16,8 @@ Answer<protocol::DescribeGroupsResponse> handle_describe_groups(RequestContext& 
       add_group_error(response.groups, group, protocol::ErrorCode::kGroupAuthorizationFailed);
     }
   }
-  auto described = co_await groups.router().describe_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().call_by_partition(std::move(group_ids), &GroupCoordinator::describe_groups,
+                                                              group_context(ctx));
   for (auto& group : described) {
     if (request.include_authorized_operations && group.error_code == 0) {
       group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);

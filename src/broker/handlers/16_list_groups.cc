@@ -3,9 +3,11 @@
 
 namespace dohle::broker {
 
-Answer<protocol::ListGroupsResponse> handle_list_groups(RequestContext& ctx, const protocol::ListGroupsRequest& request,
+Answer<protocol::ListGroupsResponse> handle_list_groups(RequestContext& /*ctx*/,
+                                                        const protocol::ListGroupsRequest& request,
                                                         const Access& access, ShardGroups& groups) {
-  auto response = co_await groups.router().list_groups(group_context(ctx), request);
+  auto response =
+      co_await groups.router().call_all(&protocol::ListGroupsResponse::groups, &GroupCoordinator::list_groups, request);
   if (!access.allows_cluster(AclOperation::kDescribe, Audit::kSilent)) {
     std::erase_if(response.groups, [&](const auto& group) {
       return !access.allows_group(AclOperation::kDescribe, group.group_id, Audit::kSilent);

@@ -31,7 +31,8 @@ Answer<InitProducerIdResponse> handle_init_producer_id(RequestContext& ctx, cons
   if ((request.producer_id == -1) != (request.producer_epoch == -1)) co_return refuse(ErrorCode::kInvalidRequest);
   if (request.transactional_id) {
     if (request.transactional_id->empty()) co_return refuse(ErrorCode::kInvalidRequest);
-    auto out = co_await transactions.router().init_producer(request);
+    auto out = co_await transactions.router().call(*request.transactional_id,
+                                                   &coordinator::TransactionCoordinator::init_producer, request);
     out.error_code = fenced_error(out.error_code, ctx.version(), kFirstVersionWithFenced);
     co_return out;
   }

@@ -26,7 +26,8 @@ Answer<protocol::AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestConte
   auto& topic = offsets.topics.emplace_back();
   topic.name = Text(kConsumerOffsetsTopic);
   topic.partitions = {groups.router().partition_for(request.group_id)};
-  const auto added = co_await transactions.router().add_partitions(0, offsets);
+  const auto added = co_await transactions.router().call(
+      request.transactional_id, &coordinator::TransactionCoordinator::add_partitions, 0, offsets);
   protocol::AddOffsetsToTxnResponse response;
   response.error_code = fenced_error(added.topic_results.at(0).results_by_partition.at(0).partition_error_code,
                                      ctx.version(), kFirstVersionWithFenced);

@@ -16,7 +16,8 @@ constexpr std::int16_t kFirstVersionThatRaises = 5;
 Answer<protocol::EndTxnResponse> handle_end_txn(RequestContext& ctx, const protocol::EndTxnRequest& request,
                                                 ShardTransactions& transactions) {
   const auto client_version = static_cast<std::int16_t>(ctx.version() >= kFirstVersionThatRaises ? 2 : 0);
-  auto response = co_await transactions.router().end(client_version, request);
+  auto response = co_await transactions.router().call(
+      request.transactional_id, &coordinator::TransactionCoordinator::end, client_version, request);
   response.error_code = fenced_error(response.error_code, ctx.version(), kFirstVersionWithFenced);
   co_return response;
 }

@@ -120,8 +120,9 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
   if (confirmed.error != ErrorCode::kNone) {
     refuse_all(known, by_id, coordinator_error(confirmed.error), response);
   } else {
-    join_topics(response, by_id,
-                co_await groups.router().commit_in_transaction(group_context(ctx), known, confirmed.guard));
+    join_topics(
+        response, by_id,
+        co_await ask_coordinator(ctx, groups, &GroupCoordinator::commit_in_transaction, known, confirmed.guard));
   }
   if (ctx.version() < kFirstVersionWithLoading) spare_old_producers(response);
   co_return response;

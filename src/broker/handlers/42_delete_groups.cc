@@ -21,7 +21,8 @@ Answer<protocol::DeleteGroupsResponse> handle_delete_groups(RequestContext& ctx,
       add_group_error(response.results, group, protocol::ErrorCode::kGroupAuthorizationFailed);
     }
   }
-  const auto deleted = co_await groups.router().delete_groups(group_context(ctx), std::move(group_ids));
+  const auto deleted = co_await groups.router().call_by_partition(std::move(group_ids),
+                                                                  &GroupCoordinator::delete_groups, group_context(ctx));
   response.results.insert(response.results.begin(), deleted.begin(), deleted.end());
   co_return response;
 }

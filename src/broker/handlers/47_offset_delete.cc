@@ -40,7 +40,7 @@ Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const Off
     }
     if (!valid.partitions.empty()) known.topics.push_back(std::move(valid));
   }
-  auto deleted = co_await groups.router().delete_offsets(group_context(ctx), known);
+  auto deleted = co_await ask_coordinator(ctx, groups, &GroupCoordinator::delete_offsets, known);
   // What concerns the whole group takes the place of what concerns its partitions.
   if (deleted.error_code != 0) co_return deleted;
   for (auto& topic : deleted.topics) {

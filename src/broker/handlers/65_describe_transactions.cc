@@ -17,7 +17,7 @@ Answer<protocol::DescribeTransactionsResponse> handle_describe_transactions(
       denied.error_code = number(protocol::ErrorCode::kTransactionalIdAuthorizationFailed);
       continue;
     }
-    auto state = co_await transactions.router().describe(id.str());
+    auto state = co_await transactions.router().call(id, &coordinator::TransactionCoordinator::describe, id.str());
     std::erase_if(state.topics, [&](const auto& topic) {
       return !access.allows_topic(AclOperation::kDescribe, topic.topic, Audit::kSilent);
     });

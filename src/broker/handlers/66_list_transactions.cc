@@ -1,7 +1,9 @@
 // ListTransactions (66): the transactional ids that are coordinated here. Patterns for their names take time in
 // proportion to the text, whoever sent them: what such a library has not got of Java's expressions is refused.
-#include <memory>
+#include <algorithm>
+#include <optional>
 
+#include <metadata/error_responses.h>
 #include <protocol/messages/list_transactions_request.h>
 #include <protocol/messages/list_transactions_response.h>
 #include <re2/re2.h>
@@ -15,24 +17,26 @@ Answer<protocol::ListTransactionsResponse> handle_list_transactions(RequestConte
                                                                     const Access& access,
                                                                     ShardTransactions& transactions) {
   const auto& pattern = request.transactional_id_pattern;
-  const auto visible = [&access](protocol::ListTransactionsResponse response) {
-    std::erase_if(response.transaction_states, [&](const auto& state) {
-      return !access.allows(AclOperation::kDescribe, AclResource::kTransactionalId, state.transactional_id,
-                            Audit::kSilent);
-    });
-    return response;
+  std::optional<re2::RE2> expression;
+  if (pattern && !pattern->empty() && !expression.emplace(pattern->str(), re2::RE2::Quiet).ok()) {
+    co_return metadata::error_response(request, protocol::ErrorCode::kInvalidRegularExpression);
+  }
+  const auto matches = [&expression](std::string_view id) {
+    return !expression || re2::RE2::FullMatch({id.data(), id.size()}, *expression);
   };
-  if (!pattern || pattern->empty()) {
-    co_return visible(co_await transactions.router().list(request, [](std::string_view /*id*/) { return true; }));
+  auto response = co_await transactions.router().call_all(&protocol::ListTransactionsResponse::transaction_states,
+                                                          &coordinator::TransactionCoordinator::list, request, matches);
+  if (response.error_code != 0) co_return response;
+  // The order must not depend on the number of shards.
+  std::ranges::sort(response.transaction_states, {}, [](const auto& row) { return row.transactional_id.get(); });
+  std::erase_if(response.transaction_states, [&](const auto& state) {
+    return !access.allows(AclOperation::kDescribe, AclResource::kTransactionalId, state.transactional_id,
+                          Audit::kSilent);
+  });
+  for (const Text& name : request.state_filters) {
+    if (!coordinator::transaction_status(name.get())) response.unknown_state_filters.push_back(name);
   }
-  const auto expression = std::make_shared<const re2::RE2>(pattern->str(), re2::RE2::Quiet);
-  if (!expression->ok()) {
-    protocol::ListTransactionsResponse refused;
-    refused.error_code = number(protocol::ErrorCode::kInvalidRegularExpression);
-    co_return refused;
-  }
-  co_return visible(co_await transactions.router().list(
-      request, [expression](std::string_view id) { return re2::RE2::FullMatch({id.data(), id.size()}, *expression); }));
+  co_return response;
 }
 
 }  // namespace dohle::broker

@@ -11,7 +11,7 @@ Answer<protocol::ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat
     response.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
     co_return response;
   }
-  co_return co_await groups.router().consumer_heartbeat(group_context(ctx), request);
+  co_return co_await ask_coordinator(ctx, groups, &GroupCoordinator::consumer_heartbeat, request);
 }
 
 }  // namespace dohle::broker

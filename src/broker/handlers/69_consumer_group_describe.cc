@@ -27,7 +27,8 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
   protocol::ConsumerGroupDescribeResponse response;
   auto group_ids =
       describable_groups(request.group_ids, serves_consumer_protocol(ctx, groups), access, response.groups);
-  auto described = co_await groups.router().describe_consumer_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().call_by_partition(
+      std::move(group_ids), &GroupCoordinator::describe_consumer_groups, group_context(ctx));
   for (auto& group : described) {
     if (!may_describe_assigned_topics(access, group)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);

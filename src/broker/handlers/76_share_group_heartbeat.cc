@@ -33,7 +33,7 @@ Answer<protocol::ShareGroupHeartbeatResponse> handle_share_group_heartbeat(
   protocol::ShareGroupHeartbeatResponse rejected;
   rejected.error_code = number(check_share_heartbeat(ctx, request, access));
   if (rejected.error_code != 0) co_return rejected;
-  co_return co_await groups.router().share_heartbeat(group_context(ctx), request);
+  co_return co_await ask_coordinator(ctx, groups, &GroupCoordinator::share_heartbeat, request);
 }
 
 }  // namespace dohle::broker

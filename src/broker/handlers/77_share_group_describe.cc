@@ -32,7 +32,8 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
   for (const auto& group : describable_groups(request.group_ids, serves_share_groups(ctx), access, response.groups)) {
     if (++times_named[group] == 1) group_ids.push_back(group);
   }
-  auto described = co_await groups.router().describe_share_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().call_by_partition(
+      std::move(group_ids), &GroupCoordinator::describe_share_groups, group_context(ctx));
   for (auto& group : described) {
     if (!may_describe_shared_topics(access, group)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);

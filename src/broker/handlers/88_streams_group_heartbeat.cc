@@ -85,7 +85,7 @@ Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
       co_return rejected;
     }
   }
-  auto result = co_await groups.router().streams_heartbeat(group_context(ctx), request);
+  auto result = co_await ask_coordinator(ctx, groups, &GroupCoordinator::streams_heartbeat, request);
   if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, groups);
   co_return std::move(result.response);
 }

@@ -13,7 +13,8 @@ Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
   constexpr std::int8_t kDescriptionNotStored = 1;
   protocol::StreamsGroupDescribeResponse response;
   auto group_ids = describable_groups(request.group_ids, serves_streams_protocol(ctx, groups), access, response.groups);
-  auto described = co_await groups.router().describe_streams_groups(group_context(ctx), std::move(group_ids));
+  auto described = co_await groups.router().call_by_partition(
+      std::move(group_ids), &GroupCoordinator::describe_streams_groups, group_context(ctx));
   for (auto& group : described) {
     if (group.topology && group.topology->subtopologies &&
         !may_describe_all(access, topics_of(*group.topology->subtopologies))) {

@@ -115,7 +115,7 @@ runtime::Task<void> read_share_offsets(RequestContext& ctx, TopicPartitionSets p
 runtime::Task<void> describe_all_share_offsets(RequestContext& ctx, const coordinator::ShareOffsetsGroup& request,
                                                const Access& access, GroupShareOffsets& group, ShardGroups& groups,
                                                ShareStateClient& share_state) {
-  auto partitions = co_await groups.router().list_share_partitions(group_context(ctx), request);
+  auto partitions = co_await ask_coordinator(ctx, groups, &GroupCoordinator::list_share_partitions, request);
   if (!partitions) {
     set_share_offsets_error(group, partitions.error());
     co_return;

@@ -46,7 +46,7 @@ Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offset
                                 .error_message = Text(protocol::message(error))});
     }
   }
-  auto altered = co_await groups.router().alter_share_offsets(group_context(ctx), allowed);
+  auto altered = co_await ask_coordinator(ctx, groups, &GroupCoordinator::alter_share_offsets, allowed);
   if (altered.error_code != 0) co_return altered;
   std::ranges::move(altered.responses, std::back_inserter(response.responses));
   co_return response;

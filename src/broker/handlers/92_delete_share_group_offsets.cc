@@ -30,7 +30,7 @@ Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offs
     row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
     row.error_message = Text(protocol::message(ErrorCode::kTopicAuthorizationFailed));
   }
-  auto deleted = co_await groups.router().delete_share_offsets(group_context(ctx), allowed);
+  auto deleted = co_await ask_coordinator(ctx, groups, &GroupCoordinator::delete_share_offsets, allowed);
   if (deleted.error_code != 0) co_return deleted;
   std::ranges::move(deleted.responses, std::back_inserter(response.responses));
   co_return response;

@@ -14,6 +14,8 @@
 
 namespace dohle::broker {
 
+using coordinator::GroupCoordinator;
+
 [[nodiscard]] inline coordinator::RequestContext group_context(const RequestContext& ctx) {
   return {.client_id = std::string(ctx.client_id()),
           .client_host = client_host(ctx.peer().host),
@@ -53,13 +55,16 @@ template <typename Row>
   return groups.serves_consumer_protocol() && ctx.here.image()->features().level(metadata::kGroupFeature) >= 1;
 }
 
-// Requests that the coordinator answers as it finds them. `Response` is what the handler returns.
-template <typename Response, typename Request>
-Answer<Response> ask_coordinator(
-    RequestContext& ctx, const Request& request,
-    runtime::Task<Response> (coordinator::GroupRouter::*method)(coordinator::RequestContext, const Request&),
-    ShardGroups& groups) {
-  co_return co_await (groups.router().*method)(group_context(ctx), request);
+// Calls `method` of the coordinator of the request's group. `request` must outlive the task.
+[[nodiscard]] auto ask_coordinator(const RequestContext& ctx, ShardGroups& groups, auto method, const auto& request,
+                                   auto... more) {
+  return groups.router().call(request.group_id, method, group_context(ctx), request, more...);
+}
+
+// The handler of a request that goes to the group coordinator unchanged.
+template <typename Request, auto kMethod>
+Answer<typename Request::Response> handle_in_group(RequestContext& ctx, const Request& request, ShardGroups& groups) {
+  co_return co_await ask_coordinator(ctx, groups, kMethod, request);
 }
 
 }  // namespace dohle::broker

@@ -73,16 +73,7 @@ runtime::Task<void> BrokerPart::on_all_shards(runtime::Task<runtime::Unit> (Brok
   co_await runtime::start_all(std::move(tasks));
 }
 
-runtime::Task<void> BrokerPart::build() {
-  co_await on_all_shards(&BrokerPart::build_on);
-  co_await on_all_shards(&BrokerPart::connect_on);
-}
-
-runtime::Task<runtime::Unit> BrokerPart::connect_on(std::size_t index) {
-  locals_[index].groups->connect(parts_.shards, services_.all<coordinator::GroupCoordinator>().instances());
-  locals_[index].transactions->connect(parts_.shards, services_.all<coordinator::TransactionCoordinator>().instances());
-  co_return runtime::Unit{};
-}
+runtime::Task<void> BrokerPart::build() { return on_all_shards(&BrokerPart::build_on); }
 
 runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
   Local& local = locals_[index];
@@ -104,13 +95,13 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
   const auto& share_coordinators = services_.all<ShardShareCoordinator>();
   local.share_state =
       std::make_unique<ShareStateClient>(here, services_.get<AutoTopicCreator>(index), share_coordinators);
-  local.groups =
-      std::make_unique<ShardGroups>(here, *local.share_state, parts.metadata, config::group_config(parts_.config));
+  local.groups = std::make_unique<ShardGroups>(here, parts_.shards, services_.all<coordinator::GroupCoordinator>(),
+                                               *local.share_state, parts.metadata, config::group_config(parts_.config));
   local.share_coordinator = std::make_unique<ShardShareCoordinator>(
       here, share_coordinators, local.groups->metadata_view(), config::share_coordinator_config(parts_.config));
-  local.transactions = std::make_unique<ShardTransactions>(here, services_.get<ProducerIds>(index),
-                                                           services_.all<coordinator::GroupCoordinator>(),
-                                                           config::transaction_config(parts_.config));
+  local.transactions = std::make_unique<ShardTransactions>(
+      here, parts_.shards, services_.all<coordinator::TransactionCoordinator>(), services_.get<ProducerIds>(index),
+      services_.all<coordinator::GroupCoordinator>(), config::transaction_config(parts_.config));
   local.shares =
       std::make_unique<ShardShares>(here, services_.all<ShardShares>(), *local.share_state,
                                     services_.get<security::Authorizer>(index), services_.all<SlowAppends>(),

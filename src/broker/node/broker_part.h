@@ -69,7 +69,6 @@ class BrokerPart {
   // Runs `work(shard index)` on every shard and waits for all.
   [[nodiscard]] runtime::Task<void> on_all_shards(runtime::Task<runtime::Unit> (BrokerPart::*work)(std::size_t));
   runtime::Task<runtime::Unit> build_on(std::size_t shard);
-  runtime::Task<runtime::Unit> connect_on(std::size_t shard);
   runtime::Task<runtime::Unit> follow_on(std::size_t shard);
   runtime::Task<runtime::Unit> settle_on(std::size_t shard);
   runtime::Task<runtime::Unit> open_on(std::size_t shard);

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include <coordinator/group/share_state_persister.h>
 #include <coordinator/share/state_messages.h>
 #include <runtime/per_shard.h>
 #include <runtime/task.h>
@@ -24,20 +25,20 @@ class ShardShareCoordinator;
 // are not ordered: wait for a write before the next one that covers the same offsets.
 //
 // If the group id of a request is a view, it must stay valid until the call completes.
-class ShareStateClient {
+class ShareStateClient final : public coordinator::ShareStatePersister {
  public:
   // On the shard of `here`. The arguments must outlive this object; `coordinators` is first used by a call.
   ShareStateClient(BrokerShard& here, AutoTopicCreator& topic_creator,
                    const runtime::PerShard<ShardShareCoordinator>& coordinators);
-  ~ShareStateClient();
+  ~ShareStateClient() override;
 
   [[nodiscard]] runtime::Task<protocol::InitializeShareGroupStateResponse> initialize(
-      protocol::InitializeShareGroupStateRequest request);
+      protocol::InitializeShareGroupStateRequest request) override;
   [[nodiscard]] runtime::Task<protocol::ReadShareGroupStateResponse> read(protocol::ReadShareGroupStateRequest request);
   [[nodiscard]] runtime::Task<protocol::WriteShareGroupStateResponse> write(
       protocol::WriteShareGroupStateRequest request);
   [[nodiscard]] runtime::Task<protocol::DeleteShareGroupStateResponse> remove(
-      protocol::DeleteShareGroupStateRequest request);
+      protocol::DeleteShareGroupStateRequest request) override;
   [[nodiscard]] runtime::Task<protocol::ReadShareGroupStateSummaryResponse> read_summary(
       protocol::ReadShareGroupStateSummaryRequest request);
 

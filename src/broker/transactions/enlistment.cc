@@ -81,7 +81,8 @@ Task<AddedTransaction> add_to_transaction(BrokerShard& here, ShardTransactions& 
   }
   if (!may_all) co_return refused;  // all or none
   const auto client_version = static_cast<std::int16_t>(client == nullptr ? 2 : 0);
-  co_return co_await transactions.router().add_partitions(client_version, transaction);
+  co_return co_await transactions.router().call(
+      transaction.transactional_id, &coordinator::TransactionCoordinator::add_partitions, client_version, transaction);
 }
 
 Task<EnlistmentErrors> enlist(BrokerShard& here, ShardTransactions& transactions, TransactionToAdd transaction,

@@ -8,7 +8,9 @@
 
 namespace dohle::broker {
 
-ShardTransactions::ShardTransactions(BrokerShard& here, ProducerIds& producer_ids,
+ShardTransactions::ShardTransactions(BrokerShard& here, runtime::Shards& shards,
+                                     const runtime::PerShard<coordinator::TransactionCoordinator>& coordinators,
+                                     ProducerIds& producer_ids,
                                      const runtime::PerShard<coordinator::GroupCoordinator>& groups,
                                      const coordinator::TransactionConfig& config)
     : producer_ids_(producer_ids),
@@ -23,16 +25,8 @@ ShardTransactions::ShardTransactions(BrokerShard& here, ProducerIds& producer_id
            .clock = here.settled_clock(),
            .cluster_version = [&here] { return here.image()->features().level(metadata::kTransactionFeature); },
            .min_producer_id = [&here] { return ProducerId(metadata::min_producer_id(*here.image())); }},
-          config) {}
-
-void ShardTransactions::connect(runtime::Shards& shards,
-                                std::vector<coordinator::TransactionCoordinator*> coordinators) {
-  router_.emplace(shards, std::move(coordinators),
-                  coordinator::TransactionPlacement{
-                      .partitions = [this] { return partitions_.count(); },
-                      .shard_of = [this](std::int32_t partition) { return partitions_.shard_of(partition); },
-                  });
-}
+          config),
+      router_(shards, coordinators, partitions_.placement()) {}
 
 runtime::Task<void> ShardTransactions::stop() {
   partitions_.stop();

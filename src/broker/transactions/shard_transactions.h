@@ -4,12 +4,10 @@
 #pragma once
 
 #include <expected>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include <coordinator/transaction/transaction_coordinator.h>
-#include <coordinator/transaction/transaction_router.h>
 #include <replication/broker_peers.h>
 #include <replication/leadership_listener.h>
 #include <runtime/shard.h>
@@ -24,14 +22,13 @@ namespace dohle::broker {
 class ShardTransactions final : public replication::LeadershipListener, private coordinator::ProducerIdSource {
  public:
   // On the shard of `here`. All arguments but `config` must outlive this object.
-  ShardTransactions(BrokerShard& here, ProducerIds& producer_ids,
-                    const runtime::PerShard<coordinator::GroupCoordinator>& groups,
+  ShardTransactions(BrokerShard& here, runtime::Shards& shards,
+                    const runtime::PerShard<coordinator::TransactionCoordinator>& coordinators,
+                    ProducerIds& producer_ids, const runtime::PerShard<coordinator::GroupCoordinator>& groups,
                     const coordinator::TransactionConfig& config);
 
-  // Once every shard has its own, and before the first request.
-  void connect(runtime::Shards& shards, std::vector<coordinator::TransactionCoordinator*> coordinators);
   [[nodiscard]] coordinator::TransactionCoordinator& coordinator() { return coordinator_; }
-  [[nodiscard]] coordinator::TransactionRouter& router() { return *router_; }
+  [[nodiscard]] coordinator::Router<coordinator::TransactionCoordinator>& router() { return router_; }
   // Ways to the coordinators of other brokers.
   [[nodiscard]] replication::BrokerPeers& coordinators() { return peers_; }
   // No coordinator runs any more. Before the partitions close.
@@ -54,7 +51,7 @@ class ShardTransactions final : public replication::LeadershipListener, private 
   replication::BrokerPeers peers_;
   MarkerCourier markers_;
   coordinator::TransactionCoordinator coordinator_;
-  std::optional<coordinator::TransactionRouter> router_;
+  coordinator::Router<coordinator::TransactionCoordinator> router_;
 };
 
 }  // namespace dohle::broker

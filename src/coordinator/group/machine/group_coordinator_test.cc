@@ -1,9 +1,9 @@
-// GroupCoordinator and GroupRouter over partitions in memory, with one shard and with four.
+// GroupCoordinator and Router over partitions in memory, with one shard and with four.
 #include <coordinator/group/group_coordinator.h>
 
 #include <chrono>
 
-#include <coordinator/group/group_router.h>
+#include <coordinator/group/router.h>
 #include <gtest/gtest.h>
 #include <runtime/memory/memory_shards.h>
 
@@ -35,17 +35,16 @@ class Node {
   ~Node() { stop(); }
 
   void start() {
-    std::vector<GroupCoordinator*> all;
     for (std::size_t i = 0; i < shards.size(); ++i) {
       auto scope = shards.enter(i);
       coordinators[i] =
           std::make_unique<GroupCoordinator>(shards.at(i), *writers[i], share_state, clock, topics, config);
-      all.push_back(coordinators[i].get());
+      all.set(i, *coordinators[i]);
     }
-    router = std::make_unique<GroupRouter>(
+    router = std::make_unique<Router<GroupCoordinator>>(
         shards, all,
-        GroupPlacement{.partitions = [] { return kPartitions; },
-                       .shard_of = [this](std::int32_t p) { return static_cast<std::size_t>(p) % shards.size(); }});
+        Placement{.partitions = [] { return kPartitions; },
+                  .shard_of = [this](std::int32_t p) { return static_cast<std::size_t>(p) % shards.size(); }});
     ++epoch;
     for (std::int32_t p = 0; p < kPartitions; ++p) elect(p);
     shards.run_until_idle();
@@ -78,7 +77,8 @@ class Node {
   std::int32_t epoch = 0;
   std::vector<std::unique_ptr<MemoryPartition>> writers;
   std::vector<std::unique_ptr<GroupCoordinator>> coordinators;
-  std::unique_ptr<GroupRouter> router;
+  runtime::PerShard<GroupCoordinator> all{shards.size()};
+  std::unique_ptr<Router<GroupCoordinator>> router;
 };
 
 RequestContext context(std::int16_t version = 9) { return {"client", "/127.0.0.1", version}; }
@@ -105,13 +105,16 @@ FetchGroup fetch_request(const std::string& group) {
 }
 
 ErrorCode commit(Node& node, const protocol::OffsetCommitRequest& request) {
-  const auto response = node.shards.run(0, [&] { return node.router->commit_offsets(context(), request); });
+  const auto response = node.shards.run(
+      0, [&] { return node.router->call(request.group_id, &GroupCoordinator::commit_offsets, context(), request); });
   return static_cast<ErrorCode>(response.topics.at(0).partitions.at(0).error_code);
 }
 
 FetchedGroup fetch(Node& node, const std::string& group, bool stable = true) {
   const auto request = fetch_request(group);
-  return node.shards.run(0, [&] { return node.router->fetch_offsets(context(), request, stable); });
+  return node.shards.run(0, [&] {
+    return node.router->call(request.group_id, &GroupCoordinator::fetch_offsets, context(), request, stable);
+  });
 }
 
 class OverShards : public testing::TestWithParam<std::size_t> {};
@@ -129,16 +132,21 @@ TEST_P(OverShards, OffsetsOfManyGroupsSurviveARestart) {
     EXPECT_EQ(fetched.topics[0].partitions[0].committed_offset, i);
   }
   protocol::ListGroupsRequest all;
-  const auto listed = node.shards.run(0, [&] { return node.router->list_groups(context(), all); });
+  const auto listed = node.shards.run(0, [&] {
+    return node.router->call_all(&protocol::ListGroupsResponse::groups, &GroupCoordinator::list_groups, all);
+  });
   EXPECT_EQ(listed.groups.size(), 40U);
-  const auto deleted =
-      node.shards.run(0, [&] { return node.router->delete_groups(context(), {"group-1", "group-2", "nobody"}); });
+  const auto deleted = node.shards.run(0, [&] {
+    return node.router->call_by_partition({"group-1", "group-2", "nobody"}, &GroupCoordinator::delete_groups,
+                                          context());
+  });
   ASSERT_EQ(deleted.size(), 3U);
   for (const auto& result : deleted) {
     EXPECT_EQ(result.error_code, result.group_id.get() == "nobody" ? number(ErrorCode::kGroupIdNotFound) : 0);
   }
-  const auto described =
-      node.shards.run(0, [&] { return node.router->describe_groups(context(6), {"group-1", "group-3"}); });
+  const auto described = node.shards.run(0, [&] {
+    return node.router->call_by_partition({"group-1", "group-3"}, &GroupCoordinator::describe_groups, context(6));
+  });
   ASSERT_EQ(described.size(), 2U);
 }
 
@@ -158,11 +166,11 @@ TEST_P(OverShards, AGroupFormsAcrossConnectionsOnDifferentShards) {
     join.session_timeout_ms = 10'000;
     join.rebalance_timeout_ms = 60'000;
     join.protocols.emplace_back().name = "range";
-    auto first = co_await self->router->join_group(context(), join);
+    auto first = co_await self->router->call(join.group_id, &GroupCoordinator::join_group, context(), join);
     EXPECT_EQ(first.error_code, number(ErrorCode::kMemberIdRequired));
     client->member = first.member_id.str();
     join.member_id = Text(client->member);
-    client->joined = co_await self->router->join_group(context(), join);
+    client->joined = co_await self->router->call(join.group_id, &GroupCoordinator::join_group, context(), join);
     protocol::SyncGroupRequest sync;
     sync.group_id = "workers";
     sync.member_id = Text(client->member);
@@ -174,7 +182,7 @@ TEST_P(OverShards, AGroupFormsAcrossConnectionsOnDifferentShards) {
       out.member_id = member.member_id;
       out.assignment = Blob::copy_of(as_bytes("for " + member.member_id.str()));
     }
-    auto synced = co_await self->router->sync_group(context(5), sync);
+    auto synced = co_await self->router->call(sync.group_id, &GroupCoordinator::sync_group, context(5), sync);
     EXPECT_EQ(synced.error_code, 0);
     client->assignment = std::string(as_text(synced.assignment.get()));
     client->done = true;
@@ -193,7 +201,9 @@ TEST_P(OverShards, AGroupFormsAcrossConnectionsOnDifferentShards) {
 TEST(GroupCoordinatorService, SaysWhyItCannotServe) {
   Node node(1);
   const auto join = [&](protocol::JoinGroupRequest request, std::int16_t version = 9) {
-    const auto response = node.shards.run(0, [&] { return node.router->join_group(context(version), request); });
+    const auto response = node.shards.run(0, [&] {
+      return node.router->call(request.group_id, &GroupCoordinator::join_group, context(version), request);
+    });
     return std::pair(static_cast<ErrorCode>(response.error_code), response);
   };
   protocol::JoinGroupRequest request;
@@ -215,7 +225,8 @@ TEST(GroupCoordinatorService, SaysWhyItCannotServe) {
   protocol::SyncGroupRequest sync;
   sync.group_id = "g";
   const auto synced = [&](std::int16_t version) {
-    const auto answer = node.shards.run(0, [&] { return node.router->sync_group(context(version), sync); });
+    const auto answer = node.shards.run(
+        0, [&] { return node.router->call(sync.group_id, &GroupCoordinator::sync_group, context(version), sync); });
     return static_cast<ErrorCode>(answer.error_code);
   };
   EXPECT_EQ(synced(5), ErrorCode::kInconsistentGroupProtocol);
@@ -224,11 +235,13 @@ TEST(GroupCoordinatorService, SaysWhyItCannotServe) {
   protocol::LeaveGroupRequest leave;
   leave.group_id = "g";
   leave.member_id = "me";
-  auto left = node.shards.run(0, [&] { return node.router->leave_group(context(2), leave); });
+  auto left = node.shards.run(
+      0, [&] { return node.router->call(leave.group_id, &GroupCoordinator::leave_group, context(2), leave); });
   EXPECT_EQ(left.error_code, number(ErrorCode::kUnknownMemberId));
   EXPECT_TRUE(left.members.empty());
   leave.members.emplace_back().member_id = "me";
-  left = node.shards.run(0, [&] { return node.router->leave_group(context(3), leave); });
+  left = node.shards.run(
+      0, [&] { return node.router->call(leave.group_id, &GroupCoordinator::leave_group, context(3), leave); });
   EXPECT_EQ(left.error_code, 0);
   EXPECT_EQ(left.members.at(0).error_code, number(ErrorCode::kUnknownMemberId));
 
@@ -247,7 +260,7 @@ TEST(GroupCoordinatorService, SaysWhyItCannotServe) {
     auto& topic = one.topics.emplace().emplace_back();
     topic.name = "orders";
     topic.partition_indexes = {3};
-    co_return co_await node.router->fetch_offsets(context(1), one, false);
+    co_return co_await node.router->call(one.group_id, &GroupCoordinator::fetch_offsets, context(1), one, false);
   });
   EXPECT_EQ(old_fetch.error_code, 0);
   EXPECT_EQ(old_fetch.topics.at(0).partitions.at(0).error_code, number(ErrorCode::kNotCoordinator));
@@ -263,10 +276,15 @@ TEST(GroupCoordinatorService, WhileLoadingOnlyHeartbeatsAreWaved) {
   EXPECT_EQ(commit(node, commit_request("g", 1)), ErrorCode::kCoordinatorLoadInProgress);
   protocol::HeartbeatRequest heartbeat;
   heartbeat.group_id = "g";
-  EXPECT_EQ(node.shards.run(0, [&] { return node.router->heartbeat(context(4), heartbeat); }).error_code, 0);
+  const auto send_heartbeat = [&] {
+    return node.router->call(heartbeat.group_id, &GroupCoordinator::heartbeat, context(4), heartbeat);
+  };
+  EXPECT_EQ(node.shards.run(0, send_heartbeat).error_code, 0);
   protocol::ListGroupsRequest all;
-  EXPECT_EQ(node.shards.run(0, [&] { return node.router->list_groups(context(), all); }).error_code,
-            number(ErrorCode::kCoordinatorLoadInProgress));
+  const auto list = [&] {
+    return node.router->call_all(&protocol::ListGroupsResponse::groups, &GroupCoordinator::list_groups, all);
+  };
+  EXPECT_EQ(node.shards.run(0, list).error_code, number(ErrorCode::kCoordinatorLoadInProgress));
   node.writers[0]->hold_reads(false);
   node.shards.run_until_idle();
   EXPECT_TRUE(node.coordinators[0]->is_active(partition));
@@ -298,12 +316,12 @@ TEST(GroupCoordinatorService, AStableFetchWaitsForPendingCommits) {
   {
     auto scope = node.shards.enter(0);
     runtime::spawn([](Node* self, const protocol::OffsetCommitRequest* what, bool* done) -> Task<void> {
-      (void)co_await self->router->commit_offsets(context(), *what);
+      (void)co_await self->router->call(what->group_id, &GroupCoordinator::commit_offsets, context(), *what);
       *done = true;
     }(&node, &request, &committed));
     runtime::spawn([](Node* self, std::optional<FetchedGroup>* into) -> Task<void> {
       const auto all = fetch_request("g");
-      *into = co_await self->router->fetch_offsets(context(), all, true);
+      *into = co_await self->router->call(all.group_id, &GroupCoordinator::fetch_offsets, context(), all, true);
     }(&node, &fetched));
   }
   node.shards.run_until_idle();
@@ -348,7 +366,8 @@ TEST(GroupCoordinatorService, ParkedJoinsAreAnsweredAtStop) {
   {
     auto scope = node.shards.enter(0);
     runtime::spawn([](Node* self, const protocol::JoinGroupRequest* request, ErrorCode* out) -> Task<void> {
-      const auto response = co_await self->router->join_group(context(3), *request);
+      const auto response =
+          co_await self->router->call(request->group_id, &GroupCoordinator::join_group, context(3), *request);
       *out = static_cast<ErrorCode>(response.error_code);
     }(&node, &join, &answer));
   }

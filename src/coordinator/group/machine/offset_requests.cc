@@ -179,8 +179,7 @@ Task<DeletedGroups> GroupCoordinator::delete_groups(std::int32_t partition, Requ
   co_return results;
 }
 
-Task<protocol::ListGroupsResponse> GroupCoordinator::list_groups(RequestContext,
-                                                                 const protocol::ListGroupsRequest& request) {
+Task<protocol::ListGroupsResponse> GroupCoordinator::list_groups(const protocol::ListGroupsRequest& request) {
   auto pass = gate_.enter();
   protocol::ListGroupsResponse response;
   if (stopped_) {

@@ -1,5 +1,5 @@
 // GroupCoordinator: the group coordinator of one runtime shard. It leads the groups of those partitions of
-// __consumer_offsets that live on this shard; GroupRouter finds the right one for a group.
+// __consumer_offsets that live on this shard; Router finds the right one for a group.
 //
 // Requests are passed by reference and must stay alive until the task ends. Answers own what they hold, so they may
 // cross shards. JoinGroup and SyncGroup are parked for as long as a rebalance takes.
@@ -172,8 +172,7 @@ class GroupCoordinator {
   [[nodiscard]] runtime::Task<DeletedGroups> delete_groups(std::int32_t partition, RequestContext context,
                                                            std::vector<std::string> group_ids);
   // Groups of all partitions of this shard.
-  [[nodiscard]] runtime::Task<protocol::ListGroupsResponse> list_groups(RequestContext context,
-                                                                        const protocol::ListGroupsRequest& request);
+  [[nodiscard]] runtime::Task<protocol::ListGroupsResponse> list_groups(const protocol::ListGroupsRequest& request);
 
  private:
   struct Partition;

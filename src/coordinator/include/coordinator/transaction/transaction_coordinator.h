@@ -1,5 +1,5 @@
 // TransactionCoordinator: the transaction coordinator of one runtime shard, for the partitions of __transaction_state
-// that live there and are led here. TransactionRouter finds the right one for a transactional id.
+// that live there and are led here. Router finds the right one for a transactional id.
 //
 // Requests are passed by reference and must stay alive until the task ends. Answers own what they hold.
 #pragma once
