@@ -162,8 +162,11 @@
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
 
+#include "handlers/controller_forwarding.h"
 #include "handlers/group_request.h"
 #include "handlers/handlers.h"
+#include "handlers/share_request.h"
+#include "handlers/token_request.h"
 #include "shard/broker.h"
 
 namespace dohle::broker {
@@ -176,6 +179,16 @@ using enum AclOperation;
 template <typename Request, auto kMethod>
 constexpr HandlerRow group_row() {
   return row<Request, handle_in_group<Request, kMethod>, OnGroup<kRead>>();
+}
+
+template <typename Request, AnswerOnce kOnce = AnswerOnce::kKnown>
+constexpr HandlerRow controller_row() {
+  return row<Request, forward_to_controller<Request, kOnce>, ByController>();
+}
+
+template <typename Request>
+constexpr HandlerRow share_state_row() {
+  return row<Request, handle_share_state<Request>, OnCluster<kClusterAction>>();
 }
 
 constexpr std::array kTable{
@@ -197,8 +210,8 @@ constexpr std::array kTable{
     row<ListGroupsRequest, handle_list_groups, PerResource<>>(),
     row<SaslHandshakeRequest, handle_sasl_handshake, Unrestricted>(),
     row<ApiVersionsRequest, handle_api_versions, Unrestricted>(),
-    row<CreateTopicsRequest, handle_create_topics, ByController>(),
-    row<DeleteTopicsRequest, handle_delete_topics, ByController>(),
+    controller_row<CreateTopicsRequest, AnswerOnce::kCarriedOut>(),
+    controller_row<DeleteTopicsRequest>(),
     row<DeleteRecordsRequest, handle_delete_records, PerResource<>>(),
     row<InitProducerIdRequest, handle_init_producer_id, ToInitProducer>(),
     row<OffsetForLeaderEpochRequest, handle_offset_for_leader_epoch, PerResource<>>(),
@@ -208,33 +221,33 @@ constexpr std::array kTable{
     row<WriteTxnMarkersRequest, handle_write_txn_markers, ToWriteMarkers>(),
     row<TxnOffsetCommitRequest, handle_txn_offset_commit, PerResource<OnTransactionAndGroup>>(),
     row<DescribeAclsRequest, handle_describe_acls, OnCluster<kDescribe>>(),
-    row<CreateAclsRequest, handle_create_acls, ByController>(),
-    row<DeleteAclsRequest, handle_delete_acls, ByController>(),
+    controller_row<CreateAclsRequest>(),
+    controller_row<DeleteAclsRequest>(),
     row<DescribeConfigsRequest, handle_describe_configs, PerResource<>>(),
     row<AlterConfigsRequest, handle_alter_configs, PerResource<>>(),
     row<AlterReplicaLogDirsRequest, handle_alter_replica_log_dirs, OnCluster<kAlter>>(),
     row<DescribeLogDirsRequest, handle_describe_log_dirs, OnCluster<kDescribe>>(),
     row<SaslAuthenticateRequest, handle_sasl_authenticate, Unrestricted>(),
-    row<CreatePartitionsRequest, handle_create_partitions, ByController>(),
-    row<CreateDelegationTokenRequest, handle_create_delegation_token, PerResource<>>(),
-    row<RenewDelegationTokenRequest, handle_renew_delegation_token, PerResource<>>(),
-    row<ExpireDelegationTokenRequest, handle_expire_delegation_token, PerResource<>>(),
+    controller_row<CreatePartitionsRequest, AnswerOnce::kCarriedOut>(),
+    row<CreateDelegationTokenRequest, forward_token_request<CreateDelegationTokenRequest>, PerResource<>>(),
+    row<RenewDelegationTokenRequest, forward_token_request<RenewDelegationTokenRequest>, PerResource<>>(),
+    row<ExpireDelegationTokenRequest, forward_token_request<ExpireDelegationTokenRequest>, PerResource<>>(),
     row<DescribeDelegationTokenRequest, handle_describe_delegation_token, PerResource<>>(),
     row<DeleteGroupsRequest, handle_delete_groups, PerResource<>>(),
-    row<ElectLeadersRequest, handle_elect_leaders, ByController>(),
+    controller_row<ElectLeadersRequest, AnswerOnce::kCarriedOut>(),
     row<IncrementalAlterConfigsRequest, handle_incremental_alter_configs, PerResource<>>(),
-    row<AlterPartitionReassignmentsRequest, handle_alter_partition_reassignments, ByController>(),
-    row<ListPartitionReassignmentsRequest, handle_list_partition_reassignments, ByController>(),
+    controller_row<AlterPartitionReassignmentsRequest>(),
+    controller_row<ListPartitionReassignmentsRequest>(),
     row<OffsetDeleteRequest, handle_offset_delete, PerResource<OnGroup<kDelete>>>(),
     row<DescribeClientQuotasRequest, handle_describe_client_quotas, OnCluster<kDescribeConfigs>>(),
-    row<AlterClientQuotasRequest, handle_alter_client_quotas, ByController>(),
+    controller_row<AlterClientQuotasRequest, AnswerOnce::kCarriedOut>(),
     row<DescribeUserScramCredentialsRequest, handle_describe_user_scram_credentials, OnCluster<kDescribe>>(),
-    row<AlterUserScramCredentialsRequest, handle_alter_user_scram_credentials, ByController>(),
-    row<DescribeQuorumRequest, handle_describe_quorum, ByController>(),
-    row<UpdateFeaturesRequest, handle_update_features, ByController>(),
+    controller_row<AlterUserScramCredentialsRequest>(),
+    controller_row<DescribeQuorumRequest>(),
+    controller_row<UpdateFeaturesRequest>(),
     row<DescribeClusterRequest, handle_describe_cluster, PerResource<>>(),
     row<DescribeProducersRequest, handle_describe_producers, PerResource<>>(),
-    row<UnregisterBrokerRequest, handle_unregister_broker, ByController>(),
+    controller_row<UnregisterBrokerRequest>(),
     row<DescribeTransactionsRequest, handle_describe_transactions, PerResource<>>(),
     row<ListTransactionsRequest, handle_list_transactions, PerResource<>>(),
     row<ConsumerGroupHeartbeatRequest, handle_consumer_group_heartbeat, ToSubscribe>(),
@@ -247,13 +260,13 @@ constexpr std::array kTable{
     row<ShareGroupDescribeRequest, handle_share_group_describe, PerResource<>>(),
     row<ShareFetchRequest, handle_share_fetch, PerResource<>>(),
     row<ShareAcknowledgeRequest, handle_share_acknowledge, PerResource<>>(),
-    row<AddRaftVoterRequest, handle_add_raft_voter, ByController>(),
-    row<RemoveRaftVoterRequest, handle_remove_raft_voter, ByController>(),
-    row<InitializeShareGroupStateRequest, handle_initialize_share_group_state, OnCluster<kClusterAction>>(),
-    row<ReadShareGroupStateRequest, handle_read_share_group_state, OnCluster<kClusterAction>>(),
-    row<WriteShareGroupStateRequest, handle_write_share_group_state, OnCluster<kClusterAction>>(),
-    row<DeleteShareGroupStateRequest, handle_delete_share_group_state, OnCluster<kClusterAction>>(),
-    row<ReadShareGroupStateSummaryRequest, handle_read_share_group_state_summary, OnCluster<kClusterAction>>(),
+    controller_row<AddRaftVoterRequest>(),
+    controller_row<RemoveRaftVoterRequest>(),
+    share_state_row<InitializeShareGroupStateRequest>(),
+    share_state_row<ReadShareGroupStateRequest>(),
+    share_state_row<WriteShareGroupStateRequest>(),
+    share_state_row<DeleteShareGroupStateRequest>(),
+    share_state_row<ReadShareGroupStateSummaryRequest>(),
     row<StreamsGroupHeartbeatRequest, handle_streams_group_heartbeat, PerResource<>>(),
     row<StreamsGroupDescribeRequest, handle_streams_group_describe, PerResource<>>(),
     row<DescribeShareGroupOffsetsRequest, handle_describe_share_group_offsets, PerResource<>>(),
@@ -261,7 +274,7 @@ constexpr std::array kTable{
     row<DeleteShareGroupOffsetsRequest, handle_delete_share_group_offsets, PerResource<>>(),
     row<StreamsGroupTopologyDescriptionUpdateRequest, handle_streams_group_topology_description_update,
         PerResource<>>(),
-    row<UnregisterControllerRequest, handle_unregister_controller, ByController>(),
+    controller_row<UnregisterControllerRequest>(),
 };
 static_assert(std::ranges::is_sorted(kTable, {}, &HandlerRow::api_key));
 

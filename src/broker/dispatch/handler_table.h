@@ -1,4 +1,4 @@
-// The table of APIs this broker serves: one row per handler file. ApiVersions announces exactly these rows.
+// The table of APIs this broker serves: one row each. ApiVersions announces exactly these rows.
 #pragma once
 
 #include <cstddef>

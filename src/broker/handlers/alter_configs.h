@@ -74,16 +74,7 @@ Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Requ
   }
   std::map<ResourceKey, ConfigError> decided;
   if (!rest.resources.empty()) {
-    const auto answer = co_await forward_to_controller(ctx, rest, AnswerOnce::kCarriedOut, [&rest](ErrorCode error) {
-      typename Request::Response refused;
-      for (const auto& resource : rest.resources) {
-        auto& row = refused.responses.emplace_back();
-        row.error_code = number(error);
-        row.resource_type = resource.resource_type;
-        row.resource_name = resource.resource_name;
-      }
-      return refused;
-    });
+    const auto answer = co_await forward_to_controller<Request, AnswerOnce::kCarriedOut>(ctx, rest);
     for (const auto& row : answer->responses) {
       auto& outcome = decided[{row.resource_type, row.resource_name.str()}];
       outcome.code = static_cast<ErrorCode>(row.error_code);

@@ -8,6 +8,7 @@
 
 #include <base/log.h>
 #include <metadata/controller_channel.h>
+#include <metadata/error_responses.h>
 #include <protocol/error_code.h>
 
 #include "handlers/handlers.h"
@@ -33,31 +34,38 @@ enum class AnswerOnce : std::uint8_t {
           .token_authenticated = connection.token_authenticated};
 }
 
-// `refuse(error)` makes the answer for the case that no controller could be reached.
-template <typename Request, typename Refuse>
-Answer<typename Request::Response> forward_to_controller(RequestContext& ctx, const Request& request, AnswerOnce once,
-                                                         Refuse refuse) {
+// The response if no controller could be reached.
+template <typename Request>
+[[nodiscard]] Request::Response forwarding_error(const Request& request, protocol::ErrorCode error) {
+  return metadata::error_response(request, error);
+}
+
+#define DOHLE_X(name)                                                                             \
+  [[nodiscard]] protocol::name##Response forwarding_error(const protocol::name##Request& request, \
+                                                          protocol::ErrorCode error);
+DOHLE_X(AlterClientQuotas)
+DOHLE_X(AlterConfigs)
+DOHLE_X(AlterUserScramCredentials)
+DOHLE_X(CreatePartitions)
+DOHLE_X(CreateTopics)
+DOHLE_X(DeleteTopics)
+DOHLE_X(IncrementalAlterConfigs)
+#undef DOHLE_X
+
+template <typename Request, AnswerOnce kOnce = AnswerOnce::kKnown>
+Answer<typename Request::Response> forward_to_controller(RequestContext& ctx, const Request& request) {
   auto answer = co_await ctx.broker.controller().send(request, on_behalf_of_client(ctx, ctx.version()));
   if (answer) {
-    if (once == AnswerOnce::kCarriedOut) co_await settled_everywhere(ctx.here, kSettleLimit);
+    if constexpr (kOnce == AnswerOnce::kCarriedOut) co_await settled_everywhere(ctx.here, kSettleLimit);
     co_return std::move(*answer);
   }
   log::warn("broker", "The controller did not respond to {}: {}", Request::kName, answer.error().message);
   // The controller rejected the Envelope itself, for example because this broker lacks CLUSTER_ACTION.
-  if (answer.error().code == Errc::kUnsupported) co_return refuse(protocol::ErrorCode::kUnknownServerError);
-  co_return refuse(answer.error().code == Errc::kTimedOut ? protocol::ErrorCode::kRequestTimedOut
-                                                          : protocol::ErrorCode::kNotController);
-}
-
-// For responses that report an unreachable controller in their top-level error code and message.
-template <typename Request>
-Answer<typename Request::Response> forward_to_controller(RequestContext& ctx, const Request& request, AnswerOnce once) {
-  return forward_to_controller(ctx, request, once, [](protocol::ErrorCode error) {
-    typename Request::Response refused;
-    refused.error_code = number(error);
-    refused.error_message = Text(protocol::message(error));
-    return refused;
-  });
+  if (answer.error().code == Errc::kUnsupported) {
+    co_return forwarding_error(request, protocol::ErrorCode::kUnknownServerError);
+  }
+  co_return forwarding_error(request, answer.error().code == Errc::kTimedOut ? protocol::ErrorCode::kRequestTimedOut
+                                                                             : protocol::ErrorCode::kNotController);
 }
 
 }  // namespace dohle::broker

@@ -1,4 +1,5 @@
-// Every API this broker serves: one function, one file NN_name.cc. The row of each is in dispatch/handler_table.cc.
+// The handlers that have a file NN_name.cc. dispatch/handler_table.cc lists all APIs, including those that a template
+// passes on to the controller or to a coordinator.
 //
 // A handler runs on the shard of its connection. The request's texts and bytes view the request's frame, which lives as
 // long as the context. It returns the answer, or nothing when it has seen to the connection itself.
@@ -87,8 +88,6 @@ DOHLE_RESOURCE_HANDLER(handle_describe_groups, DescribeGroups, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_list_groups, ListGroups, ShardGroups&)
 DOHLE_HANDLER(handle_sasl_handshake, SaslHandshake)
 DOHLE_HANDLER(handle_api_versions, ApiVersions, const std::vector<AnnouncedApi>&)
-DOHLE_HANDLER(handle_create_topics, CreateTopics)
-DOHLE_HANDLER(handle_delete_topics, DeleteTopics)
 DOHLE_RESOURCE_HANDLER(handle_delete_records, DeleteRecords)
 DOHLE_HANDLER(handle_init_producer_id, InitProducerId, ShardTransactions&, ProducerIds&)
 DOHLE_RESOURCE_HANDLER(handle_offset_for_leader_epoch, OffsetForLeaderEpoch)
@@ -98,34 +97,20 @@ DOHLE_HANDLER(handle_end_txn, EndTxn, ShardTransactions&)
 DOHLE_HANDLER(handle_write_txn_markers, WriteTxnMarkers, AllShards<coordinator::GroupCoordinator>)
 DOHLE_RESOURCE_HANDLER(handle_txn_offset_commit, TxnOffsetCommit, ShardGroups&, ShardTransactions&)
 DOHLE_HANDLER(handle_describe_acls, DescribeAcls)
-DOHLE_HANDLER(handle_create_acls, CreateAcls)
-DOHLE_HANDLER(handle_delete_acls, DeleteAcls)
 DOHLE_RESOURCE_HANDLER(handle_describe_configs, DescribeConfigs)
 DOHLE_RESOURCE_HANDLER(handle_alter_configs, AlterConfigs)
 DOHLE_HANDLER(handle_alter_replica_log_dirs, AlterReplicaLogDirs, AllShards<replication::DirectoryMover>,
               AllShards<ShardTiering>)
 DOHLE_HANDLER(handle_describe_log_dirs, DescribeLogDirs, AllShards<ShardTiering>)
 DOHLE_HANDLER(handle_sasl_authenticate, SaslAuthenticate)
-DOHLE_HANDLER(handle_create_partitions, CreatePartitions)
-DOHLE_RESOURCE_HANDLER(handle_create_delegation_token, CreateDelegationToken)
-DOHLE_RESOURCE_HANDLER(handle_renew_delegation_token, RenewDelegationToken)
-DOHLE_RESOURCE_HANDLER(handle_expire_delegation_token, ExpireDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_describe_delegation_token, DescribeDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_delete_groups, DeleteGroups, ShardGroups&)
-DOHLE_HANDLER(handle_elect_leaders, ElectLeaders)
 DOHLE_RESOURCE_HANDLER(handle_incremental_alter_configs, IncrementalAlterConfigs)
-DOHLE_HANDLER(handle_alter_partition_reassignments, AlterPartitionReassignments)
-DOHLE_HANDLER(handle_list_partition_reassignments, ListPartitionReassignments)
 DOHLE_RESOURCE_HANDLER(handle_offset_delete, OffsetDelete, ShardGroups&)
 DOHLE_HANDLER(handle_describe_client_quotas, DescribeClientQuotas)
-DOHLE_HANDLER(handle_alter_client_quotas, AlterClientQuotas)
 DOHLE_HANDLER(handle_describe_user_scram_credentials, DescribeUserScramCredentials)
-DOHLE_HANDLER(handle_alter_user_scram_credentials, AlterUserScramCredentials)
-DOHLE_HANDLER(handle_describe_quorum, DescribeQuorum)
-DOHLE_HANDLER(handle_update_features, UpdateFeatures)
 DOHLE_RESOURCE_HANDLER(handle_describe_cluster, DescribeCluster)
 DOHLE_RESOURCE_HANDLER(handle_describe_producers, DescribeProducers)
-DOHLE_HANDLER(handle_unregister_broker, UnregisterBroker)
 DOHLE_RESOURCE_HANDLER(handle_describe_transactions, DescribeTransactions, ShardTransactions&)
 DOHLE_RESOURCE_HANDLER(handle_list_transactions, ListTransactions, ShardTransactions&)
 DOHLE_HANDLER(handle_consumer_group_heartbeat, ConsumerGroupHeartbeat, ShardGroups&)
@@ -138,13 +123,6 @@ DOHLE_RESOURCE_HANDLER(handle_share_group_heartbeat, ShareGroupHeartbeat, ShardG
 DOHLE_RESOURCE_HANDLER(handle_share_group_describe, ShareGroupDescribe, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_share_fetch, ShareFetch, AllShards<ShardShares>)
 DOHLE_RESOURCE_HANDLER(handle_share_acknowledge, ShareAcknowledge, AllShards<ShardShares>)
-DOHLE_HANDLER(handle_add_raft_voter, AddRaftVoter)
-DOHLE_HANDLER(handle_remove_raft_voter, RemoveRaftVoter)
-DOHLE_HANDLER(handle_initialize_share_group_state, InitializeShareGroupState, ShardShareCoordinator&)
-DOHLE_HANDLER(handle_read_share_group_state, ReadShareGroupState, ShardShareCoordinator&)
-DOHLE_HANDLER(handle_write_share_group_state, WriteShareGroupState, ShardShareCoordinator&)
-DOHLE_HANDLER(handle_delete_share_group_state, DeleteShareGroupState, ShardShareCoordinator&)
-DOHLE_HANDLER(handle_read_share_group_state_summary, ReadShareGroupStateSummary, ShardShareCoordinator&)
 DOHLE_RESOURCE_HANDLER(handle_streams_group_heartbeat, StreamsGroupHeartbeat, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_streams_group_describe, StreamsGroupDescribe, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_describe_share_group_offsets, DescribeShareGroupOffsets, ShardGroups&, ShareStateClient&)
@@ -152,7 +130,6 @@ DOHLE_RESOURCE_HANDLER(handle_alter_share_group_offsets, AlterShareGroupOffsets,
 DOHLE_RESOURCE_HANDLER(handle_delete_share_group_offsets, DeleteShareGroupOffsets, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_streams_group_topology_description_update, StreamsGroupTopologyDescriptionUpdate,
                        ShardGroups&)
-DOHLE_HANDLER(handle_unregister_controller, UnregisterController)
 
 #undef DOHLE_RESOURCE_HANDLER
 #undef DOHLE_HANDLER

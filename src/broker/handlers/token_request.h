@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include <metadata/error_responses.h>
 #include <metadata/security_requests.h>
 
 #include "handlers/controller_forwarding.h"
@@ -20,9 +19,7 @@ template <typename Request>
 Answer<typename Request::Response> forward_token_request(RequestContext& ctx, const Request& request,
                                                          const Access& access) {
   if (auto denied = metadata::deny_token_request(request, token_client(ctx, access))) co_return std::move(*denied);
-  co_return co_await forward_to_controller(ctx, request, AnswerOnce::kKnown, [&request](protocol::ErrorCode error) {
-    return metadata::error_response(request, error);
-  });
+  co_return co_await forward_to_controller(ctx, request);
 }
 
 }  // namespace dohle::broker
