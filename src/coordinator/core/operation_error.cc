@@ -1,4 +1,4 @@
-#include "core/operation_error.h"
+#include <coordinator/core/operation_error.h>
 
 namespace dohle::coordinator {
 

@@ -12,6 +12,7 @@
 
 #include "group/classic_group.h"
 #include "group/group.h"
+#include "group/group_error.h"
 
 namespace dohle::coordinator {
 
@@ -39,6 +40,27 @@ class GroupMap {
   [[nodiscard]] ClassicGroup* find(std::string_view group_id) const { return find_as<ClassicGroup>(group_id); }
   // The message of GROUP_ID_NOT_FOUND for a request that needs a group of `type`.
   [[nodiscard]] std::string not_found_message(std::string_view group_id, GroupType type) const;
+  // A row for each id: `owner.describe(group)`, or GROUP_ID_NOT_FOUND.
+  template <typename G>
+  [[nodiscard]] auto describe(const std::vector<std::string>& group_ids, const auto& owner) const {
+    std::vector<decltype(owner.describe(std::declval<G&>()))> rows;
+    for (const std::string& id : group_ids) {
+      if (const G* group = find_as<G>(id)) {
+        rows.push_back(owner.describe(*group));
+      } else {
+        rows.push_back({.error_code = number(protocol::ErrorCode::kGroupIdNotFound),
+                        .error_message = not_found_message(id, G::kType),
+                        .group_id = id});
+      }
+    }
+    return rows;
+  }
+  // The group, or GROUP_ID_NOT_FOUND.
+  template <typename G>
+  [[nodiscard]] GroupResult<G*> require(std::string_view group_id) const {
+    if (G* group = find_as<G>(group_id)) return group;
+    return refuse(protocol::ErrorCode::kGroupIdNotFound, not_found_message(group_id, G::kType));
+  }
 
   // Replaces any group with the same id. If this is undone, requests parked in the new group fail with
   // COORDINATOR_NOT_AVAILABLE.

@@ -1,12 +1,12 @@
 #include "group/record_codec.h"
 
 #include <base/check.h>
+#include <coordinator/core/operation_error.h>
 #include <protocol/messages/group_metadata_key.h>
 #include <protocol/messages/group_metadata_value.h>
 #include <protocol/messages/offset_commit_key.h>
 #include <protocol/messages/offset_commit_value.h>
 
-#include "core/operation_error.h"
 #include "group/record_bytes.h"
 #include "group/request_text.h"
 

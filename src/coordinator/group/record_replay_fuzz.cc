@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   coordinator::Turn turn(0, 0, timers, undo);
   machine.on_loaded(turn);
   (void)machine.describe({"group"}, 6);
-  (void)machine.describe_consumers({"group"});
+  (void)machine.groups().describe<coordinator::ConsumerGroup>({"group"}, machine.consumer());
   protocol::ConsumerGroupHeartbeatRequest heartbeat;
   heartbeat.group_id = "group";
   heartbeat.member_id = "new";
@@ -58,7 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   of_streams.member_id = "b";
   of_streams.member_epoch = 3;
   (void)machine.streams().heartbeat(turn, {}, of_streams);
-  (void)machine.streams().describe({"static"});
+  (void)machine.groups().describe<coordinator::streams::StreamsGroup>({"static"}, machine.streams());
   protocol::ShareGroupHeartbeatRequest of_share;
   of_share.group_id = "group";
   of_share.member_id = "new";
@@ -66,7 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)machine.share().heartbeat(turn, {}, of_share);
   (void)machine.share().begin_initialization(turn, "group");
   (void)machine.share().begin_group_deletion(turn, "group");
-  (void)machine.share().describe("group");
+  (void)machine.groups().describe<coordinator::share::ShareGroup>({"group"}, machine.share());
   machine.expire(turn);
   undo.revert_to(0);
   return 0;

@@ -3,11 +3,8 @@
 #include <type_traits>
 #include <utility>
 
-#include <base/check.h>
 #include <base/log.h>
-#include <coordinator/core/partition_runtime.h>
 
-#include "core/operation_error.h"
 #include "share/share_machine.h"
 
 namespace dohle::coordinator {
@@ -17,10 +14,6 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 ShareMachine& share_machine_of(PartitionRuntime& partition) { return static_cast<ShareMachine&>(partition.machine()); }
-
-Task<void> drain_share_partition(std::shared_ptr<PartitionRuntime> partition, runtime::Gate::Pass /*pass*/) {
-  co_await partition->drained();
-}
 
 // If this fails, the machine tries again when it has loaded, or with its next round of cold snapshots.
 Task<void> remove_deleted_share_topics(std::shared_ptr<PartitionRuntime> partition, runtime::Gate::Pass /*pass*/) {
@@ -35,13 +28,7 @@ Task<void> remove_deleted_share_topics(std::shared_ptr<PartitionRuntime> partiti
 ShareCoordinator::ShareCoordinator(Parts parts, const ShareCoordinatorConfig& config)
     : parts_(std::move(parts)), config_(config) {}
 
-ShareCoordinator::~ShareCoordinator() { DOHLE_CHECK(partitions_.empty() && gate_.count() == 0); }
-
 void ShareCoordinator::elected(std::int32_t partition, LeaderEpoch epoch) {
-  if (stopped_) return;
-  RuntimeRef& slot = partitions_[partition];
-  if (slot != nullptr && slot->epoch() >= epoch) return;
-  if (slot != nullptr) retire(std::move(slot));
   auto machine = std::make_unique<ShareMachine>(config_, parts_.metadata,
                                                 [this, partition](Offset offset) { prune(partition, offset); });
   const RuntimeConfig config{.load_buffer_bytes = static_cast<std::size_t>(config_.load_buffer_bytes),
@@ -49,32 +36,22 @@ void ShareCoordinator::elected(std::int32_t partition, LeaderEpoch epoch) {
                              .append_linger_ms = config_.append_linger_ms,
                              .commit_timeout_ms = config_.write_timeout_ms,
                              .compression = config_.compression};
-  slot = std::make_shared<PartitionRuntime>(partition, epoch, std::move(machine), parts_.writer, parts_.clock, config);
-  slot->start();
+  partitions_.elect(partition, epoch, std::move(machine), parts_.writer, parts_.clock, config);
 }
 
 void ShareCoordinator::resigned(std::int32_t partition) {
   metrics_.pruned_offsets.erase(partition);
-  if (auto node = partitions_.extract(partition)) retire(std::move(node.mapped()));
-}
-
-void ShareCoordinator::retire(RuntimeRef partition) {
-  partition->close();
-  runtime::spawn(drain_share_partition(std::move(partition), gate_.enter()));
+  partitions_.resign(partition);
 }
 
 void ShareCoordinator::topics_deleted(std::span<const Uuid> topic_ids) {
-  for (const auto& [number, partition] : partitions_) {
+  for (const auto& [number, partition] : partitions_.all()) {
     share_machine_of(*partition).topics_deleted(topic_ids);
-    runtime::spawn(remove_deleted_share_topics(partition, gate_.enter()));
+    runtime::spawn(remove_deleted_share_topics(partition, partitions_.enter()));
   }
 }
 
-Task<void> ShareCoordinator::stop() {
-  stopped_ = true;
-  for (auto& [number, partition] : std::exchange(partitions_, {})) retire(std::move(partition));
-  co_await gate_.wait_empty();
-}
+Task<void> ShareCoordinator::stop() { return partitions_.stop(); }
 
 void ShareCoordinator::prune(std::int32_t partition, Offset offset) {
   const auto last = metrics_.pruned_offsets.find(partition);
@@ -90,19 +67,17 @@ void ShareCoordinator::prune(std::int32_t partition, Offset offset) {
 template <typename Request>
 Task<StateResult<Request>> ShareCoordinator::execute(std::int32_t partition, const SharePartitionKey& key,
                                                      const StateInput<Request>& input) {
-  if (stopped_) co_return state_error<Request>(key.partition, ErrorCode::kCoordinatorNotAvailable);
-  const auto at = partitions_.find(partition);
-  if (at == partitions_.end()) co_return state_error<Request>(key.partition, ErrorCode::kNotCoordinator);
-  const auto pass = gate_.enter();
-  const RuntimeRef led = at->second;
+  const auto led = partitions_.pin(partition);
+  if (led.error != ErrorCode::kNone) co_return state_error<Request>(key.partition, led.error);
   const auto started = parts_.shard.clock().now();
-  auto result = co_await led->run(
-      [&](Turn& turn) -> Decision<StateResult<Request>> { return share_machine_of(*led).decide(turn, key, input); });
+  auto result = co_await led.run([&](Turn& turn) -> Decision<StateResult<Request>> {
+    return share_machine_of(*led.partition).decide(turn, key, input);
+  });
   if constexpr (std::is_same_v<Request, ShareMachine::Write>) {
     ++metrics_.writes;
     metrics_.write_time += parts_.shard.clock().now() - started;
   }
-  if (!result) co_return state_error<Request>(key.partition, operation_error(result.error()));
+  if (!result) co_return state_error<Request>(key.partition, result.error());
   co_return std::move(*result);
 }
 
@@ -118,7 +93,7 @@ DOHLE_X(ReadSummary)
 
 std::vector<ShareProgress> ShareCoordinator::progress() const {
   std::vector<ShareProgress> out;
-  for (const auto& [number, partition] : partitions_) {
+  for (const auto& [number, partition] : partitions_.all()) {
     if (partition->state() != PartitionRuntime::State::kActive) continue;
     for (ShareProgress& each : share_machine_of(*partition).progress()) out.push_back(std::move(each));
   }
@@ -127,7 +102,7 @@ std::vector<ShareProgress> ShareCoordinator::progress() const {
 
 ShareCoordinator::Metrics ShareCoordinator::metrics() const {
   Metrics out = metrics_;
-  for (const auto& [number, partition] : partitions_) {
+  for (const auto& [number, partition] : partitions_.all()) {
     if (partition->state() != PartitionRuntime::State::kActive) continue;
     out.share_partitions += share_machine_of(*partition).size();
   }

@@ -4,10 +4,9 @@
 #include <set>
 #include <utility>
 
-#include <base/check.h>
 #include <base/log.h>
+#include <coordinator/core/operation_error.h>
 
-#include "core/operation_error.h"
 #include "transaction/transaction_partition.h"
 
 namespace dohle::coordinator {
@@ -18,51 +17,20 @@ using runtime::Task;
 TransactionCoordinator::TransactionCoordinator(Parts parts, TransactionConfig config)
     : parts_(std::move(parts)), config_(config) {}
 
-TransactionCoordinator::~TransactionCoordinator() { DOHLE_CHECK(partitions_.empty() && gate_.count() == 0); }
-
 void TransactionCoordinator::elected(std::int32_t partition, LeaderEpoch epoch) {
-  if (stopped_) return;
-  auto& slot = partitions_[partition];
-  if (slot != nullptr && slot->runtime().epoch() >= epoch) return;
-  if (slot != nullptr) retire(std::move(slot));
-  slot = std::make_shared<Partition>(partition, epoch, parts_, config_);
-  slot->runtime().start();
+  partitions_.elect(partition, epoch, parts_, config_);
 }
 
 void TransactionCoordinator::resigned(std::int32_t partition) {
-  auto at = partitions_.find(partition);
-  if (at == partitions_.end()) return;
-  log::debug("coordinator", "transactions of partition {}: unloaded", partition);
-  retire(std::move(at->second));
-  partitions_.erase(at);
+  if (partitions_.resign(partition)) log::debug("coordinator", "transactions of partition {}: unloaded", partition);
 }
 
-void TransactionCoordinator::retire(std::shared_ptr<Partition> partition) {
-  partition->close();
-  runtime::spawn(drain(std::move(partition), gate_.enter()));
-}
-
-Task<void> TransactionCoordinator::drain(std::shared_ptr<Partition> partition, runtime::Gate::Pass) {
-  co_await partition->drained();
-}
-
-Task<void> TransactionCoordinator::stop() {
-  stopped_ = true;
-  for (auto partitions = std::exchange(partitions_, {}); auto& [id, partition] : partitions) {
-    retire(std::move(partition));
-  }
-  co_await gate_.wait_empty();
-}
-
-bool TransactionCoordinator::is_active(std::int32_t partition) const {
-  const auto at = partitions_.find(partition);
-  return at != partitions_.end() && at->second->runtime().state() == PartitionRuntime::State::kActive;
-}
+Task<void> TransactionCoordinator::stop() { return partitions_.stop(); }
 
 std::vector<TransactionCoordinator::Open> TransactionCoordinator::open_transactions() const {
   std::vector<Open> out;
-  for (const auto& [id, partition] : partitions_) {
-    if (!is_active(id)) continue;
+  for (const auto& [id, partition] : partitions_.all()) {
+    if (!partitions_.is_active(id)) continue;
     Open& open = out.emplace_back();
     open.partition = id;
     for (const auto& [name, transaction] : partition->machine().all()) {
@@ -75,23 +43,14 @@ std::vector<TransactionCoordinator::Open> TransactionCoordinator::open_transacti
   return out;
 }
 
-ErrorCode TransactionCoordinator::find(std::int32_t partition, std::shared_ptr<Partition>& found) const {
-  if (stopped_) return ErrorCode::kCoordinatorNotAvailable;
-  const auto at = partitions_.find(partition);
-  if (at == partitions_.end()) return ErrorCode::kNotCoordinator;
-  found = at->second;
-  return ErrorCode::kNone;
-}
-
 Task<protocol::InitProducerIdResponse> TransactionCoordinator::init_producer(
     std::int32_t partition, const protocol::InitProducerIdRequest& request) {
-  const auto pass = gate_.enter();
   protocol::InitProducerIdResponse response;
   response.producer_id = -1;
   response.producer_epoch = -1;
-  std::shared_ptr<Partition> found;
+  const auto found = partitions_.pin(partition);
   const bool fits = request.transaction_timeout_ms > 0 && request.transaction_timeout_ms <= config_.max_timeout_ms;
-  const ErrorCode error = fits ? find(partition, found) : ErrorCode::kInvalidTransactionTimeout;
+  const ErrorCode error = fits ? found.error : ErrorCode::kInvalidTransactionTimeout;
   if (error != ErrorCode::kNone) {
     response.error_code = number(error);
     co_return response;
@@ -103,7 +62,7 @@ Task<protocol::InitProducerIdResponse> TransactionCoordinator::init_producer(
   if (request.producer_id != -1) {
     asked.known = {.producer_id = ProducerId(request.producer_id), .epoch = request.producer_epoch};
   }
-  const auto done = co_await found->run(
+  const auto done = co_await found->run_with_producer_id(
       [&](Turn& turn, std::optional<ProducerId> spare) { return found->machine().init(turn, asked, spare); });
   response.error_code = number(done.error);
   response.producer_id = done.producer_id.value();
@@ -113,7 +72,6 @@ Task<protocol::InitProducerIdResponse> TransactionCoordinator::init_producer(
 
 Task<AddedTransaction> TransactionCoordinator::add_partitions(std::int32_t partition, std::int16_t client_version,
                                                               const TransactionToAdd& request) {
-  const auto pass = gate_.enter();
   AddedTransaction response;
   response.transactional_id = Text(request.transactional_id.get());
   std::vector<TopicPartition> rows;  // of the answer
@@ -121,20 +79,20 @@ Task<AddedTransaction> TransactionCoordinator::add_partitions(std::int32_t parti
     for (const std::int32_t number : topic.partitions) rows.push_back({topic.name.str(), number});
   }
   const std::set<TopicPartition> partitions(rows.begin(), rows.end());
-  std::shared_ptr<Partition> found;
-  ErrorCode error = request.transactional_id.empty() ? ErrorCode::kInvalidRequest : find(partition, found);
+  const auto found = partitions_.pin(partition);
+  ErrorCode error = request.transactional_id.empty() ? ErrorCode::kInvalidRequest : found.error;
   const AddPartitions asked{.transactional_id = request.transactional_id.get(),
                             .producer_id = ProducerId(request.producer_id),
                             .epoch = request.producer_epoch,
                             .client_version = client_version};
   std::map<TopicPartition, ErrorCode> unlike;  // what concerns one partition alone
   if (error == ErrorCode::kNone) {
-    const auto done = co_await found->runtime().run([&](Turn& turn) -> Decision<ErrorCode> {
+    const auto done = co_await found.run([&](Turn& turn) -> Decision<ErrorCode> {
       if (!request.verify_only) return found->machine().add(turn, asked, partitions);
       for (const auto& each : partitions) unlike[each] = found->machine().verify(asked, each);
       return ErrorCode::kNone;
     });
-    error = done ? *done : operation_error(done.error());
+    error = done ? *done : done.error();
   }
   for (const auto& each : rows) {
     auto& topics = response.topic_results;
@@ -149,10 +107,9 @@ Task<AddedTransaction> TransactionCoordinator::add_partitions(std::int32_t parti
 
 Task<protocol::EndTxnResponse> TransactionCoordinator::end(std::int32_t partition, std::int16_t client_version,
                                                            const protocol::EndTxnRequest& request) {
-  const auto pass = gate_.enter();
   protocol::EndTxnResponse response;
-  std::shared_ptr<Partition> found;
-  const ErrorCode error = request.transactional_id.empty() ? ErrorCode::kInvalidRequest : find(partition, found);
+  const auto found = partitions_.pin(partition);
+  const ErrorCode error = request.transactional_id.empty() ? ErrorCode::kInvalidRequest : found.error;
   response.error_code = number(error);
   if (error != ErrorCode::kNone) co_return response;
   const EndTransaction asked{.transactional_id = request.transactional_id.get(),
@@ -160,7 +117,7 @@ Task<protocol::EndTxnResponse> TransactionCoordinator::end(std::int32_t partitio
                              .epoch = request.producer_epoch,
                              .commit = request.committed,
                              .client_version = client_version};
-  const auto done = co_await found->run(
+  const auto done = co_await found->run_with_producer_id(
       [&](Turn& turn, std::optional<ProducerId> spare) { return found->machine().end(turn, asked, spare); });
   response.error_code = number(done.error);
   response.producer_id = done.producer_id.value();
@@ -169,17 +126,16 @@ Task<protocol::EndTxnResponse> TransactionCoordinator::end(std::int32_t partitio
 }
 
 Task<DescribedTransaction> TransactionCoordinator::describe(std::int32_t partition, std::string transactional_id) {
-  const auto pass = gate_.enter();
   DescribedTransaction out;
   out.transactional_id = Text(transactional_id);
-  std::shared_ptr<Partition> found;
-  ErrorCode error = transactional_id.empty() ? ErrorCode::kInvalidRequest : find(partition, found);
+  const auto found = partitions_.pin(partition);
+  ErrorCode error = transactional_id.empty() ? ErrorCode::kInvalidRequest : found.error;
   if (error == ErrorCode::kNone) {
-    const auto done = co_await found->runtime().run([&](Turn&) -> Decision<std::optional<Transaction>> {
+    const auto done = co_await found.run([&](Turn&) -> Decision<std::optional<Transaction>> {
       const Transaction* known = found->machine().find(transactional_id);
       return known == nullptr ? std::nullopt : std::optional(*known);
     });
-    error = !done ? operation_error(done.error()) : *done ? ErrorCode::kNone : ErrorCode::kTransactionalIdNotFound;
+    error = !done ? done.error() : *done ? ErrorCode::kNone : ErrorCode::kTransactionalIdNotFound;
     if (done && *done) {
       const Transaction& known = **done;
       out.transaction_state = Text(to_string(known.status));
@@ -201,9 +157,9 @@ Task<DescribedTransaction> TransactionCoordinator::describe(std::int32_t partiti
 
 Task<protocol::ListTransactionsResponse> TransactionCoordinator::list(const protocol::ListTransactionsRequest& request,
                                                                       std::function<bool(std::string_view)> matches) {
-  const auto pass = gate_.enter();
+  const auto pass = partitions_.enter();
   protocol::ListTransactionsResponse response;
-  if (stopped_) {
+  if (partitions_.is_stopped()) {
     response.error_code = number(ErrorCode::kCoordinatorNotAvailable);
     co_return response;
   }
@@ -216,9 +172,9 @@ Task<protocol::ListTransactionsResponse> TransactionCoordinator::list(const prot
     if (request.duration_filter >= 0 && now_ms - known.started_ms <= request.duration_filter) return false;
     return matches(id);
   };
-  const auto partitions = partitions_;  // it may change while we wait
+  const auto partitions = partitions_.all();  // it may change while we wait
   for (const auto& [number_of, partition] : partitions) {
-    const auto done = co_await partition->runtime().run([&](Turn& turn) -> Decision<runtime::Unit> {
+    const auto done = co_await partition->run([&](Turn& turn) -> Decision<runtime::Unit> {
       for (const auto& [id, known] : partition->machine().all()) {
         if (!holds(id, known, turn.wall_ms())) continue;
         auto& row = response.transaction_states.emplace_back();

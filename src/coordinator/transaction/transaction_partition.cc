@@ -5,8 +5,7 @@
 #include <utility>
 
 #include <base/log.h>
-
-#include "core/operation_error.h"
+#include <coordinator/core/operation_error.h>
 
 namespace dohle::coordinator {
 
@@ -46,7 +45,7 @@ Task<void> TransactionCoordinator::Partition::drained() {
   co_await runtime_->drained();
 }
 
-Task<ProducerIdentity> TransactionCoordinator::Partition::run(Decide decide) {
+Task<ProducerIdentity> TransactionCoordinator::Partition::run_with_producer_id(Decide decide) {
   const auto self = shared_from_this();
   std::optional<ProducerId> spare;
   for (;;) {
@@ -104,7 +103,7 @@ Task<void> TransactionCoordinator::Partition::abort(std::shared_ptr<Partition> s
                                                     Transaction transaction) {
   const auto pass = self->gate_.enter();
   co_await runtime::yield();
-  const auto done = co_await self->run([&](Turn& turn, std::optional<ProducerId> spare) {
+  const auto done = co_await self->run_with_producer_id([&](Turn& turn, std::optional<ProducerId> spare) {
     return self->machine_->abort(turn, transactional_id, transaction, spare);
   });
   if (done.error == ErrorCode::kConcurrentTransactions) {

@@ -20,13 +20,18 @@ class TransactionCoordinator::Partition final : public TransactionHost,
   Partition(std::int32_t partition, LeaderEpoch epoch, const Parts& parts, const TransactionConfig& config);
 
   [[nodiscard]] TransactionMachine& machine() { return *machine_; }
-  [[nodiscard]] PartitionRuntime& runtime() { return *runtime_; }
+
+  // For PartitionTable.
+  [[nodiscard]] LeaderEpoch epoch() const { return runtime_->epoch(); }
+  [[nodiscard]] PartitionRuntime::State state() const { return runtime_->state(); }
+  [[nodiscard]] auto run(auto decide) { return runtime_->run(std::move(decide)); }
+  void start() { runtime_->start(); }
   void close();
   [[nodiscard]] runtime::Task<void> drained();
 
   // Runs a decision that may lack a producer id, with one if it does.
   using Decide = std::function<ProducerIdentity(Turn&, std::optional<ProducerId> spare)>;
-  [[nodiscard]] runtime::Task<ProducerIdentity> run(Decide decide);
+  [[nodiscard]] runtime::Task<ProducerIdentity> run_with_producer_id(Decide decide);
 
   // TransactionHost
   void on_decided(const std::string& transactional_id, const Transaction& transaction) override;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <base/log.h>
+#include <coordinator/core/operation_error.h>
 
-#include "core/operation_error.h"
 #include "group/consumer/consumer_groups.h"
 #include "group/consumer/embedded_protocol.h"
 

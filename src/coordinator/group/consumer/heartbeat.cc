@@ -205,10 +205,7 @@ void ConsumerGroups::finish(Turn& turn, Change& change) {
 
 GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
                                                                   const ConsumerGroupHeartbeatRequest& request) {
-  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id);
-  if (group == nullptr) {
-    return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(request.group_id, GroupType::kConsumer));
-  }
+  DOHLE_ASSIGN(auto* group, groups_.require<ConsumerGroup>(request.group_id));
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;

@@ -76,22 +76,6 @@ void GroupMachine::list(const protocol::ListGroupsRequest& filter,
   }
 }
 
-std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup> GroupMachine::describe_consumers(
-    const std::vector<std::string>& group_ids) {
-  std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup> all;
-  for (const auto& group_id : group_ids) {
-    if (const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id)) {
-      all.push_back(consumer_.describe(*group));
-      continue;
-    }
-    auto& missing = all.emplace_back();
-    missing.group_id = Text(group_id);
-    missing.error_code = number(ErrorCode::kGroupIdNotFound);
-    missing.error_message = Text(groups_.not_found_message(group_id, GroupType::kConsumer));
-  }
-  return all;
-}
-
 ErrorCode GroupMachine::delete_group(Turn& turn, std::string_view group_id) {
   const Group* group = groups_.find_any(group_id);
   if (group == nullptr) return ErrorCode::kGroupIdNotFound;

@@ -81,8 +81,6 @@ class GroupMachine final : public StateMachine {
   // group_admin.cc
   [[nodiscard]] std::vector<protocol::DescribeGroupsResponse::DescribedGroup> describe(
       const std::vector<std::string>& group_ids, std::int16_t api_version);
-  [[nodiscard]] std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup> describe_consumers(
-      const std::vector<std::string>& group_ids);
   void list(const protocol::ListGroupsRequest& filter, std::vector<protocol::ListGroupsResponse::ListedGroup>& out);
   // Deletes the group and its offsets, but not its share state.
   [[nodiscard]] protocol::ErrorCode delete_group(Turn& turn, std::string_view group_id);

@@ -9,20 +9,25 @@
 
 namespace dohle::coordinator {
 
-// Tasks that work on a partition hold it by shared_ptr, so that one that was resigned outlives them.
-struct GroupCoordinator::Partition {
-  Partition(std::int32_t partition, LeaderEpoch epoch, GroupMachine* machine_in, std::unique_ptr<StateMachine> owned,
-            PartitionWriter& writer, ShareStatePersister& persister, runtime::SettledClock& clock,
-            const RuntimeConfig& config)
-      : machine(machine_in),
-        runtime(partition, epoch, std::move(owned), writer, clock, config),
-        share_state(runtime, *machine, persister) {}
-  GroupMachine* machine;  // owned by the runtime
-  PartitionRuntime runtime;
+struct GroupPartition : PartitionRuntime {
+  GroupPartition(std::int32_t partition, LeaderEpoch epoch, std::unique_ptr<GroupMachine> owned,
+                 PartitionWriter& writer, ShareStatePersister& persister, runtime::SettledClock& clock,
+                 const RuntimeConfig& config)
+      : PartitionRuntime(partition, epoch, std::move(owned), writer, clock, config),
+        share_state(*this, machine(), persister) {}
+
+  [[nodiscard]] GroupMachine& machine() { return static_cast<GroupMachine&>(PartitionRuntime::machine()); }
+
   share::StateOperations share_state;
 };
 
-// The result of a describe request that the partition cannot serve: every group with the same error.
+using GroupPin = PartitionTable<GroupPartition>::Pin;
+
+[[nodiscard]] inline protocol::ErrorCode check_group_id(std::string_view group_id) {
+  return group_id.empty() ? protocol::ErrorCode::kInvalidGroupId : protocol::ErrorCode::kNone;
+}
+
+// The result of a request about several groups that the partition cannot serve: every group with the same error.
 template <typename Described>
 [[nodiscard]] Described failed_descriptions(const std::vector<std::string>& group_ids, protocol::ErrorCode error) {
   Described failed(group_ids.size());

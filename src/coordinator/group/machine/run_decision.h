@@ -4,10 +4,10 @@
 #include <type_traits>
 #include <utility>
 
+#include <coordinator/core/operation_error.h>
 #include <coordinator/core/partition_runtime.h>
 #include <runtime/task.h>
 
-#include "core/operation_error.h"
 #include "group/group_error.h"
 
 namespace dohle::coordinator {

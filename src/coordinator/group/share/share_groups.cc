@@ -201,10 +201,7 @@ void ShareGroups::reconcile(Turn& turn, Heartbeat& beat) const {
 }
 
 GroupResult<HeartbeatResult> ShareGroups::leave(Turn& turn, const HeartbeatRequest& request) const {
-  const auto* group = groups_.find_as<ShareGroup>(request.group_id);
-  if (group == nullptr) {
-    return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(request.group_id, GroupType::kShare));
-  }
+  DOHLE_ASSIGN(const auto* group, groups_.require<ShareGroup>(request.group_id));
   DOHLE_ASSIGN(const auto member, group->require(request.member_id, std::nullopt));
   log::info("coordinator", "share group {}: member {} left", group->id(), member->id);
   remove_member(turn, *group, member->id);
@@ -264,20 +261,14 @@ std::set<Uuid> ShareGroups::topic_ids(const TopicNames& names) const {
   return ids;
 }
 
-protocol::ShareGroupDescribeResponse::DescribedGroup ShareGroups::describe(std::string_view group_id) const {
+protocol::ShareGroupDescribeResponse::DescribedGroup ShareGroups::describe(const ShareGroup& group) const {
   protocol::ShareGroupDescribeResponse::DescribedGroup out;
-  out.group_id = Text(group_id);
-  const auto* group = groups_.find_as<ShareGroup>(group_id);
-  if (group == nullptr) {
-    out.error_code = number(ErrorCode::kGroupIdNotFound);
-    out.error_message = Text(groups_.not_found_message(group_id, GroupType::kShare));
-    return out;
-  }
-  out.group_state = Text(group->state_name());
-  out.group_epoch = group->epoch();
-  out.assignment_epoch = group->assignment_epoch();
+  out.group_id = Text(group.id());
+  out.group_state = Text(group.state_name());
+  out.group_epoch = group.epoch();
+  out.assignment_epoch = group.assignment_epoch();
   out.assignor_name = Text(kSimpleAssignor);
-  for (const auto& [id, member] : group->members()) {
+  for (const auto& [id, member] : group.members()) {
     auto& row = out.members.emplace_back();
     row.member_id = Text(id);
     row.rack_id = optional_text(member->rack_id);

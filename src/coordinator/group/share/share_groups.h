@@ -62,7 +62,7 @@ class ShareGroups {
   // The request must have passed check_heartbeat(). After an error the turn has no records.
   [[nodiscard]] GroupResult<HeartbeatResult> heartbeat(Turn& turn, const RequestContext& context,
                                                        const HeartbeatRequest& request);
-  [[nodiscard]] protocol::ShareGroupDescribeResponse::DescribedGroup describe(std::string_view group_id) const;
+  [[nodiscard]] protocol::ShareGroupDescribeResponse::DescribedGroup describe(const ShareGroup& group) const;
   // Starts the timers of all members.
   void on_loaded(Turn& turn);
   // The number of group epochs that heartbeats have started.

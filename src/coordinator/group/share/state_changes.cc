@@ -93,10 +93,7 @@ StatePartitions::Topics ShareGroups::uninitialized(const ShareGroup& group, cons
 }
 
 GroupResult<ShareGroup*> ShareGroups::require_empty(std::string_view group_id) const {
-  auto* group = groups_.find_as<ShareGroup>(group_id);
-  if (group == nullptr) {
-    return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(group_id, GroupType::kShare));
-  }
+  DOHLE_ASSIGN(auto* group, groups_.require<ShareGroup>(group_id));
   if (!group->is_empty()) return refuse(ErrorCode::kNonEmptyGroup);
   return group;
 }

@@ -63,25 +63,16 @@ DescribeResponse::Member describe_member(const StreamsGroup& group, const Member
 
 }  // namespace
 
-DescribedStreamsGroups StreamsGroups::describe(const std::vector<std::string>& group_ids) const {
-  DescribedStreamsGroups all;
-  for (const std::string& id : group_ids) {
-    auto& out = all.emplace_back();
-    out.group_id = Text(id);
-    const auto* group = groups_.find_as<StreamsGroup>(id);
-    if (group == nullptr) {
-      out.error_code = number(protocol::ErrorCode::kGroupIdNotFound);
-      out.error_message = Text(groups_.not_found_message(id, GroupType::kStreams));
-      continue;
-    }
-    out.group_state = Text(group->state_name());
-    out.group_epoch = group->epoch();
-    out.assignment_epoch = group->assignment_epoch();
-    out.assignor_name = Text(kStickyAssignor);
-    if (group->topology()) out.topology = describe_topology(*group->topology(), group->soft().configured.get());
-    for (const auto& [member_id, member] : group->members()) out.members.push_back(describe_member(*group, *member));
-  }
-  return all;
+DescribeResponse::DescribedGroup StreamsGroups::describe(const StreamsGroup& group) {
+  DescribeResponse::DescribedGroup out;
+  out.group_id = Text(group.id());
+  out.group_state = Text(group.state_name());
+  out.group_epoch = group.epoch();
+  out.assignment_epoch = group.assignment_epoch();
+  out.assignor_name = Text(kStickyAssignor);
+  if (group.topology()) out.topology = describe_topology(*group.topology(), group.soft().configured.get());
+  for (const auto& [member_id, member] : group.members()) out.members.push_back(describe_member(group, *member));
+  return out;
 }
 
 }  // namespace dohle::coordinator::streams

@@ -74,11 +74,7 @@ void StreamsGroups::expire(Turn& turn, const std::string& group_id, const std::s
 }
 
 GroupResult<StreamsHeartbeatResult> StreamsGroups::leave(Turn& turn, const HeartbeatRequest& request) {
-  auto* group = groups_.find_as<StreamsGroup>(request.group_id);
-  if (group == nullptr) {
-    return refuse(protocol::ErrorCode::kGroupIdNotFound,
-                  groups_.not_found_message(request.group_id, GroupType::kStreams));
-  }
+  DOHLE_ASSIGN(auto* group, groups_.require<StreamsGroup>(request.group_id));
   // A member that has been fenced may still shut the application down.
   if (request.shutdown_application && !group->is_empty() && !group->soft().shutdown_requested_by) {
     group->soft().shutdown_requested_by = request.member_id.str();

@@ -32,7 +32,7 @@ class StreamsGroups {
   // The request must have passed check_heartbeat(). After an error the turn has no records.
   [[nodiscard]] GroupResult<StreamsHeartbeatResult> heartbeat(Turn& turn, const RequestContext& context,
                                                               const HeartbeatRequest& request);
-  [[nodiscard]] DescribedStreamsGroups describe(const std::vector<std::string>& group_ids) const;
+  [[nodiscard]] static DescribedStreamsGroups::value_type describe(const StreamsGroup& group);
 
   // Starts the timers of all members.
   void on_loaded(Turn& turn);

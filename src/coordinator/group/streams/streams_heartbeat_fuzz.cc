@@ -39,7 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (record.value) replayed.value = Bytes(*record.value);
       DOHLE_CHECK(machine.replay(replayed, undo));
     }
-    (void)machine.streams().describe({request->group_id.str()});
+    (void)machine.groups().describe<coordinator::streams::StreamsGroup>({request->group_id.str()}, machine.streams());
   }
   undo.revert_to(0);
   return 0;

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <expected>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +15,7 @@
 #include <vector>
 
 #include <base/ids.h>
+#include <coordinator/core/partition_table.h>
 #include <coordinator/core/turn.h>
 #include <coordinator/group/deleted_topic.h>
 #include <coordinator/group/group_config.h>
@@ -59,13 +59,11 @@
 #include <protocol/messages/txn_offset_commit_response.h>
 #include <runtime/settled_clock.h>
 #include <runtime/shard.h>
-#include <runtime/sync.h>
 #include <runtime/task.h>
 
 namespace dohle::coordinator {
 
-class GroupMachine;
-class PartitionRuntime;
+struct GroupPartition;
 
 using DescribedGroups = std::vector<protocol::DescribeGroupsResponse::DescribedGroup>;
 using DescribedConsumerGroups = std::vector<protocol::ConsumerGroupDescribeResponse::DescribedGroup>;
@@ -101,7 +99,6 @@ class GroupCoordinator {
   // On `shard`, which runs everything; the other references must outlive this object. Call stop() before destroying it.
   GroupCoordinator(runtime::Shard& shard, PartitionWriter& writer, ShareStatePersister& persister,
                    runtime::SettledClock& clock, const MetadataView& metadata, GroupConfig config);
-  ~GroupCoordinator();
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
@@ -175,24 +172,13 @@ class GroupCoordinator {
   [[nodiscard]] runtime::Task<protocol::ListGroupsResponse> list_groups(const protocol::ListGroupsRequest& request);
 
  private:
-  struct Partition;
-
-  // The error of requests that need this partition now, or kNone and a partition that lives as long as its pin.
-  [[nodiscard]] protocol::ErrorCode find(std::int32_t partition, std::shared_ptr<Partition>& found) const;
-  void retire(std::shared_ptr<Partition> partition);
-  static runtime::Task<void> drain(std::shared_ptr<Partition> partition, runtime::Gate::Pass);
-  static runtime::Task<void> initialize_share_state(std::shared_ptr<Partition> partition, std::string group_id,
-                                                    runtime::Gate::Pass pass);
-
   runtime::Shard& shard_;
   PartitionWriter& writer_;
   ShareStatePersister& persister_;
   runtime::SettledClock& clock_;
   const MetadataView& metadata_;
   const GroupConfig config_;
-  std::map<std::int32_t, std::shared_ptr<Partition>> partitions_;
-  bool stopped_ = false;
-  runtime::Gate gate_;
+  PartitionTable<GroupPartition> partitions_;
 };
 
 }  // namespace dohle::coordinator

@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <span>
 #include <vector>
 
 #include <base/ids.h>
+#include <coordinator/core/partition_table.h>
 #include <coordinator/group/metadata_view.h>
 #include <coordinator/partition_writer.h>
 #include <coordinator/share/share_coordinator_config.h>
@@ -19,12 +19,9 @@
 #include <runtime/clock.h>
 #include <runtime/settled_clock.h>
 #include <runtime/shard.h>
-#include <runtime/sync.h>
 #include <runtime/task.h>
 
 namespace dohle::coordinator {
-
-class PartitionRuntime;
 
 class ShareCoordinator {
  public:
@@ -45,7 +42,6 @@ class ShareCoordinator {
 
   // What `parts` refers to must outlive this object. Call stop() before destroying it.
   ShareCoordinator(Parts parts, const ShareCoordinatorConfig& config);
-  ~ShareCoordinator();
   ShareCoordinator(const ShareCoordinator&) = delete;
   ShareCoordinator& operator=(const ShareCoordinator&) = delete;
 
@@ -69,17 +65,12 @@ class ShareCoordinator {
   [[nodiscard]] std::vector<ShareProgress> progress() const;
 
  private:
-  using RuntimeRef = std::shared_ptr<PartitionRuntime>;
-
-  void retire(RuntimeRef partition);
   void prune(std::int32_t partition, Offset offset);
 
   const Parts parts_;
   const ShareCoordinatorConfig config_;
-  std::map<std::int32_t, RuntimeRef> partitions_;
+  PartitionTable<PartitionRuntime> partitions_;
   Metrics metrics_;
-  bool stopped_ = false;
-  runtime::Gate gate_;
 };
 
 }  // namespace dohle::coordinator

@@ -6,13 +6,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <base/ids.h>
+#include <coordinator/core/partition_table.h>
 #include <coordinator/partition_writer.h>
 #include <coordinator/transaction/marker_writer.h>
 #include <coordinator/transaction/transaction.h>
@@ -29,7 +28,6 @@
 #include <protocol/messages/list_transactions_response.h>
 #include <runtime/settled_clock.h>
 #include <runtime/shard.h>
-#include <runtime/sync.h>
 #include <runtime/task.h>
 
 namespace dohle::coordinator {
@@ -51,7 +49,6 @@ class TransactionCoordinator {
   };
   // What `parts` refers to must outlive this object. Call stop() before destroying it.
   TransactionCoordinator(Parts parts, TransactionConfig config);
-  ~TransactionCoordinator();
   TransactionCoordinator(const TransactionCoordinator&) = delete;
   TransactionCoordinator& operator=(const TransactionCoordinator&) = delete;
 
@@ -59,7 +56,6 @@ class TransactionCoordinator {
   void elected(std::int32_t partition, LeaderEpoch epoch);
   void resigned(std::int32_t partition);
   [[nodiscard]] runtime::Task<void> stop();
-  [[nodiscard]] bool is_active(std::int32_t partition) const;
 
   // `partition` is the one of the transactional id.
   [[nodiscard]] runtime::Task<protocol::InitProducerIdResponse> init_producer(
@@ -85,15 +81,9 @@ class TransactionCoordinator {
  private:
   class Partition;
 
-  [[nodiscard]] protocol::ErrorCode find(std::int32_t partition, std::shared_ptr<Partition>& found) const;
-  void retire(std::shared_ptr<Partition> partition);
-  static runtime::Task<void> drain(std::shared_ptr<Partition> partition, runtime::Gate::Pass);
-
   const Parts parts_;
   const TransactionConfig config_;
-  std::map<std::int32_t, std::shared_ptr<Partition>> partitions_;
-  bool stopped_ = false;
-  runtime::Gate gate_;
+  PartitionTable<Partition> partitions_;
 };
 
 }  // namespace dohle::coordinator
