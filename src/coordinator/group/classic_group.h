@@ -38,6 +38,16 @@ struct MemberProtocol {
   friend bool operator==(const MemberProtocol&, const MemberProtocol&) = default;
 };
 
+// From the rows of a JoinGroup request or of a record.
+[[nodiscard]] std::vector<MemberProtocol> protocols_of(const auto& rows) {
+  std::vector<MemberProtocol> out;
+  for (const auto& row : rows) {
+    const Bytes metadata = row.metadata.get();
+    out.push_back({row.name.str(), ByteVector(metadata.begin(), metadata.end())});
+  }
+  return out;
+}
+
 struct ClassicMember {
   std::string id;
   std::optional<std::string> instance_id;  // static member

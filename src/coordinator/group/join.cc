@@ -4,6 +4,7 @@
 
 #include "group/classic_groups.h"
 #include "group/record_codec.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -17,10 +18,7 @@ struct ClassicGroups::Join {
   std::vector<MemberProtocol> protocols;
 
   [[nodiscard]] std::string_view member_id() const { return request.member_id; }
-  [[nodiscard]] std::optional<std::string> instance_id() const {
-    if (!request.group_instance_id) return std::nullopt;
-    return request.group_instance_id->str();
-  }
+  [[nodiscard]] std::optional<std::string> instance_id() const { return optional_string(request.group_instance_id); }
   // Version 0 has no rebalance time-out of its own.
   [[nodiscard]] std::int32_t rebalance_timeout_ms() const {
     return context.api_version == 0 ? request.session_timeout_ms : request.rebalance_timeout_ms;
@@ -70,11 +68,7 @@ void ClassicGroups::join(Turn& turn, const RequestContext& context, const protoc
     reply(join_error("", ErrorCode::kGroupMaxSizeReached));
     return;
   }
-  Join join{*group, context, request, std::move(reply), {}};
-  for (const auto& protocol : request.protocols) {
-    const Bytes metadata = protocol.metadata.get();
-    join.protocols.push_back({protocol.name.str(), ByteVector(metadata.begin(), metadata.end())});
-  }
+  Join join{*group, context, request, std::move(reply), protocols_of(request.protocols)};
   if (!group->supports(request.protocol_type, join.protocols)) {
     join.reply(join_error(request.member_id, ErrorCode::kInconsistentGroupProtocol));
   } else if (request.member_id.empty()) {
@@ -130,8 +124,7 @@ void ClassicGroups::join_new_member(Turn& turn, Join join) {
 void ClassicGroups::join_existing_member(Turn& turn, Join join) {
   ClassicGroup& group = join.group;
   const std::string member_id(join.member_id());
-  std::optional<std::string_view> instance_id;
-  if (join.request.group_instance_id) instance_id = join.request.group_instance_id->get();
+  const auto instance_id = optional_view(join.request.group_instance_id);
   if (group.is_pending(member_id)) {
     if (instance_id) {
       // Ids are handed out to dynamic members only.

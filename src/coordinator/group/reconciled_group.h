@@ -57,6 +57,13 @@ class ReconciledGroup : public Group {
     const auto at = static_members_.find(instance_id);
     return at == static_members_.end() ? nullptr : find(at->second);
   }
+  // A copy of the member, or a new member with this id.
+  [[nodiscard]] Member copy_of(std::string_view member_id) const {
+    if (const Ref found = find(member_id)) return *found;
+    Member member;
+    member.id = member_id;
+    return member;
+  }
   // The member that sent a request, or UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID.
   [[nodiscard]] GroupResult<Ref> require(std::string_view member_id,
                                          const std::optional<std::string_view>& instance_id) const {

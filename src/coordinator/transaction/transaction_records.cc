@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include <base/reader.h>
 #include <protocol/messages/transaction_log_key.h>
 #include <protocol/messages/transaction_log_value.h>
 
@@ -55,12 +54,7 @@ CoordinatorRecord transaction_tombstone(std::string_view transactional_id) {
 }
 
 Result<Transaction> decode_transaction(Bytes bytes) {
-  Reader reader(bytes);
-  const auto version = reader.read<std::int16_t>();
-  if (!reader.ok() || version < TransactionLogValue::kMinVersion || version > TransactionLogValue::kMaxVersion) {
-    return fail(Errc::kUnsupported, "TransactionLogValue of version " + std::to_string(version));
-  }
-  DOHLE_ASSIGN(const TransactionLogValue value, TransactionLogValue::decode(reader, version));
+  DOHLE_ASSIGN(const auto value, decode_value<TransactionLogValue>(bytes));
   if (value.transaction_status < 0 ||
       value.transaction_status > static_cast<std::int8_t>(TransactionStatus::kPrepareEpochFence)) {
     return fail(Errc::kMalformed, "a transaction in state " + std::to_string(value.transaction_status));

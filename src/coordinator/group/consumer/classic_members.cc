@@ -23,15 +23,6 @@ std::optional<Text> own(const std::optional<Text>& text) {
   return Text(text->str());
 }
 
-std::vector<MemberProtocol> protocols_of(const protocol::JoinGroupRequest& request) {
-  std::vector<MemberProtocol> out;
-  for (const auto& protocol : request.protocols) {
-    const Bytes metadata = protocol.metadata.get();
-    out.push_back({protocol.name.str(), ByteVector(metadata.begin(), metadata.end())});
-  }
-  return out;
-}
-
 MemberRef updated(const MemberRef& before, const RequestContext& context, const protocol::JoinGroupRequest& request,
                   std::vector<MemberProtocol> protocols, const ClassicSubscription& subscription) {
   ConsumerMember after = *before;
@@ -91,7 +82,7 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
   if (request.group_instance_id) instance_id = request.group_instance_id->get();
   const std::string member_id = is_new ? random_.uuid().to_string() : request.member_id.str();
   DOHLE_TRY(group.check_capacity(member_id, instance_id, config_.consumer.max_size));
-  auto protocols = protocols_of(request);
+  auto protocols = protocols_of(request.protocols);
   if (!group.supports(request.protocol_type, protocols)) return refuse(ErrorCode::kInconsistentGroupProtocol);
   if (is_new && !instance_id && context.api_version >= kFirstVersionWithKnownIds) {
     return Joined{.member_id = member_id, .needs_id = true};

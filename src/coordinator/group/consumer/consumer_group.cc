@@ -145,25 +145,11 @@ void ConsumerGroup::exchange_pattern(const std::string& pattern, std::optional<R
   patterns_[pattern] = std::move(*after);
 }
 
-void ConsumerGroup::put_pattern(std::string_view pattern, ResolvedPattern resolved, UndoLog& undo) {
+void ConsumerGroup::set_pattern(const std::string& pattern, std::optional<ResolvedPattern> resolved, UndoLog& undo) {
   std::optional<ResolvedPattern> before;
   if (const auto* found = find_pattern(pattern)) before = *found;
-  std::string name(pattern);
-  exchange_pattern(name, std::move(resolved));
-  undo.push([this, name = std::move(name), before = std::move(before)]() mutable {
-    exchange_pattern(name, std::move(before));
-  });
-}
-
-void ConsumerGroup::remove_pattern(std::string_view pattern, UndoLog& undo) {
-  const auto* found = find_pattern(pattern);
-  if (found == nullptr) return;
-  std::string name(pattern);
-  ResolvedPattern before = *found;
-  exchange_pattern(name, std::nullopt);
-  undo.push([this, name = std::move(name), before = std::move(before)]() mutable {
-    exchange_pattern(name, std::move(before));
-  });
+  exchange_pattern(pattern, std::move(resolved));
+  undo.push([this, pattern, before = std::move(before)]() mutable { exchange_pattern(pattern, std::move(before)); });
 }
 
 void ConsumerGroup::set_has_partition_metadata(bool has, UndoLog& undo) {

@@ -63,8 +63,8 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
   [[nodiscard]] std::int64_t checked_at() const { return checked_at_; }
   void set_checked_at(std::int64_t version, UndoLog& undo);
 
-  void put_pattern(std::string_view pattern, ResolvedPattern resolved, UndoLog& undo);
-  void remove_pattern(std::string_view pattern, UndoLog& undo);
+  // Removes the pattern if `resolved` is empty.
+  void set_pattern(const std::string& pattern, std::optional<ResolvedPattern> resolved, UndoLog& undo);
   void set_has_partition_metadata(bool has, UndoLog& undo);
 
  private:

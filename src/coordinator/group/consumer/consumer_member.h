@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <base/uuid.h>
+#include <coordinator/group/metadata_view.h>
 
 #include "group/classic_group.h"
 #include "group/member_epoch.h"
@@ -73,6 +74,31 @@ using MemberRef = std::shared_ptr<const ConsumerMember>;
     for (const auto& [partition, epoch] : epochs) numbers.insert(numbers.end(), partition);
   }
   return out;
+}
+
+// These two convert to and from the rows of a message, which have a topic_id and partitions.
+template <typename Row>
+void add_partition_rows(const Partitions& partitions, std::vector<Row>& rows) {
+  for (const auto& [topic, numbers] : partitions) {
+    rows.push_back({.topic_id = topic, .partitions = {numbers.begin(), numbers.end()}});
+  }
+}
+
+template <typename Row>
+[[nodiscard]] Partitions partitions_of(const std::vector<Row>& rows) {
+  Partitions partitions;
+  for (const Row& row : rows) partitions[row.topic_id].insert(row.partitions.begin(), row.partitions.end());
+  return partitions;
+}
+
+// For the rows of a description, which also have a topic_name. Skips deleted topics.
+template <typename Row>
+void add_named_rows(const Partitions& partitions, const MetadataView& metadata, std::vector<Row>& rows) {
+  for (const auto& [id, numbers] : partitions) {
+    const auto topic = metadata.find_topic(id);
+    if (!topic) continue;
+    rows.push_back({.topic_id = id, .topic_name = topic->name, .partitions = {numbers.begin(), numbers.end()}});
+  }
 }
 
 }  // namespace dohle::coordinator

@@ -1,18 +1,6 @@
 #include "group/consumer/consumer_records.h"
 
-#include <protocol/messages/consumer_group_current_member_assignment_key.h>
-#include <protocol/messages/consumer_group_current_member_assignment_value.h>
-#include <protocol/messages/consumer_group_member_metadata_key.h>
-#include <protocol/messages/consumer_group_member_metadata_value.h>
-#include <protocol/messages/consumer_group_metadata_key.h>
-#include <protocol/messages/consumer_group_metadata_value.h>
-#include <protocol/messages/consumer_group_partition_metadata_key.h>
-#include <protocol/messages/consumer_group_regular_expression_key.h>
-#include <protocol/messages/consumer_group_regular_expression_value.h>
-#include <protocol/messages/consumer_group_target_assignment_member_key.h>
-#include <protocol/messages/consumer_group_target_assignment_member_value.h>
-#include <protocol/messages/consumer_group_target_assignment_metadata_key.h>
-#include <protocol/messages/consumer_group_target_assignment_metadata_value.h>
+#include <protocol/group_records.h>
 
 #include "group/record_bytes.h"
 #include "group/request_text.h"
@@ -83,11 +71,7 @@ CoordinatorRecord current_assignment_record(std::string_view group, const Consum
 
 CoordinatorRecord target_record(std::string_view group, std::string_view member, const Partitions& target) {
   protocol::ConsumerGroupTargetAssignmentMemberValue value;
-  for (const auto& [topic, partitions] : target) {
-    auto& row = value.topic_partitions.emplace_back();
-    row.topic_id = topic;
-    row.partitions.assign(partitions.begin(), partitions.end());
-  }
+  add_partition_rows(target, value.topic_partitions);
   return {key_of_member<protocol::ConsumerGroupTargetAssignmentMemberKey>(group, member),
           encode_value(value, kVersion)};
 }

@@ -6,12 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include <base/result.h>
-#include <coordinator/core/state_machine.h>
 #include <coordinator/core/turn.h>
 
 #include "group/consumer/consumer_group.h"
-#include "group/group_map.h"
+#include "group/reconciled_replay.h"
 
 namespace dohle::coordinator {
 
@@ -38,10 +36,7 @@ void add_group_tombstones(const ConsumerGroup& group, const std::optional<Replac
 // What a new group with its members takes.
 void add_group_records(const ConsumerGroup& group, Records& records);
 
-// Whether this type of record belongs to consumer groups.
-[[nodiscard]] bool is_consumer_group_record(std::int16_t type);
-// `key` stands behind the type. Records in any order are borne, as far as they can be read.
-[[nodiscard]] Result<> replay_consumer_group(GroupMap& groups, std::int16_t type, Reader& key,
-                                             const std::optional<Bytes>& value, UndoLog& undo);
+// Ignores records of other types.
+[[nodiscard]] Result<> replay_consumer_group(const GroupReplay& record);
 
 }  // namespace dohle::coordinator

@@ -3,28 +3,9 @@
 #include "group/request_text.h"
 
 namespace dohle::coordinator {
-namespace {
 
-using Response = protocol::ConsumerGroupDescribeResponse;
-
-// Partitions of topics that are gone are not told.
-Response::Assignment to_rows(const Partitions& partitions, const MetadataView& metadata) {
-  Response::Assignment out;
-  for (const auto& [id, numbers] : partitions) {
-    const auto topic = metadata.find_topic(id);
-    if (!topic) continue;
-    auto& row = out.topic_partitions.emplace_back();
-    row.topic_id = id;
-    row.topic_name = Text(topic->name);
-    row.partitions.assign(numbers.begin(), numbers.end());
-  }
-  return out;
-}
-
-}  // namespace
-
-Response::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) const {
-  Response::DescribedGroup out;
+protocol::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) const {
+  protocol::ConsumerGroupDescribeResponse::DescribedGroup out;
   out.group_id = Text(group.id());
   out.group_state = Text(to_string(group.state()));
   out.group_epoch = group.epoch();
@@ -44,9 +25,8 @@ Response::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) co
     Partitions own = without_epochs(member->assigned);
     for (const auto& [topic, numbers] : without_epochs(member->revoking))
       own[topic].insert(numbers.begin(), numbers.end());
-    row.assignment = to_rows(own, metadata_);
-    const auto target = group.targets().find(id);
-    if (target != group.targets().end()) row.target_assignment = to_rows(*target->second, metadata_);
+    add_named_rows(own, metadata_, row.assignment.topic_partitions);
+    add_named_rows(*group.target(id), metadata_, row.target_assignment.topic_partitions);
     row.member_type = member->classic ? 0 : 1;
   }
   return out;

@@ -66,16 +66,6 @@ MemberRef updated(const MemberRef& before, const RequestContext& context,
   return after == *before ? before : std::make_shared<const ConsumerMember>(std::move(after));
 }
 
-ConsumerGroupHeartbeatResponse::Assignment assignment_of(const ConsumerMember& member) {
-  ConsumerGroupHeartbeatResponse::Assignment out;
-  for (const auto& [topic, epochs] : member.assigned) {
-    auto& row = out.topic_partitions.emplace_back();
-    row.topic_id = topic;
-    for (const auto& [partition, epoch] : epochs) row.partitions.push_back(partition);
-  }
-  return out;
-}
-
 }  // namespace
 
 GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn, const RequestContext& context,
@@ -117,7 +107,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   const bool tells_all =
       request.rebalance_timeout_ms != -1 && owned && (request.subscribed_topic_names || request.subscribed_topic_regex);
   if (joins || tells_all || change.after->assigned != change.before->assigned) {
-    response.assignment = assignment_of(*change.after);
+    add_partition_rows(without_epochs(change.after->assigned), response.assignment.emplace().topic_partitions);
   }
   return response;
 }

@@ -10,12 +10,7 @@
 namespace dohle::coordinator {
 namespace {
 
-// Record types of __consumer_offsets (the schemas' apiKey) beside those of consumer, share and streams groups.
-enum RecordType : std::int16_t {
-  kLegacyOffsetCommit = 0,
-  kOffsetCommit = 1,
-  kGroupMetadata = 2,
-};
+constexpr std::int16_t kLegacyOffsetCommitType = 0;
 
 }  // namespace
 
@@ -23,18 +18,15 @@ Result<> GroupMachine::replay(const ReplayedRecord& record, UndoLog& undo) {
   Reader key(record.key);
   const auto type = key.read<std::int16_t>();
   if (!key.ok()) return fail(Errc::kMalformed, "a record key without a type");
-  if (is_consumer_group_record(type)) return replay_consumer_group(groups_, type, key, record.value, undo);
-  if (share::is_record_type(type)) return share::replay(groups_, type, key, record.value, undo);
-  if (streams::is_record_type(type)) return streams::replay(groups_, type, key, record.value, undo);
-  switch (type) {
-    case kLegacyOffsetCommit:
-    case kOffsetCommit:
-      return replay_offset(record, key, undo);
-    case kGroupMetadata:
-      return replay_group(record, key, undo);
-    default:
-      return {};  // left alone, for whoever understands it
+  if (type == kLegacyOffsetCommitType || type == protocol::OffsetCommitKey::kType) {
+    return replay_offset(record, key, undo);
   }
+  if (type == protocol::GroupMetadataKey::kType) return replay_group(record, key, undo);
+  // A record of an unknown type is ignored by all three.
+  const GroupReplay of_group{groups_, type, key, record.value, undo};
+  DOHLE_TRY(replay_consumer_group(of_group));
+  DOHLE_TRY(share::replay(of_group));
+  return streams::replay(of_group);
 }
 
 Result<> GroupMachine::replay_offset(const ReplayedRecord& record, Reader& key_reader, UndoLog& undo) {

@@ -91,10 +91,7 @@ GroupResult<HeartbeatResult> ShareGroups::heartbeat(Turn& turn, const RequestCon
       metadata_.overrides(group_id).share_heartbeat_interval_ms.value_or(config_.heartbeat_interval_ms);
   // A member sends its subscription again after a failed heartbeat, whose response may have had an assignment.
   if (beat.joins() || request.subscribed_topic_names || member.assigned != beat.before->assigned) {
-    auto& rows = result.response.assignment.emplace().topic_partitions;
-    for (const auto& [topic, numbers] : member.assigned) {
-      rows.push_back({.topic_id = topic, .partitions = {numbers.begin(), numbers.end()}});
-    }
+    add_partition_rows(member.assigned, result.response.assignment.emplace().topic_partitions);
   }
   return result;
 }
@@ -276,12 +273,7 @@ protocol::ShareGroupDescribeResponse::DescribedGroup ShareGroups::describe(const
     row.client_id = Text(member->client_id);
     row.client_host = Text(member->client_host);
     row.subscribed_topic_names.assign(member->topics.begin(), member->topics.end());
-    for (const auto& [topic_id, numbers] : member->assigned) {
-      const auto topic = metadata_.find_topic(topic_id);
-      if (!topic) continue;
-      row.assignment.topic_partitions.push_back(
-          {.topic_id = topic_id, .topic_name = Text(topic->name), .partitions = {numbers.begin(), numbers.end()}});
-    }
+    add_named_rows(member->assigned, metadata_, row.assignment.topic_partitions);
   }
   return out;
 }

@@ -4,18 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include <protocol/messages/share_group_current_member_assignment_key.h>
-#include <protocol/messages/share_group_current_member_assignment_value.h>
-#include <protocol/messages/share_group_member_metadata_key.h>
-#include <protocol/messages/share_group_member_metadata_value.h>
-#include <protocol/messages/share_group_metadata_key.h>
-#include <protocol/messages/share_group_metadata_value.h>
-#include <protocol/messages/share_group_state_partition_metadata_key.h>
-#include <protocol/messages/share_group_state_partition_metadata_value.h>
-#include <protocol/messages/share_group_target_assignment_member_key.h>
-#include <protocol/messages/share_group_target_assignment_member_value.h>
-#include <protocol/messages/share_group_target_assignment_metadata_key.h>
-#include <protocol/messages/share_group_target_assignment_metadata_value.h>
+#include <protocol/group_records.h>
 
 #include "group/record_bytes.h"
 #include "group/request_text.h"
@@ -38,26 +27,12 @@ using StateValue = protocol::ShareGroupStatePartitionMetadataValue;
 
 constexpr std::int16_t kValueVersion = 0;
 
-template <typename Row>
-void add_rows(const Partitions& partitions, std::vector<Row>& rows) {
-  for (const auto& [topic, numbers] : partitions) {
-    rows.push_back({.topic_id = topic, .partitions = {numbers.begin(), numbers.end()}});
-  }
-}
-
 void add_rows(const StatePartitions::Topics& topics, std::vector<StateValue::TopicPartitionsInfo>& rows) {
   for (const auto& [id, topic] : topics) {
     rows.push_back({.topic_id = id,
                     .topic_name = Text::view(topic.name),
                     .partitions = {topic.partitions.begin(), topic.partitions.end()}});
   }
-}
-
-template <typename Row>
-Partitions partitions_of(const std::vector<Row>& rows) {
-  Partitions partitions;
-  for (const Row& row : rows) partitions[row.topic_id].insert(row.partitions.begin(), row.partitions.end());
-  return partitions;
 }
 
 // Kafka may write a topic without partitions.
@@ -70,18 +45,9 @@ StatePartitions::Topics topics_of(const std::vector<StateValue::TopicPartitionsI
   return topics;
 }
 
-Member copy_of_member(const ShareGroup& group, const Text& id) {
-  if (const auto found = group.find(id)) return *found;
-  Member member;
-  member.id = id.str();
-  return member;
-}
-
-// Each apply() replays one type of record; `value` is null for a tombstone.
-
-void apply(ShareGroup& group, const MetadataKey& key, const MetadataValue* value, UndoLog& undo) {
+void apply_metadata(ShareGroup& group, const MetadataKey& key, const MetadataValue* value, UndoLog& undo) {
   if (value == nullptr) return group.remove_member(key.member_id, undo);
-  Member member = copy_of_member(group, key.member_id);
+  Member member = group.copy_of(key.member_id);
   member.rack_id = optional_string(value->rack_id);
   member.client_id = value->client_id.str();
   member.client_host = value->client_host.str();
@@ -90,50 +56,25 @@ void apply(ShareGroup& group, const MetadataKey& key, const MetadataValue* value
   group.put_member(std::make_shared<const Member>(std::move(member)), undo);
 }
 
-void apply(ShareGroup& group, const EpochKey& /*key*/, const EpochValue* value, UndoLog& undo) {
-  if (value != nullptr) group.set_epoch(value->epoch, value->metadata_hash, undo);
-}
-
-void apply(ShareGroup& group, const TargetEpochKey& /*key*/, const TargetEpochValue* value, UndoLog& undo) {
-  if (value == nullptr) return group.set_assignment_epoch(-1, 0, undo);
-  group.set_assignment_epoch(value->assignment_epoch, value->assignment_timestamp, undo);
-}
-
-void apply(ShareGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
+void apply_target(ShareGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
   if (value == nullptr) return group.remove_target(key.member_id, undo);
   group.put_target(key.member_id, std::make_shared<const Partitions>(partitions_of(value->topic_partitions)), undo);
 }
 
-void apply(ShareGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
+void apply_assignment(ShareGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
   if (value == nullptr && group.find(key.member_id) == nullptr) return;
-  Member member = copy_of_member(group, key.member_id);
+  Member member = group.copy_of(key.member_id);
   member.epoch = value == nullptr ? kLeavingEpoch : value->member_epoch;
   member.previous_epoch = value == nullptr ? kLeavingEpoch : value->previous_member_epoch;
   member.assigned = value == nullptr ? Partitions{} : partitions_of(value->assigned_partitions);
   group.put_member(std::make_shared<const Member>(std::move(member)), undo);
 }
 
-void apply(ShareGroup& group, const StateKey& /*key*/, const StateValue* value, UndoLog& undo) {
+void apply_state(ShareGroup& group, const StateKey& /*key*/, const StateValue* value, UndoLog& undo) {
   if (value == nullptr) return group.set_state(std::nullopt, undo);
   StatePartitions state{topics_of(value->initializing_topics), topics_of(value->initialized_topics), {}};
   for (const auto& row : value->deleting_topics) state.deleting[row.topic_id] = row.topic_name.str();
   group.set_state(std::move(state), undo);
-}
-
-// A record with a value creates its group; a tombstone does not.
-template <typename Key, typename Value>
-Result<> replay_as(GroupMap& groups, Reader& reader, const std::optional<Bytes>& bytes, UndoLog& undo) {
-  DOHLE_ASSIGN(const auto key, Key::decode(reader, 0));
-  auto* group = groups.find_as<ShareGroup>(key.group_id);
-  if (!bytes) {
-    if (group != nullptr) share::apply(*group, key, nullptr, undo);
-    if (Key::kType == EpochKey::kType) groups.remove(key.group_id, GroupType::kShare, undo);
-    return {};
-  }
-  DOHLE_ASSIGN(const auto value, decode_value<Value>(*bytes));
-  if (group == nullptr) group = &groups.put(std::make_unique<ShareGroup>(key.group_id.str()), undo);
-  share::apply(*group, key, &value, undo);
-  return {};
 }
 
 }  // namespace
@@ -163,7 +104,7 @@ CoordinatorRecord target_epoch_record(std::string_view group, std::int32_t epoch
 
 CoordinatorRecord target_record(std::string_view group, std::string_view member, const Partitions& target) {
   TargetValue value;
-  add_rows(target, value.topic_partitions);
+  add_partition_rows(target, value.topic_partitions);
   return {key_of_member<TargetKey>(group, member), encode_value(value, kValueVersion)};
 }
 
@@ -172,7 +113,7 @@ CoordinatorRecord assignment_record(std::string_view group, const Member& member
   value.member_epoch = member.epoch;
   value.previous_member_epoch = member.previous_epoch;
   value.state = static_cast<std::int8_t>(MemberState::kStable);
-  add_rows(member.assigned, value.assigned_partitions);
+  add_partition_rows(member.assigned, value.assigned_partitions);
   return {key_of_member<AssignmentKey>(group, member.id), encode_value(value, kValueVersion)};
 }
 
@@ -199,25 +140,13 @@ void ShareGroup::add_tombstones(Records& records) const {
   records.push_back({key_of_group<EpochKey>(id()), std::nullopt});
 }
 
-bool is_record_type(std::int16_t type) { return type >= MetadataKey::kType && type <= StateKey::kType; }
-
-Result<> replay(GroupMap& groups, std::int16_t type, Reader& key, const std::optional<Bytes>& value, UndoLog& undo) {
-  switch (type) {
-    case MetadataKey::kType:
-      return replay_as<MetadataKey, MetadataValue>(groups, key, value, undo);
-    case EpochKey::kType:
-      return replay_as<EpochKey, EpochValue>(groups, key, value, undo);
-    case TargetEpochKey::kType:
-      return replay_as<TargetEpochKey, TargetEpochValue>(groups, key, value, undo);
-    case TargetKey::kType:
-      return replay_as<TargetKey, TargetValue>(groups, key, value, undo);
-    case AssignmentKey::kType:
-      return replay_as<AssignmentKey, AssignmentValue>(groups, key, value, undo);
-    case StateKey::kType:
-      return replay_as<StateKey, StateValue>(groups, key, value, undo);
-    default:
-      return {};
-  }
+Result<> replay(const GroupReplay& record) {
+  DOHLE_TRY(record.with(apply_epoch<ShareGroup, EpochKey, EpochValue>, /*defines_group=*/true));
+  DOHLE_TRY(record.with(apply_target_epoch<ShareGroup, TargetEpochKey, TargetEpochValue>));
+  DOHLE_TRY(record.with(apply_metadata));
+  DOHLE_TRY(record.with(apply_target));
+  DOHLE_TRY(record.with(apply_assignment));
+  return record.with(apply_state);
 }
 
 }  // namespace dohle::coordinator::share

@@ -5,18 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include <protocol/messages/streams_group_current_member_assignment_key.h>
-#include <protocol/messages/streams_group_current_member_assignment_value.h>
-#include <protocol/messages/streams_group_member_metadata_key.h>
-#include <protocol/messages/streams_group_member_metadata_value.h>
-#include <protocol/messages/streams_group_metadata_key.h>
-#include <protocol/messages/streams_group_metadata_value.h>
-#include <protocol/messages/streams_group_target_assignment_member_key.h>
-#include <protocol/messages/streams_group_target_assignment_member_value.h>
-#include <protocol/messages/streams_group_target_assignment_metadata_key.h>
-#include <protocol/messages/streams_group_target_assignment_metadata_value.h>
-#include <protocol/messages/streams_group_topology_key.h>
-#include <protocol/messages/streams_group_topology_value.h>
+#include <protocol/group_records.h>
 
 #include "group/record_bytes.h"
 #include "group/request_text.h"
@@ -62,17 +51,7 @@ Tasks tasks_of(const std::vector<Row>& active, const std::vector<Row>& standby, 
   return tasks;
 }
 
-Member copy_of_member(const StreamsGroup& group, const Text& id) {
-  if (const auto found = group.find(id)) return *found;
-  Member member;
-  member.id = id.str();
-  return member;
-}
-
-// Each apply() replays one type of record; `value` is null for a tombstone.
-
-void apply(StreamsGroup& group, const EpochKey& /*key*/, const EpochValue* value, UndoLog& undo) {
-  if (value == nullptr) return;
+void apply_details(StreamsGroup& group, const EpochKey& /*key*/, const EpochValue* value, UndoLog& undo) {
   GroupDetails details{.validated_topology_epoch = value->validated_topology_epoch,
                        .stored_description_epoch = value->stored_description_topology_epoch,
                        .failed_description_epoch = value->failed_description_topology_epoch};
@@ -84,14 +63,14 @@ void apply(StreamsGroup& group, const EpochKey& /*key*/, const EpochValue* value
   group.set_details(std::move(details), undo);
 }
 
-void apply(StreamsGroup& group, const TopologyKey& /*key*/, const TopologyValue* value, UndoLog& undo) {
+void apply_topology(StreamsGroup& group, const TopologyKey& /*key*/, const TopologyValue* value, UndoLog& undo) {
   if (value == nullptr) return group.set_topology(nullptr, undo);
   group.set_topology(std::make_shared<const Topology>(value->epoch, subtopologies_of(*value)), undo);
 }
 
-void apply(StreamsGroup& group, const MetadataKey& key, const MetadataValue* value, UndoLog& undo) {
+void apply_metadata(StreamsGroup& group, const MetadataKey& key, const MetadataValue* value, UndoLog& undo) {
   if (value == nullptr) return group.remove_member(key.member_id, undo);
-  Member member = copy_of_member(group, key.member_id);
+  Member member = group.copy_of(key.member_id);
   member.instance_id = optional_string(value->instance_id);
   member.rack_id = optional_string(value->rack_id);
   member.client_id = value->client_id.str();
@@ -106,9 +85,9 @@ void apply(StreamsGroup& group, const MetadataKey& key, const MetadataValue* val
   group.put_member(std::make_shared<const Member>(std::move(member)), undo);
 }
 
-void apply(StreamsGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
+void apply_assignment(StreamsGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
   if (value == nullptr && group.find(key.member_id) == nullptr) return;
-  Member member = copy_of_member(group, key.member_id);
+  Member member = group.copy_of(key.member_id);
   MemberAssignment& assignment = member;
   assignment = {.epoch = kLeavingEpoch, .previous_epoch = kLeavingEpoch};
   if (value != nullptr) {
@@ -126,31 +105,10 @@ void apply(StreamsGroup& group, const AssignmentKey& key, const AssignmentValue*
   group.put_member(std::make_shared<const Member>(std::move(member)), undo);
 }
 
-void apply(StreamsGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
+void apply_target(StreamsGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
   if (value == nullptr) return group.remove_target(key.member_id, undo);
   Tasks target = tasks_of(value->active_tasks, value->standby_tasks, value->warmup_tasks, 0);
   group.put_target(key.member_id, std::make_shared<const Tasks>(std::move(target)), undo);
-}
-
-void apply(StreamsGroup& group, const TargetEpochKey& /*key*/, const TargetEpochValue* value, UndoLog& undo) {
-  if (value == nullptr) return group.set_assignment_epoch(-1, 0, undo);
-  group.set_assignment_epoch(value->assignment_epoch, value->assignment_timestamp, undo);
-}
-
-// A record with a value creates its group; a tombstone does not.
-template <typename Key, typename Value>
-Result<> replay_as(GroupMap& groups, Reader& reader, const std::optional<Bytes>& bytes, UndoLog& undo) {
-  DOHLE_ASSIGN(const auto key, Key::decode(reader, 0));
-  auto* group = groups.find_as<StreamsGroup>(key.group_id);
-  if (!bytes) {
-    if (group != nullptr) streams::apply(*group, key, nullptr, undo);
-    if (Key::kType == EpochKey::kType) groups.remove(key.group_id, GroupType::kStreams, undo);
-    return {};
-  }
-  DOHLE_ASSIGN(const auto value, decode_value<Value>(*bytes));
-  if (group == nullptr) group = &groups.put(std::make_unique<StreamsGroup>(key.group_id.str()), undo);
-  streams::apply(*group, key, &value, undo);
-  return {};
 }
 
 }  // namespace
@@ -235,27 +193,13 @@ void StreamsGroup::add_tombstones(Records& records) const {
   records.push_back({key_of_group<TopologyKey>(id()), std::nullopt});
 }
 
-bool is_record_type(std::int16_t type) {
-  return type == EpochKey::kType || (type >= MetadataKey::kType && type <= TopologyKey::kType);
-}
-
-Result<> replay(GroupMap& groups, std::int16_t type, Reader& key, const std::optional<Bytes>& value, UndoLog& undo) {
-  switch (type) {
-    case EpochKey::kType:
-      return replay_as<EpochKey, EpochValue>(groups, key, value, undo);
-    case MetadataKey::kType:
-      return replay_as<MetadataKey, MetadataValue>(groups, key, value, undo);
-    case TargetEpochKey::kType:
-      return replay_as<TargetEpochKey, TargetEpochValue>(groups, key, value, undo);
-    case TargetKey::kType:
-      return replay_as<TargetKey, TargetValue>(groups, key, value, undo);
-    case AssignmentKey::kType:
-      return replay_as<AssignmentKey, AssignmentValue>(groups, key, value, undo);
-    case TopologyKey::kType:
-      return replay_as<TopologyKey, TopologyValue>(groups, key, value, undo);
-    default:
-      return {};
-  }
+Result<> replay(const GroupReplay& record) {
+  DOHLE_TRY(record.with(apply_details, /*defines_group=*/true));
+  DOHLE_TRY(record.with(apply_target_epoch<StreamsGroup, TargetEpochKey, TargetEpochValue>));
+  DOHLE_TRY(record.with(apply_metadata));
+  DOHLE_TRY(record.with(apply_target));
+  DOHLE_TRY(record.with(apply_assignment));
+  return record.with(apply_topology);
 }
 
 }  // namespace dohle::coordinator::streams

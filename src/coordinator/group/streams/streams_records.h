@@ -2,13 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
-#include <base/reader.h>
-#include <base/result.h>
-
-#include "group/group_map.h"
+#include "group/reconciled_replay.h"
 #include "group/streams/streams_group.h"
 
 namespace dohle::coordinator::streams {
@@ -23,9 +19,7 @@ namespace dohle::coordinator::streams {
 // In the order that Kafka requires on replay: current assignment, target, metadata.
 void add_removal_records(std::string_view group, std::string_view member, Records& records);
 
-[[nodiscard]] bool is_record_type(std::int16_t type);
-// `key` is positioned after the type. Accepts records in any order, because compaction may have removed earlier ones.
-[[nodiscard]] Result<> replay(GroupMap& groups, std::int16_t type, Reader& key, const std::optional<Bytes>& value,
-                              UndoLog& undo);
+// Ignores records of other types.
+[[nodiscard]] Result<> replay(const GroupReplay& record);
 
 }  // namespace dohle::coordinator::streams
