@@ -1,7 +1,5 @@
 #include <broker/config/controller_settings.h>
 
-#include <charconv>
-
 #include <base/ascii.h>
 #include <fmt/format.h>
 
@@ -34,19 +32,11 @@ std::optional<Table> table_of(ConfigResourceType type) {
   }
 }
 
-ApiError answer(const Result<>& result) {
-  if (result) return {};
-  const bool config = result.error().code == Errc::kInvalidConfig;
-  return {config ? ErrorCode::kInvalidConfig : ErrorCode::kInvalidRequest, result.error().message};
-}
-
 ApiError check_broker_name(const std::string& name) {
   if (name.empty()) return {};
-  std::int32_t id = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-  if (error != std::errc{} || end != name.data() + name.size())
-    return {ErrorCode::kInvalidRequest, fmt::format("'{}' is not a valid broker id", name)};
-  if (id < 0) return {ErrorCode::kInvalidRequest, "a broker id must not be negative"};
+  const auto id = parse_number<std::int32_t>(name);
+  if (!id) return {ErrorCode::kInvalidRequest, fmt::format("'{}' is not a valid broker id", name)};
+  if (*id < 0) return {ErrorCode::kInvalidRequest, "a broker id must not be negative"};
   return {};
 }
 
@@ -67,10 +57,10 @@ class Validator final : public metadata::ConfigValidator {
       case ConfigResourceType::kBroker:
         return check_broker_name(resource.name);
       case ConfigResourceType::kClientMetrics:
-        return answer(validate_client_metrics(resource.name, values));
+        return to_api_error(validate_client_metrics(resource.name, values));
       case ConfigResourceType::kGroup:
         if (resource.name.empty()) return {ErrorCode::kInvalidRequest, "there is no configuration for all groups"};
-        return answer(validate_group(server_, values));
+        return to_api_error(validate_group(server_, values));
       default:
         return {ErrorCode::kInvalidRequest, "unknown resource type"};
     }
@@ -132,7 +122,7 @@ class Validator final : public metadata::ConfigValidator {
     if (name.empty()) return {ErrorCode::kInvalidRequest, "there is no configuration for all topics"};
     if (auto valid = validate_topic_name(name); !valid)
       return {ErrorCode::kInvalidTopicException, valid.error().message};
-    return answer(validate_topic(server_, values, before));
+    return to_api_error(validate_topic(server_, values, before));
   }
 
   ServerConfig server_;
@@ -142,6 +132,12 @@ class Validator final : public metadata::ConfigValidator {
 
 std::unique_ptr<metadata::ConfigValidator> make_config_validator(ServerConfig server) {
   return std::make_unique<Validator>(std::move(server));
+}
+
+ApiError to_api_error(const Result<>& result) {
+  if (result) return {};
+  const bool config = result.error().code == Errc::kInvalidConfig;
+  return {config ? ErrorCode::kInvalidConfig : ErrorCode::kInvalidRequest, result.error().message};
 }
 
 }  // namespace dohle::broker::config

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <coordinator/share/state_messages.h>
+#include <coordinator/group/offset_errors.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
 #include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
@@ -31,22 +31,6 @@ constexpr std::int16_t kFirstAddPartitionsOfBrokers = 4;
 constexpr std::int16_t kFirstJoinWithNullProtocol = 7;
 
 ErrorCode error_unless(bool allowed, ErrorCode error) { return allowed ? ErrorCode::kNone : error; }
-
-template <typename Request>
-Request::Response denied_commit(const Request& request, ErrorCode error) {
-  typename Request::Response response;
-  for (const auto& topic : request.topics) {
-    auto& result = response.topics.emplace_back();
-    result.name = topic.name;
-    result.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partitions) {
-      auto& row = result.partitions.emplace_back();
-      row.partition_index = partition.partition_index;
-      row.error_code = number(error);
-    }
-  }
-  return response;
-}
 
 template <typename Row>
 void add_denied_partitions(std::vector<Row>& rows, const std::vector<std::int32_t>& partitions, ErrorCode error) {
@@ -164,12 +148,12 @@ protocol::JoinGroupResponse denied_response(const protocol::JoinGroupRequest& re
 
 protocol::OffsetCommitResponse denied_response(const protocol::OffsetCommitRequest& request, std::int16_t /*version*/,
                                                ErrorCode error) {
-  return denied_commit(request, error);
+  return coordinator::commit_error(request, error);
 }
 
 protocol::TxnOffsetCommitResponse denied_response(const protocol::TxnOffsetCommitRequest& request,
                                                   std::int16_t /*version*/, ErrorCode error) {
-  return denied_commit(request, error);
+  return coordinator::commit_error(request, error);
 }
 
 protocol::WriteTxnMarkersResponse denied_response(const protocol::WriteTxnMarkersRequest& request,
@@ -186,17 +170,5 @@ protocol::WriteTxnMarkersResponse denied_response(const protocol::WriteTxnMarker
   }
   return response;
 }
-
-#define DOHLE_X(name)                                                                                        \
-  protocol::name##Response denied_response(const protocol::name##Request& request, std::int16_t /*version*/, \
-                                           ErrorCode error) {                                                \
-    return coordinator::state_error_response(request, error);                                                \
-  }
-DOHLE_X(DeleteShareGroupState)
-DOHLE_X(InitializeShareGroupState)
-DOHLE_X(ReadShareGroupState)
-DOHLE_X(ReadShareGroupStateSummary)
-DOHLE_X(WriteShareGroupState)
-#undef DOHLE_X
 
 }  // namespace dohle::broker::rule

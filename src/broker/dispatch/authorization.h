@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include <coordinator/share/state_messages.h>
 #include <metadata/error_responses.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/join_group_request.h>
@@ -87,7 +88,11 @@ struct PerResource : First {
 // The response to a request that is denied as a whole.
 template <typename Request>
 [[nodiscard]] Request::Response denied_response(const Request& request, std::int16_t /*version*/, ErrorCode error) {
-  return metadata::error_response(request, metadata::ApiError::without_message(error));
+  if constexpr (Request::kName.contains("ShareGroupState")) {
+    return coordinator::state_error_response(request, error);
+  } else {
+    return metadata::error_response(request, metadata::ApiError::without_message(error));
+  }
 }
 
 #define DOHLE_X(name)                                                                                                  \
@@ -95,18 +100,13 @@ template <typename Request>
                                                          ErrorCode error);
 DOHLE_X(AddPartitionsToTxn)
 DOHLE_X(AlterReplicaLogDirs)
-DOHLE_X(DeleteShareGroupState)
 DOHLE_X(DescribeAcls)
 DOHLE_X(DescribeClientQuotas)
 DOHLE_X(DescribeUserScramCredentials)
-DOHLE_X(InitializeShareGroupState)
 DOHLE_X(InitProducerId)
 DOHLE_X(JoinGroup)
 DOHLE_X(OffsetCommit)
-DOHLE_X(ReadShareGroupState)
-DOHLE_X(ReadShareGroupStateSummary)
 DOHLE_X(TxnOffsetCommit)
-DOHLE_X(WriteShareGroupState)
 DOHLE_X(WriteTxnMarkers)
 #undef DOHLE_X
 

@@ -1,16 +1,19 @@
 // OffsetFetch (9): committed offsets, of one group or (v8+) several, of named partitions or all.
+#include <coordinator/group/offset_errors.h>
+
 #include "handlers/group_request.h"
 
 namespace dohle::broker {
 namespace {
 
+using coordinator::fetch_error;
 using coordinator::FetchedGroup;
+using coordinator::FetchedTopic;
 using coordinator::FetchGroup;
 using protocol::ErrorCode;
 using protocol::OffsetFetchRequest;
 using protocol::OffsetFetchResponse;
 
-constexpr std::int16_t kFirstVersionWithGroupError = 2;
 constexpr std::int16_t kFirstVersionWithGroups = 8;
 constexpr std::int16_t kFirstVersionWithTopicIds = 10;
 
@@ -31,21 +34,6 @@ std::vector<FetchGroup> groups_of(const OffsetFetchRequest& request, std::int16_
   return {std::move(group)};
 }
 
-using FetchedTopic = OffsetFetchResponse::OffsetFetchResponseTopics;
-
-FetchedTopic failed_topic(const OffsetFetchRequest::OffsetFetchRequestTopics& topic, ErrorCode error) {
-  FetchedTopic out;
-  out.name = topic.name;
-  out.topic_id = topic.topic_id;
-  for (const std::int32_t partition : topic.partition_indexes) {
-    auto& row = out.partitions.emplace_back();
-    row.partition_index = partition;
-    row.committed_offset = -1;
-    row.error_code = number(error);
-  }
-  return out;
-}
-
 // Names the topics that come by id. Removes unknown ids and unauthorized topics from `group` and returns their results.
 std::vector<FetchedTopic> resolve_topics(const metadata::MetadataImage& image, const Access& access, bool by_id,
                                          FetchGroup& group) {
@@ -55,27 +43,15 @@ std::vector<FetchedTopic> resolve_topics(const metadata::MetadataImage& image, c
     const auto* found = by_id ? image.topics().find(TopicId{topic.topic_id}) : nullptr;
     if (found != nullptr) topic.name = Text(found->name);
     if (by_id && found == nullptr) {
-      failed.push_back(failed_topic(topic, ErrorCode::kUnknownTopicId));
+      failed.push_back(fetch_error(topic, ErrorCode::kUnknownTopicId));
     } else if (!access.allows_topic(AclOperation::kDescribe, topic.name)) {
-      failed.push_back(failed_topic(topic, ErrorCode::kTopicAuthorizationFailed));
+      failed.push_back(fetch_error(topic, ErrorCode::kTopicAuthorizationFailed));
     } else {
       known.push_back(std::move(topic));
     }
   }
   group.topics = std::move(known);
   return failed;
-}
-
-FetchedGroup denied_group(const FetchGroup& group, std::int16_t version) {
-  FetchedGroup out;
-  out.group_id = group.group_id;
-  if (version >= kFirstVersionWithGroupError || !group.topics) {
-    out.error_code = number(ErrorCode::kGroupAuthorizationFailed);
-    return out;
-  }
-  for (const auto& topic : *group.topics)
-    out.topics.push_back(failed_topic(topic, ErrorCode::kGroupAuthorizationFailed));
-  return out;
 }
 
 // The coordinator names topics; ids are the image's. A topic that is gone has none, and cannot be told.
@@ -90,7 +66,9 @@ void add_ids(const metadata::MetadataImage& image, FetchedGroup& group) {
 
 runtime::Task<FetchedGroup> fetch_group(RequestContext& ctx, const Access& access, FetchGroup group,
                                         bool require_stable, ShardGroups& groups) {
-  if (!access.allows_group(AclOperation::kDescribe, group.group_id)) co_return denied_group(group, ctx.version());
+  if (!access.allows_group(AclOperation::kDescribe, group.group_id)) {
+    co_return fetch_error(group, ErrorCode::kGroupAuthorizationFailed, ctx.version());
+  }
   const bool by_id = ctx.version() >= kFirstVersionWithTopicIds;
   const bool all_topics = !group.topics.has_value();
   const auto image = ctx.here.image();

@@ -21,13 +21,13 @@ constexpr std::int8_t kGroupKey = 0;
 constexpr std::int8_t kTransactionKey = 1;
 constexpr std::int8_t kShareKey = 2;
 
-struct Found {
-  ErrorCode error = ErrorCode::kNone;
-  std::string_view message;  // told from version 4 on where Kafka does: for types of keys that do not exist
-  std::int32_t node_id = -1;
-  Text host;
-  std::int32_t port = -1;
-};
+using Found = FindCoordinatorResponse::Coordinator;
+
+Found not_found(ErrorCode error, bool with_message = false) {
+  Found out{.node_id = -1, .port = -1, .error_code = number(error)};
+  if (with_message) out.error_message = Text(protocol::message(error));
+  return out;
+}
 
 ErrorCode authorize_key(const Access& access, std::int8_t key_type, std::string_view key, std::int16_t version) {
   if (key_type == kGroupKey && !access.allows_group(AclOperation::kDescribe, key)) {
@@ -46,10 +46,8 @@ ErrorCode authorize_key(const Access& access, std::int8_t key_type, std::string_
 Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t key_type, std::string_view key,
                        ShardGroups& groups, ShardTransactions& transactions, ShardShareCoordinator& share_coordinator,
                        AutoTopicCreator& topic_creator) {
-  Found found;
-  found.error = authorize_key(access, key_type, key, ctx.version());
-  if (found.error == ErrorCode::kClusterAuthorizationFailed) found.message = protocol::message(found.error);
-  if (found.error != ErrorCode::kNone) return found;
+  const ErrorCode denied = authorize_key(access, key_type, key, ctx.version());
+  if (denied != ErrorCode::kNone) return not_found(denied, denied == ErrorCode::kClusterAuthorizationFailed);
   std::string_view name;
   std::int32_t index = 0;
   switch (key_type) {
@@ -63,20 +61,15 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
       break;
     case kShareKey: {
       const auto share_key = coordinator::SharePartitionKey::parse(key);
-      if (!share_key || ctx.version() < kFirstVersionWithShareGroups) {
-        found.error = ErrorCode::kInvalidRequest;
-        return found;
-      }
+      if (!share_key || ctx.version() < kFirstVersionWithShareGroups) return not_found(ErrorCode::kInvalidRequest);
       name = kShareGroupStateTopic;
       index = share_coordinator.partition_for(*share_key);
       break;
     }
     default:
-      found.error = ErrorCode::kInvalidRequest;
-      found.message = protocol::message(found.error);
-      return found;
+      return not_found(ErrorCode::kInvalidRequest, /*with_message=*/true);
   }
-  found.error = ErrorCode::kCoordinatorNotAvailable;
+  Found found = not_found(ErrorCode::kCoordinatorNotAvailable);
   const auto image = ctx.here.image();
   const auto* topic = image->topics().find(name);
   if (topic == nullptr) {
@@ -87,7 +80,7 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
   const auto* leader = partition == nullptr ? nullptr : image->cluster().broker(partition->leader);
   const auto* endpoint = leader == nullptr || leader->fenced ? nullptr : leader->endpoint(ctx.listener());
   if (endpoint == nullptr) return found;
-  found.error = ErrorCode::kNone;
+  found.error_code = 0;
   found.node_id = partition->leader;
   std::tie(found.host, found.port) = ctx.broker.advertised(partition->leader, *endpoint, ctx.local());
   return found;
@@ -104,10 +97,10 @@ Answer<FindCoordinatorResponse> handle_find_coordinator(RequestContext& ctx, con
   if (ctx.version() < kFirstVersionWithKeys) {
     Found found = find_coordinator(ctx, access, request.key_type, request.key, groups, transactions, share_coordinator,
                                    topic_creator);
-    response.error_code = number(found.error);
+    const ErrorCode error = protocol::error_code_from(found.error_code);
+    response.error_code = found.error_code;
     // Kafka's text for success is the code's name.
-    response.error_message =
-        Text(found.error == ErrorCode::kNone ? protocol::name(found.error) : protocol::message(found.error));
+    response.error_message = Text(error == ErrorCode::kNone ? protocol::name(error) : protocol::message(error));
     response.node_id = found.node_id;
     response.host = std::move(found.host);
     response.port = found.port;
@@ -116,13 +109,8 @@ Answer<FindCoordinatorResponse> handle_find_coordinator(RequestContext& ctx, con
   for (const auto& key : request.coordinator_keys) {
     Found found =
         find_coordinator(ctx, access, request.key_type, key, groups, transactions, share_coordinator, topic_creator);
-    auto& row = response.coordinators.emplace_back();
-    row.key = key;
-    row.error_code = number(found.error);
-    if (!found.message.empty()) row.error_message = Text(found.message);
-    row.node_id = found.node_id;
-    row.host = std::move(found.host);
-    row.port = found.port;
+    found.key = key;
+    response.coordinators.push_back(std::move(found));
   }
   co_return response;
 }

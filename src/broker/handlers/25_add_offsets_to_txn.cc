@@ -1,6 +1,5 @@
 // AddOffsetsToTxn (25): a group's offsets are to be committed in a transaction: adds their partition of
 // __consumer_offsets to it. Clients of transaction.version 2 do without.
-#include <base/topic_name.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
 #include <protocol/messages/add_offsets_to_txn_response.h>
 
@@ -19,13 +18,7 @@ Answer<protocol::AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestConte
                                                                     const protocol::AddOffsetsToTxnRequest& request,
                                                                     ShardGroups& groups,
                                                                     ShardTransactions& transactions) {
-  coordinator::TransactionToAdd offsets;
-  offsets.transactional_id = request.transactional_id;
-  offsets.producer_id = request.producer_id;
-  offsets.producer_epoch = request.producer_epoch;
-  auto& topic = offsets.topics.emplace_back();
-  topic.name = Text(kConsumerOffsetsTopic);
-  topic.partitions = {groups.router().partition_for(request.group_id)};
+  const auto offsets = offsets_to_add(request, groups.router().partition_for(request.group_id));
   const auto added = co_await transactions.router().call(
       request.transactional_id, &coordinator::TransactionCoordinator::add_partitions, 0, offsets);
   protocol::AddOffsetsToTxnResponse response;

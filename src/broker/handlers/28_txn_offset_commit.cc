@@ -1,12 +1,14 @@
 // TxnOffsetCommit (28): offsets that a group has committed once a producer's transaction is. They are records of that
 // transaction, so its coordinator has to know of them first.
 #include <base/topic_name.h>
+#include <coordinator/group/offset_errors.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/txn_offset_commit_request.h>
 #include <protocol/messages/txn_offset_commit_response.h>
 
 #include "handlers/committed_topics.h"
 #include "handlers/group_request.h"
+#include "handlers/transaction_request.h"
 #include "shard/partition_calls.h"
 #include "transactions/enlistment.h"
 
@@ -54,13 +56,7 @@ runtime::Task<Confirmed> confirm(RequestContext& ctx, const TxnOffsetCommitReque
                             .raises_epoch = how == Enlistment::kAdd}};
   const auto begun = co_await call_partitions(ctx.here, std::move(asked), &begin_verification);
   if (begun[0].error != ErrorCode::kNone || begun[0].guard == 0) co_return begun[0];
-  coordinator::TransactionToAdd offsets;
-  offsets.transactional_id = request.transactional_id;
-  offsets.producer_id = request.producer_id;
-  offsets.producer_epoch = request.producer_epoch;
-  auto& row = offsets.topics.emplace_back();
-  row.name = Text(kConsumerOffsetsTopic);
-  row.partitions = {partition};
+  const auto offsets = offsets_to_add(request, partition);
   const auto errors = co_await enlist(ctx.here, transactions, offsets, how);
   co_return errors.empty() ? begun[0] : Confirmed{.error = errors.begin()->second};
 }
@@ -77,17 +73,6 @@ ErrorCode coordinator_error(ErrorCode error) {
       return ErrorCode::kCoordinatorNotAvailable;
     default:
       return error;
-  }
-}
-
-void refuse_all(const TxnOffsetCommitRequest& request, bool by_id, ErrorCode error, TxnOffsetCommitResponse& response) {
-  for (const auto& topic : request.topics) {
-    auto& row = row_of_topic(response, by_id, topic.name, topic.topic_id);
-    for (const auto& partition : topic.partitions) {
-      auto& out = row.partitions.emplace_back();
-      out.partition_index = partition.partition_index;
-      out.error_code = number(error);
-    }
   }
 }
 
@@ -113,12 +98,12 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
   sort_out_topics(*ctx.here.image(), access, request, by_id, known, response);
   if (known.topics.empty()) co_return response;
   if (known.group_id.empty()) {
-    refuse_all(known, by_id, ErrorCode::kInvalidGroupId, response);
+    join_topics(response, by_id, coordinator::commit_error(known, ErrorCode::kInvalidGroupId));
     co_return response;
   }
   const Confirmed confirmed = co_await confirm(ctx, known, groups, transactions);
   if (confirmed.error != ErrorCode::kNone) {
-    refuse_all(known, by_id, coordinator_error(confirmed.error), response);
+    join_topics(response, by_id, coordinator::commit_error(known, coordinator_error(confirmed.error)));
   } else {
     join_topics(
         response, by_id,

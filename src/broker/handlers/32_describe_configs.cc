@@ -21,20 +21,20 @@ using protocol::DescribeConfigsResponse;
 using protocol::ErrorCode;
 using Resource = DescribeConfigsRequest::DescribeConfigsResource;
 using ResourceResult = DescribeConfigsResponse::DescribeConfigsResult;
-using Described = std::expected<std::vector<DescribedConfig>, ConfigError>;
+using Described = std::expected<std::vector<DescribedConfig>, ApiError>;
 
 Described from(Result<std::vector<DescribedConfig>> configs) {
   if (configs) return std::move(*configs);
-  return std::unexpected(ConfigError{ErrorCode::kInvalidConfig, configs.error().message});
+  return std::unexpected(ApiError{ErrorCode::kInvalidConfig, configs.error().message});
 }
 
 Described describe_topic(const ConfigSource& source, std::string_view name) {
   if (auto valid = validate_topic_name(name); !valid) {
-    return std::unexpected(ConfigError{ErrorCode::kInvalidTopicException, valid.error().message});
+    return std::unexpected(ApiError{ErrorCode::kInvalidTopicException, valid.error().message});
   }
   const auto& image = *source.image;
   if (image.topics().find(name) == nullptr) {
-    return std::unexpected(ConfigError{ErrorCode::kUnknownTopicOrPartition, std::nullopt});
+    return std::unexpected(ApiError::without_message(ErrorCode::kUnknownTopicOrPartition));
   }
   return from(config::describe_topic(current_config(source), image.configs().of(ConfigResourceType::kTopic, name)));
 }
@@ -46,7 +46,7 @@ Described describe_broker(const ConfigSource& source, std::string_view name) {
 }
 
 Described describe_loggers(const ConfigSource& source, std::string_view name) {
-  if (name.empty()) return std::unexpected(ConfigError{ErrorCode::kInvalidRequest, "a broker must be named"});
+  if (name.empty()) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, "a broker must be named"});
   if (auto error = not_this_broker(source, name)) return std::unexpected(std::move(*error));
   std::vector<DescribedConfig> out;
   for (const auto& [module, level] : log::levels()) {
@@ -63,11 +63,11 @@ Described describe(const ConfigSource& source, const Access& access, const Resou
   const auto type = static_cast<ConfigResourceType>(resource.resource_type);
   if (const auto error = metadata::authorize_config(access, AclOperation::kDescribeConfigs, type, name);
       error != ErrorCode::kNone) {
-    return std::unexpected(ConfigError{error, std::string(protocol::message(error))});
+    return std::unexpected(ApiError(error));
   }
   const auto& configs = source.image->configs();
   const auto unnamed = [](std::string_view what) {
-    return std::unexpected(ConfigError{ErrorCode::kInvalidRequest, fmt::format("a {} must be named", what)});
+    return std::unexpected(ApiError{ErrorCode::kInvalidRequest, fmt::format("a {} must be named", what)});
   };
   switch (type) {
     case ConfigResourceType::kTopic:
@@ -83,8 +83,8 @@ Described describe(const ConfigSource& source, const Access& access, const Resou
       if (name.empty()) return unnamed("group");
       return from(config::describe_group(current_config(source), configs.of(ConfigResourceType::kGroup, name)));
     default:
-      return std::unexpected(ConfigError{ErrorCode::kInvalidRequest,
-                                         fmt::format("resource type {} is not known", resource.resource_type)});
+      return std::unexpected(
+          ApiError{ErrorCode::kInvalidRequest, fmt::format("resource type {} is not known", resource.resource_type)});
   }
 }
 

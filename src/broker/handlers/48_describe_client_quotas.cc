@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <metadata/error_responses.h>
 #include <protocol/messages/describe_client_quotas_request.h>
 #include <protocol/messages/describe_client_quotas_response.h>
 
@@ -27,12 +28,7 @@ constexpr std::int8_t kAny = 2;
 constexpr std::string_view kIp = "ip";
 constexpr std::array<std::string_view, 3> kTypes = {"user", "client-id", kIp};
 
-struct Refusal {
-  ErrorCode error = ErrorCode::kNone;
-  std::string message;
-};
-
-Refusal check(const DescribeClientQuotasRequest& request) {
+metadata::ApiError check(const DescribeClientQuotasRequest& request) {
   std::size_t addresses = 0;
   for (std::size_t i = 0; i < request.components.size(); ++i) {
     const Component& component = request.components[i];
@@ -78,9 +74,8 @@ bool lets_through(const DescribeClientQuotasRequest& request, const metadata::Qu
 Answer<DescribeClientQuotasResponse> handle_describe_client_quotas(RequestContext& ctx,
                                                                    const DescribeClientQuotasRequest& request) {
   DescribeClientQuotasResponse out;
-  if (Refusal refusal = check(request); refusal.error != ErrorCode::kNone) {
-    out.error_code = number(refusal.error);
-    out.error_message = std::move(refusal.message);
+  if (const auto error = check(request); error.failed()) {
+    metadata::set_error(out, error);
     out.entries.reset();
     co_return out;
   }

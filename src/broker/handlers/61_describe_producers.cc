@@ -1,6 +1,7 @@
 // DescribeProducers (61): the idempotent and transactional producers that a partition's replica here knows, and since
 // when their transactions are open (KIP-664).
 #include <base/topic_name.h>
+#include <metadata/error_responses.h>
 #include <protocol/messages/describe_producers_request.h>
 #include <protocol/messages/describe_producers_response.h>
 
@@ -58,11 +59,9 @@ Answer<DescribeProducersResponse> handle_describe_producers(RequestContext& ctx,
       auto& row = out.partitions.emplace_back();
       row.partition_index = partition;
       if (!valid) {
-        row.error_code = number(ErrorCode::kInvalidTopicException);
-        row.error_message = Text(valid.error().message);
+        metadata::set_error(row, {ErrorCode::kInvalidTopicException, valid.error().message});
       } else if (!is_allowed) {
-        row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
-        row.error_message = Text(protocol::message(ErrorCode::kTopicAuthorizationFailed));
+        metadata::set_error(row, ErrorCode::kTopicAuthorizationFailed);
       } else if (known == nullptr || known->find(partition) == nullptr) {
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
         if (known == nullptr) row.error_message = Text(protocol::message(ErrorCode::kUnknownTopicOrPartition));

@@ -6,20 +6,6 @@
 #include "handlers/group_request.h"
 
 namespace dohle::broker {
-namespace {
-
-bool may_describe_assigned_topics(const Access& access,
-                                  const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
-  const auto may_describe = [&](const auto& topic) {
-    return access.allows_topic(AclOperation::kDescribe, topic.topic_name);
-  };
-  return std::ranges::all_of(group.members, [&](const auto& member) {
-    return std::ranges::all_of(member.assignment.topic_partitions, may_describe) &&
-           std::ranges::all_of(member.target_assignment.topic_partitions, may_describe);
-  });
-}
-
-}  // namespace
 
 Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
     RequestContext& ctx, const protocol::ConsumerGroupDescribeRequest& request, const Access& access,
@@ -29,8 +15,12 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
       describable_groups(request.group_ids, serves_consumer_protocol(ctx, groups), access, response.groups);
   auto described = co_await groups.router().call_by_partition(
       std::move(group_ids), &GroupCoordinator::describe_consumer_groups, group_context(ctx));
+  const auto is_visible = [&](const auto& member) {
+    return may_describe_assignment(access, member.assignment) &&
+           may_describe_assignment(access, member.target_assignment);
+  };
   for (auto& group : described) {
-    if (!may_describe_assigned_topics(access, group)) {
+    if (!std::ranges::all_of(group.members, is_visible)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
       response.groups.back().error_message = "The group is assigned topics that the client may not describe.";
       continue;

@@ -9,18 +9,6 @@
 #include "handlers/share_request.h"
 
 namespace dohle::broker {
-namespace {
-
-bool may_describe_shared_topics(const Access& access,
-                                const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
-  return std::ranges::all_of(group.members, [&](const auto& member) {
-    return std::ranges::all_of(member.assignment.topic_partitions, [&](const auto& topic) {
-      return access.allows_topic(AclOperation::kDescribe, topic.topic_name);
-    });
-  });
-}
-
-}  // namespace
 
 Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
     RequestContext& ctx, const protocol::ShareGroupDescribeRequest& request, const Access& access,
@@ -34,8 +22,9 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
   }
   auto described = co_await groups.router().call_by_partition(
       std::move(group_ids), &GroupCoordinator::describe_share_groups, group_context(ctx));
+  const auto is_visible = [&](const auto& member) { return may_describe_assignment(access, member.assignment); };
   for (auto& group : described) {
-    if (!may_describe_shared_topics(access, group)) {
+    if (!std::ranges::all_of(group.members, is_visible)) {
       add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
       response.groups.back().error_message = "The group is assigned topics that the client may not describe.";
       continue;

@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include <fmt/format.h>
+#include <metadata/error_responses.h>
 
 #include "handlers/group_request.h"
 #include "handlers/share_request.h"
@@ -17,9 +18,7 @@ Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offset
   protocol::AlterShareGroupOffsetsResponse response;
   if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kRead, request.group_id)) {
     const auto error = serves_share_groups(ctx) ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kUnsupportedVersion;
-    response.error_code = number(error);
-    response.error_message = Text(protocol::message(error));
-    co_return response;
+    co_return metadata::error_response(request, error);
   }
   if (names_too_many_partitions(request.topics)) {
     response.error_code = number(ErrorCode::kInvalidRequest);

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include <metadata/error_responses.h>
+
 #include "handlers/group_request.h"
 #include "handlers/share_request.h"
 
@@ -14,9 +16,7 @@ Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offs
   protocol::DeleteShareGroupOffsetsResponse response;
   if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kDelete, request.group_id)) {
     const auto error = serves_share_groups(ctx) ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kUnsupportedVersion;
-    response.error_code = number(error);
-    response.error_message = Text(protocol::message(error));
-    co_return response;
+    co_return metadata::error_response(request, error);
   }
   protocol::DeleteShareGroupOffsetsRequest allowed;
   allowed.group_id = request.group_id;
@@ -27,8 +27,7 @@ Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offs
     }
     auto& row = response.responses.emplace_back();
     row.topic_name = topic.topic_name;
-    row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
-    row.error_message = Text(protocol::message(ErrorCode::kTopicAuthorizationFailed));
+    metadata::set_error(row, ErrorCode::kTopicAuthorizationFailed);
   }
   auto deleted = co_await ask_coordinator(ctx, groups, &GroupCoordinator::delete_share_offsets, allowed);
   if (deleted.error_code != 0) co_return deleted;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/ascii.h>
+#include <broker/config/controller_settings.h>
 #include <fmt/format.h>
 
 #include "authentication/dynamic_settings.h"
@@ -16,9 +17,9 @@ using config::AlterOperation;
 using metadata::ConfigResourceType;
 using protocol::ErrorCode;
 
-ConfigError invalid(std::string message) { return {ErrorCode::kInvalidRequest, std::move(message)}; }
+ApiError invalid(std::string message) { return {ErrorCode::kInvalidRequest, std::move(message)}; }
 
-std::optional<ConfigError> malformed(const std::vector<Alteration>& alterations) {
+std::optional<ApiError> malformed(const std::vector<Alteration>& alterations) {
   std::set<std::string_view> names;
   for (const auto& alteration : alterations) {
     if (!names.insert(alteration.name).second)
@@ -53,7 +54,8 @@ bool affects_listeners(std::string_view name) {
 }
 
 // Rejects a new security setting that the node would never read. A stored one may remain.
-std::optional<ConfigError> check_has_effect(const NodeSecurity& node_security, const config::NodeConfig& node, const config::NodeConfig& proposed) {
+std::optional<ApiError> check_has_effect(const NodeSecurity& node_security, const config::NodeConfig& node,
+                                         const config::NodeConfig& proposed) {
   const config::TextMap& before = node.current().originals();
   const config::TextMap& after = proposed.current().originals();
   const auto unused = node_security.unused_dynamic_settings(proposed);
@@ -79,8 +81,8 @@ std::optional<ConfigError> check_has_effect(const NodeSecurity& node_security, c
   return std::nullopt;
 }
 
-std::optional<ConfigError> check_ports_are_free(runtime::Network& network, const config::NodeConfig& node,
-                                                const config::NodeConfig& proposed) {
+std::optional<ApiError> check_ports_are_free(runtime::Network& network, const config::NodeConfig& node,
+                                             const config::NodeConfig& proposed) {
   const auto& open = node.current().listeners();
   for (const config::Endpoint& endpoint : proposed.current().listeners()) {
     if (std::ranges::count(open, endpoint.port, &config::Endpoint::port) > 0) continue;
@@ -94,9 +96,9 @@ std::optional<ConfigError> check_ports_are_free(runtime::Network& network, const
 }
 
 // Also when a store is set to the value that it has, which is how Kafka's users have it reloaded.
-runtime::Task<std::optional<ConfigError>> check_security(RequestContext& ctx, const config::NodeConfig& node,
-                                                         const std::vector<Alteration>& alterations,
-                                                         const config::TextMap& values, bool per_broker) {
+runtime::Task<std::optional<ApiError>> check_security(RequestContext& ctx, const config::NodeConfig& node,
+                                                      const std::vector<Alteration>& alterations,
+                                                      const config::TextMap& values, bool per_broker) {
   // AlterConfigs removes the settings that it does not name.
   const auto is_removed = [&](const auto& entry) {
     return affects_listeners(entry.first) && !values.contains(entry.first);
@@ -115,8 +117,8 @@ runtime::Task<std::optional<ConfigError>> check_security(RequestContext& ctx, co
   co_return valid ? std::nullopt : std::optional(invalid(valid.error().message));
 }
 
-runtime::Task<std::optional<ConfigError>> check_broker(RequestContext& ctx, std::string_view name,
-                                                       const std::vector<Alteration>& alterations, bool incremental) {
+runtime::Task<std::optional<ApiError>> check_broker(RequestContext& ctx, std::string_view name,
+                                                    const std::vector<Alteration>& alterations, bool incremental) {
   if (!name.empty()) {
     if (incremental && only_removes_throttles(alterations)) co_return std::nullopt;
     if (auto error = not_this_broker(config_source(ctx), name)) co_return error;
@@ -131,13 +133,12 @@ runtime::Task<std::optional<ConfigError>> check_broker(RequestContext& ctx, std:
   config::TextMap values;
   if (incremental) values = name.empty() ? node.cluster() : node.broker();
   if (auto applied = config::apply_alterations(config::Table::kServer, alterations, values); !applied)
-    co_return to_config_error(applied.error());
-  if (auto valid = config::validate_broker(node, values, !name.empty()); !valid)
-    co_return to_config_error(valid.error());
+    co_return config::to_api_error(applied);
+  if (auto valid = config::validate_broker(node, values, !name.empty()); !valid) co_return config::to_api_error(valid);
   co_return co_await check_security(ctx, node, alterations, values, !name.empty());
 }
 
-std::optional<ConfigError> change_level(const Alteration& alteration, bool validate_only) {
+std::optional<ApiError> change_level(const Alteration& alteration, bool validate_only) {
   if (alteration.operation != AlterOperation::kSet && alteration.operation != AlterOperation::kDelete) {
     return invalid("a log level can be set or deleted only");
   }
@@ -145,7 +146,7 @@ std::optional<ConfigError> change_level(const Alteration& alteration, bool valid
   const std::string_view name = alteration.name == "kafka" ? "root" : alteration.name;
   const auto modules = log::levels();
   if (std::ranges::find(modules, name, &std::pair<std::string, log::Level>::first) == modules.end()) {
-    return ConfigError{ErrorCode::kInvalidConfig, fmt::format("there is no logger {}", alteration.name)};
+    return ApiError{ErrorCode::kInvalidConfig, fmt::format("there is no logger {}", alteration.name)};
   }
   if (alteration.operation == AlterOperation::kDelete) {
     if (alteration.name == "root") return invalid("the level of the root logger can be set, but not deleted");
@@ -154,7 +155,7 @@ std::optional<ConfigError> change_level(const Alteration& alteration, bool valid
   }
   const auto level = level_named(*alteration.value);
   if (!level) {
-    return ConfigError{
+    return ApiError{
         ErrorCode::kInvalidConfig,
         fmt::format("'{}' is not a log level; it must be TRACE, DEBUG, INFO, WARN, ERROR or FATAL", *alteration.value)};
   }
@@ -189,7 +190,7 @@ runtime::Task<Screened> screen_resource(RequestContext& ctx, std::int8_t type, s
     case ConfigResourceType::kGroup:
       // Kafka has no error for this: it fails while it passes the resource on.
       if (!std::ranges::all_of(alterations, known, &Alteration::operation)) {
-        co_return Screened{ConfigError{ErrorCode::kUnknownServerError, std::nullopt}};
+        co_return Screened{ApiError::without_message(ErrorCode::kUnknownServerError)};
       }
       co_return Screened{};
     case ConfigResourceType::kBrokerLogger:

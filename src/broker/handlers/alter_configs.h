@@ -19,7 +19,7 @@ using ResourceKey = std::pair<std::int8_t, std::string>;
 
 // Kafka's answer to one resource; without an error it is for the controller to decide, unless `done`.
 struct Screened {
-  std::optional<ConfigError> error;
+  std::optional<ApiError> error;
   bool done = false;
 };
 
@@ -59,12 +59,11 @@ Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Requ
   rest.validate_only = request.validate_only;
   for (const auto& resource : request.resources) {
     if (seen[{resource.resource_type, resource.resource_name.str()}] > 1) {
-      screened.push_back({ConfigError{ErrorCode::kInvalidRequest, "each resource may appear once"}});
+      screened.push_back({ApiError{ErrorCode::kInvalidRequest, "each resource may appear once"}});
       continue;
     }
     if (is_node_resource(resource.resource_type) && !access.allows_cluster(AclOperation::kAlterConfigs)) {
-      constexpr auto kDenied = ErrorCode::kClusterAuthorizationFailed;
-      screened.push_back({ConfigError{kDenied, std::string(protocol::message(kDenied))}});
+      screened.push_back({ErrorCode::kClusterAuthorizationFailed});
       continue;
     }
     const auto alterations = alterations_of(resource);
@@ -72,7 +71,7 @@ Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Requ
                                        incremental, request.validate_only));
     if (!screened.back().error && !screened.back().done) rest.resources.push_back(resource);
   }
-  std::map<ResourceKey, ConfigError> decided;
+  std::map<ResourceKey, ApiError> decided;
   if (!rest.resources.empty()) {
     const auto answer = co_await forward_to_controller<Request, AnswerOnce::kCarriedOut>(ctx, rest);
     for (const auto& row : answer->responses) {
@@ -86,15 +85,14 @@ Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Requ
     auto& row = out.responses.emplace_back();
     row.resource_type = request.resources[i].resource_type;
     row.resource_name = request.resources[i].resource_name;
-    ConfigError outcome{ErrorCode::kNone, std::nullopt};
+    ApiError outcome;
     if (screened[i].error) {
       outcome = *screened[i].error;
     } else if (!screened[i].done) {
       const auto at = decided.find({row.resource_type, row.resource_name.str()});
-      outcome = at == decided.end() ? ConfigError{ErrorCode::kUnknownServerError, std::nullopt} : at->second;
+      outcome = at == decided.end() ? ApiError::without_message(ErrorCode::kUnknownServerError) : at->second;
     }
-    row.error_code = number(outcome.code);
-    row.error_message = outcome.message ? std::optional<Text>(Text(*outcome.message)) : std::nullopt;
+    metadata::set_error(row, outcome);
   }
   co_return out;
 }

@@ -1,8 +1,8 @@
 #include "handlers/config_resources.h"
 
 #include <array>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "shard/broker.h"
@@ -35,22 +35,15 @@ config::NodeConfig current_config(const ConfigSource& source) {
                                           configs.of(ConfigResourceType::kBroker, std::to_string(source.node_id)));
 }
 
-std::optional<ConfigError> not_this_broker(const ConfigSource& source, std::string_view name) {
+std::optional<ApiError> not_this_broker(const ConfigSource& source, std::string_view name) {
   using protocol::ErrorCode;
-  std::int32_t id = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-  if (error != std::errc{} || end != name.data() + name.size()) {
-    return ConfigError{ErrorCode::kInvalidRequest, fmt::format("a broker resource name must be a broker id, not '{}'",
-                                                               name)};
+  const auto id = parse_number<std::int32_t>(name);
+  if (!id) {
+    return ApiError{ErrorCode::kInvalidRequest,
+                    fmt::format("a broker resource name must be a broker id, not '{}'", name)};
   }
   if (id == source.node_id) return std::nullopt;
-  return ConfigError{ErrorCode::kInvalidRequest, fmt::format("this is broker {}, not {}", source.node_id, id)};
-}
-
-ConfigError to_config_error(const Error& error) {
-  return {
-      error.code == Errc::kInvalidConfig ? protocol::ErrorCode::kInvalidConfig : protocol::ErrorCode::kInvalidRequest,
-      error.message};
+  return ApiError{ErrorCode::kInvalidRequest, fmt::format("this is broker {}, not {}", source.node_id, *id)};
 }
 
 std::string_view level_name(log::Level level) {

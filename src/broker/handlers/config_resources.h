@@ -7,6 +7,7 @@
 
 #include <base/log.h>
 #include <broker/config/node_config.h>
+#include <metadata/error_responses.h>
 #include <metadata/image.h>
 #include <protocol/error_code.h>
 #include <security/authorizer.h>
@@ -20,10 +21,7 @@ struct DescribeConfigsResponse;
 
 namespace dohle::broker {
 
-struct ConfigError {
-  protocol::ErrorCode code = protocol::ErrorCode::kInvalidRequest;
-  std::optional<std::string> message;
-};
+using metadata::ApiError;
 
 // The node whose settings are asked for, a broker or a controller.
 struct ConfigSource {
@@ -36,13 +34,11 @@ struct ConfigSource {
 // The node's settings with what the metadata of this moment lays over them.
 [[nodiscard]] config::NodeConfig current_config(const ConfigSource& source);
 // Why `name` is not this node's number.
-[[nodiscard]] std::optional<ConfigError> not_this_broker(const ConfigSource& source, std::string_view name);
+[[nodiscard]] std::optional<ApiError> not_this_broker(const ConfigSource& source, std::string_view name);
 // DescribeConfigs (32), on any listener.
 [[nodiscard]] protocol::DescribeConfigsResponse describe_configs(const protocol::DescribeConfigsRequest& request,
                                                                  const ConfigSource& source,
                                                                  const security::Access& access);
-// Errors of broker/config as Kafka names them.
-[[nodiscard]] ConfigError to_config_error(const Error& error);
 // Log levels by Kafka's names; FATAL stands for nothing at all.
 [[nodiscard]] std::string_view level_name(log::Level level);
 [[nodiscard]] std::optional<log::Level> level_named(std::string_view name);

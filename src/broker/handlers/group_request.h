@@ -1,20 +1,27 @@
 // What the handlers of group requests share.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include <coordinator/group/request_context.h>
 #include <metadata/features.h>
+#include <security/ip_address.h>
 
-#include "groups/client_host.h"
 #include "groups/shard_groups.h"
 #include "handlers/handlers.h"
 
 namespace dohle::broker {
 
 using coordinator::GroupCoordinator;
+
+// A member's address as Java's InetAddress prints it: "/192.0.2.1", "/2001:db8:0:0:0:0:0:1".
+[[nodiscard]] inline std::string client_host(const std::string& address) {
+  const auto ipv6 = address.contains(':') ? security::IpAddress::parse(address) : std::nullopt;
+  return "/" + (ipv6 ? ipv6->to_string() : address);
+}
 
 [[nodiscard]] inline coordinator::RequestContext group_context(const RequestContext& ctx) {
   return {.client_id = std::string(ctx.client_id()),
@@ -48,6 +55,13 @@ template <typename Row>
     }
   }
   return group_ids;
+}
+
+// Whether the client may describe all topics of an assignment in a group's description.
+[[nodiscard]] bool may_describe_assignment(const Access& access, const auto& assignment) {
+  return std::ranges::all_of(assignment.topic_partitions, [&](const auto& topic) {
+    return access.allows_topic(AclOperation::kDescribe, topic.topic_name);
+  });
 }
 
 // The consumer protocol (KIP-848) needs group.version 1, and may be switched off.

@@ -1,16 +1,15 @@
 // What ShareFetch and ShareAcknowledge have in common: the checks of the request, acknowledgements, and leader hints.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
+#include "handlers/leader_hint.h"
 #include "shard/partition_calls.h"
 #include "share/in_flight_records.h"
 #include "share/share_sessions.h"
@@ -87,14 +86,7 @@ class ShareResponseRows {
     const auto* partition = image.topics().find(id);
     row.current_leader.leader_id = partition == nullptr ? -1 : partition->leader;
     row.current_leader.leader_epoch = partition == nullptr ? -1 : partition->leader_epoch;
-    const auto* leader = image.cluster().broker(row.current_leader.leader_id);
-    const auto* endpoint = leader == nullptr || leader->fenced ? nullptr : leader->endpoint(ctx.listener());
-    const auto is_leader = [&](const auto& node) { return node.node_id == partition->leader; };
-    if (endpoint == nullptr || std::ranges::any_of(response_.node_endpoints, is_leader)) return;
-    auto& node = response_.node_endpoints.emplace_back();
-    node.node_id = partition->leader;
-    std::tie(node.host, node.port) = ctx.broker.advertised(partition->leader, *endpoint, ctx.local());
-    if (leader->rack) node.rack = Text(*leader->rack);
+    add_leader_endpoint(ctx, row.current_leader.leader_id, response_.node_endpoints);
   }
 
  private:

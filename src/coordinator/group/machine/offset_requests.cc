@@ -5,6 +5,7 @@
 #include <coordinator/core/operation_error.h>
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/group/group_coordinator.h>
+#include <coordinator/group/offset_errors.h>
 
 #include "group/machine/group_machine.h"
 #include "group/machine/group_partition.h"
@@ -15,45 +16,6 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {
-
-// Every partition of the request with the same error.
-template <typename Request>
-Request::Response commit_error(const Request& request, ErrorCode error) {
-  typename Request::Response response;
-  for (const auto& topic : request.topics) {
-    auto& topic_out = response.topics.emplace_back();
-    topic_out.name = Text(topic.name.get());
-    topic_out.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partitions) {
-      auto& out = topic_out.partitions.emplace_back();
-      out.partition_index = partition.partition_index;
-      out.error_code = number(error);
-    }
-  }
-  return response;
-}
-
-// Version 1 has no place for an error of the group.
-FetchedGroup fetch_error(const FetchGroup& request, ErrorCode error, std::int16_t api_version) {
-  FetchedGroup response;
-  response.group_id = Text(request.group_id.get());
-  if (api_version >= 2) {
-    response.error_code = number(error);
-    return response;
-  }
-  if (!request.topics) return response;
-  for (const auto& topic : *request.topics) {
-    auto& topic_out = response.topics.emplace_back();
-    topic_out.name = Text(topic.name.get());
-    for (const std::int32_t partition : topic.partition_indexes) {
-      auto& out = topic_out.partitions.emplace_back();
-      out.partition_index = partition;
-      out.error_code = number(error);
-      out.committed_offset = -1;
-    }
-  }
-  return response;
-}
 
 // Consumers before 3.9 neither expect these nor COORDINATOR_NOT_AVAILABLE in OffsetFetch.
 ErrorCode fetch_operation_error(ErrorCode error) {

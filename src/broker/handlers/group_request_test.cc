@@ -1,4 +1,4 @@
-#include "groups/client_host.h"
+#include "handlers/group_request.h"
 
 #include <gtest/gtest.h>
 
