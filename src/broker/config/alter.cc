@@ -10,6 +10,7 @@
 
 #include "config/listener_checks.h"
 #include "config/remote_settings.h"
+#include "config/server_checks.h"
 
 namespace dohle::broker::config {
 namespace {
@@ -36,7 +37,7 @@ struct GroupLimit {
   std::string_view min;  // server settings; empty for none
   std::string_view max;
 };
-constexpr std::array<GroupLimit, 13> kGroupLimits = {{
+constexpr std::array<GroupLimit, 15> kGroupLimits = {{
     {"consumer.heartbeat.interval.ms", "group.consumer.min.heartbeat.interval.ms",
      "group.consumer.max.heartbeat.interval.ms"},
     {"consumer.session.timeout.ms", "group.consumer.min.session.timeout.ms", "group.consumer.max.session.timeout.ms"},
@@ -57,8 +58,6 @@ constexpr std::array<GroupLimit, 13> kGroupLimits = {{
     {"streams.assignment.interval.ms", "group.streams.min.assignment.interval.ms",
      "group.streams.max.assignment.interval.ms"},
     {"streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", ""},
-}};
-constexpr std::array<GroupLimit, 2> kGroupMaxima = {{
     {"streams.num.standby.replicas", "", "group.streams.max.standby.replicas"},
     {"streams.num.warmup.replicas", "", "group.streams.max.warmup.replicas"},
 }};
@@ -77,12 +76,10 @@ Result<> check_limit(const GroupLimit& limit, const Values& group, const TextMap
   if (!values.contains(limit.name)) return {};
   const auto value = group.find_integer(limit.name).value_or(0);
   if (!limit.min.empty() && value < *server.find_integer(limit.min)) {
-    return invalid(fmt::format("'{}' for configuration {} is not allowed; it must be at least {}, which is {}", value,
-                               limit.name, limit.min, *server.find_integer(limit.min)));
+    return must_be(limit.name, value, "at least", limit.min, *server.find_integer(limit.min));
   }
   if (!limit.max.empty() && value > *server.find_integer(limit.max)) {
-    return invalid(fmt::format("'{}' for configuration {} is not allowed; it must be at most {}, which is {}", value,
-                               limit.name, limit.max, *server.find_integer(limit.max)));
+    return must_be(limit.name, value, "at most", limit.max, *server.find_integer(limit.max));
   }
   return {};
 }
@@ -92,13 +89,12 @@ Result<> check_session(std::string_view kind, const Values& group, const TextMap
   const auto heartbeat = fmt::format("{}.heartbeat.interval.ms", kind);
   if (!values.contains(session) && !values.contains(heartbeat)) return {};
   if (group.get_int(heartbeat) >= group.get_int(session)) {
-    return invalid(fmt::format("'{}' for configuration {} is not allowed; it must be more than {}, which is {}",
-                               group.get_int(session), session, heartbeat, group.get_int(heartbeat)));
+    return must_be(session, group.get_int(session), "more than", heartbeat, group.get_int(heartbeat));
   }
   return {};
 }
 
-Result<> check_remote(const ServerConfig& server, const Values& topic, const TextMap& values, const TextMap& before) {
+Result<> check_remote(const ServerConfig& server, const Values& topic, const TextMap& before) {
   const bool enabled = topic.get_bool("remote.storage.enable");
   const auto was = before.find("remote.storage.enable");
   const bool was_enabled = was != before.end() && ascii_lower(trim(was->second)) == "true";
@@ -124,8 +120,7 @@ Result<> check_remote(const ServerConfig& server, const Values& topic, const Tex
     const auto all = topic.get_long(total);
     const auto here = topic.get_long(local);
     if (all != -1 && here != -2 && (here == -1 || here > all)) {
-      return invalid(fmt::format("'{}' for configuration {} is not allowed; it must be at most {}, which is {}", here,
-                                 local, total, all));
+      return must_be(local, here, "at most", total, all);
     }
     if (topic.get_bool("remote.log.copy.disable") && here != -2 && here != all) {
       return invalid(fmt::format(
@@ -134,11 +129,9 @@ Result<> check_remote(const ServerConfig& server, const Values& topic, const Tex
     }
     const std::string lag = fmt::format("remote.copy.lag.{}", std::string_view(total).substr(sizeof("retention")));
     if (const auto kept = here == -2 ? all : here; kept >= 0 && topic.get_long(lag) > kept) {
-      return invalid(fmt::format("'{}' for configuration {} is not allowed; it must be at most {}, which is {}",
-                                 topic.get_long(lag), lag, local, kept));
+      return must_be(lag, topic.get_long(lag), "at most", local, kept);
     }
   }
-  (void)values;
   return {};
 }
 
@@ -152,9 +145,7 @@ Result<> check_patterns(const std::vector<std::string>& patterns) {
     const bool one = equals != std::string::npos && pattern.find('=', equals + 1) == std::string::npos &&
                      equals + 1 < pattern.size();
     if (!one || std::ranges::find(kAttributes, attribute) == kAttributes.end()) {
-      return invalid(
-          fmt::format("'{}' for configuration match is not allowed; it must be attribute=pattern with one of {}",
-                      pattern, fmt::join(kAttributes, ", ")));
+      return must_be("match", pattern, fmt::format("attribute=pattern with one of {}", fmt::join(kAttributes, ", ")));
     }
   }
   return {};
@@ -213,33 +204,25 @@ Result<> validate_topic(const ServerConfig& server, const TextMap& values, const
   const auto min_lag = topic.get_long("min.compaction.lag.ms");
   const auto max_lag = topic.get_long("max.compaction.lag.ms");
   if (min_lag > max_lag) {
-    return invalid(
-        fmt::format("'{}' for configuration min.compaction.lag.ms is not allowed; it must be at most "
-                    "max.compaction.lag.ms, which is {}",
-                    min_lag, max_lag));
+    return must_be("min.compaction.lag.ms", min_lag, "at most", "max.compaction.lag.ms", max_lag);
   }
-  return check_remote(server, topic, values, before);
+  return check_remote(server, topic, before);
 }
 
 Result<> validate_group(const ServerConfig& server, const TextMap& values) {
   DOHLE_TRY(check_known(Table::kGroup, values, "group", Errc::kInvalidConfig));
   DOHLE_ASSIGN(const Values group, NodeConfig(server).group(values));
   for (const auto& limit : kGroupLimits) DOHLE_TRY(check_limit(limit, group, values, server.values()));
-  for (const auto& limit : kGroupMaxima) DOHLE_TRY(check_limit(limit, group, values, server.values()));
   for (const auto* kind : {"consumer", "share", "streams"}) DOHLE_TRY(check_session(kind, group, values));
   if (const auto at = values.find("streams.assignor.name"); at != values.end()) {
     const auto& known = server.values().get_list("group.streams.assignors");
     if (!contains(known, trim(at->second))) {
-      return invalid(fmt::format("'{}' for configuration streams.assignor.name is not allowed; it must be one of {}",
-                                 at->second, fmt::join(known, ", ")));
+      return must_be("streams.assignor.name", at->second, fmt::format("one of {}", fmt::join(known, ", ")));
     }
   }
   if (const auto at = values.find("errors.deadletterqueue.topic.name");
       at != values.end() && at->second.starts_with("__")) {
-    return invalid(
-        fmt::format("'{}' for configuration errors.deadletterqueue.topic.name is not allowed; it must be a name that "
-                    "does not begin with __",
-                    at->second));
+    return must_be("errors.deadletterqueue.topic.name", at->second, "a name that does not begin with __");
   }
   if (const auto at = values.find("streams.rack.aware.assignment.tags"); at != values.end()) {
     const auto tags = split_list(at->second);
@@ -250,6 +233,15 @@ Result<> validate_group(const ServerConfig& server, const TextMap& values) {
     }
   }
   return {};
+}
+
+std::optional<std::int32_t> bounded_group_value(const Values& server, const TextMap& stored, std::string_view name) {
+  const auto value = stored_value<std::int32_t>(Table::kGroup, stored, name);
+  if (!value) return std::nullopt;
+  const auto* limit = std::ranges::find(kGroupLimits, name, &GroupLimit::name);
+  const std::int32_t min = limit == kGroupLimits.end() || limit->min.empty() ? 0 : server.get_int(limit->min);
+  const std::int32_t max = limit == kGroupLimits.end() || limit->max.empty() ? INT32_MAX : server.get_int(limit->max);
+  return std::max(min, std::min(*value, max));
 }
 
 Result<> validate_client_metrics(std::string_view subscription, const TextMap& values) {

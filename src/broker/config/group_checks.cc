@@ -1,4 +1,3 @@
-#include <array>
 #include <set>
 
 #include <fmt/format.h>
@@ -16,29 +15,22 @@ Result<> check_limits_of(const Values& v, std::string_view type, std::string_vie
   const auto least = *v.find_integer(named("min."));
   const auto most = *v.find_integer(named("max."));
   if (most < least) {
-    return no(fmt::format("'{}' for configuration {} is not allowed; it must be at least {}, which is {}", most,
-                          named("max."), named("min."), least));
+    return must_be(named("max."), most, "at least", named("min."), least);
   }
   const auto value = *v.find_integer(named(""));
   if (value < least || value > most) {
-    return no(fmt::format("'{}' for configuration {} is not allowed; it must be {} to {}, which {} and {} set", value,
-                          named(""), least, most, named("min."), named("max.")));
+    return must_be(named(""), value,
+                   fmt::format("{} to {}, which {} and {} set", least, most, named("min."), named("max.")));
   }
   return {};
 }
 
 Result<> check_assignors(const std::vector<std::string>& configured) {
   constexpr std::string_view kKey = "group.consumer.assignors";
-  constexpr std::string_view kPackage = "org.apache.kafka.coordinator.group.assignor.";
-  constexpr std::array<std::string_view, 2> kUniform = {"uniform", "UniformAssignor"};
-  constexpr std::array<std::string_view, 2> kRange = {"range", "RangeAssignor"};
-  std::set<std::string_view> seen;
+  std::set<std::string> seen;
   for (const std::string& name : configured) {
-    const auto is = [&](const std::array<std::string_view, 2>& names) {
-      return name == names[0] || (name.starts_with(kPackage) && name.substr(kPackage.size()) == names[1]);
-    };
-    const std::string_view assignor = is(kUniform) ? kUniform[0] : is(kRange) ? kRange[0] : "";
-    if (assignor.empty()) {
+    const std::string assignor = assignor_name(name);
+    if (assignor != "uniform" && assignor != "range") {
       return no(fmt::format("'{}' in configuration {} is not allowed; valid values are uniform and range", name, kKey));
     }
     if (!seen.insert(assignor).second) {
@@ -94,6 +86,12 @@ Result<> check_groups(const Values& values) {
   DOHLE_TRY(check_intervals(values, "streams"));
   DOHLE_TRY(check_share_groups(values));
   return check_assignors(values.get_list("group.consumer.assignors"));
+}
+
+std::string assignor_name(std::string_view configured) {
+  if (configured == "org.apache.kafka.coordinator.group.assignor.UniformAssignor") return "uniform";
+  if (configured == "org.apache.kafka.coordinator.group.assignor.RangeAssignor") return "range";
+  return std::string(configured);
 }
 
 }  // namespace dohle::broker::config

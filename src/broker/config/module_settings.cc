@@ -1,11 +1,13 @@
 #include <broker/config/module_settings.h>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
+
+#include <base/ascii.h>
 
 #include "config/address_overrides.h"
 #include "config/listener_prefix.h"
+#include "config/server_checks.h"
 
 namespace dohle::broker::config {
 namespace {
@@ -156,32 +158,17 @@ bool prefers_near_replicas(const ServerConfig& server) {
 
 namespace {
 
-// Kafka's own assignors may be named by their classes.
-std::string assignor_name(std::string_view configured) {
-  if (configured == "org.apache.kafka.coordinator.group.assignor.UniformAssignor") return "uniform";
-  if (configured == "org.apache.kafka.coordinator.group.assignor.RangeAssignor") return "range";
-  return std::string(configured);
-}
-
 coordinator::ConsumerGroupConfig consumer_group_config(const Values& v) {
-  const auto bounds = [&v](std::string_view what) {
-    return coordinator::Bounds{v.get_int("group.consumer.min." + std::string(what)),
-                               v.get_int("group.consumer.max." + std::string(what))};
-  };
   coordinator::ConsumerGroupConfig out;
   out.enabled = contains(v.get_list("group.coordinator.rebalance.protocols"), "consumer");
   out.session_timeout_ms = v.get_int("group.consumer.session.timeout.ms");
   out.heartbeat_interval_ms = v.get_int("group.consumer.heartbeat.interval.ms");
   out.assignment_interval_ms = v.get_int("group.consumer.assignment.interval.ms");
-  out.session_timeouts = bounds("session.timeout.ms");
-  out.heartbeat_intervals = bounds("heartbeat.interval.ms");
-  out.assignment_intervals = bounds("assignment.interval.ms");
   out.max_size = v.get_int("group.consumer.max.size");
   out.regex_refresh_interval_ms = v.get_int("group.consumer.regex.refresh.interval.ms");
   out.assignors.clear();
   for (const auto& name : v.get_list("group.consumer.assignors")) out.assignors.push_back(assignor_name(name));
-  std::string policy(v.get_string("group.consumer.migration.policy"));
-  std::ranges::transform(policy, policy.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::string policy = ascii_lower(v.get_string("group.consumer.migration.policy"));
   out.may_upgrade = policy == "bidirectional" || policy == "upgrade";
   out.may_downgrade = policy == "bidirectional" || policy == "downgrade";
   return out;
@@ -199,14 +186,6 @@ coordinator::StreamsGroupConfig streams_group_config(const Values& v) {
   out.acceptable_recovery_lag = v.get_long("group.streams.acceptable.recovery.lag");
   out.rack_aware_tags = v.get_list("group.streams.rack.aware.assignment.tags");
   out.max_size = v.get_int("group.streams.max.size");
-  out.session_timeouts = {v.get_int("group.streams.min.session.timeout.ms"),
-                          v.get_int("group.streams.max.session.timeout.ms")};
-  out.heartbeat_intervals = {v.get_int("group.streams.min.heartbeat.interval.ms"),
-                             v.get_int("group.streams.max.heartbeat.interval.ms")};
-  out.assignment_intervals = {v.get_int("group.streams.min.assignment.interval.ms"),
-                              v.get_int("group.streams.max.assignment.interval.ms")};
-  out.standby_replica_counts.most = v.get_int("group.streams.max.standby.replicas");
-  out.task_offset_intervals.least = v.get_int("group.streams.min.task.offset.interval.ms");
   return out;
 }
 
@@ -216,13 +195,7 @@ coordinator::ShareGroupConfig share_group_config(const Values& v) {
           .assignment_interval_ms = v.get_int("group.share.assignment.interval.ms"),
           .initialize_retry_interval_ms =
               std::max(v.get_int("group.share.initialize.retry.interval.ms"), v.get_int("offsets.commit.timeout.ms")),
-          .max_size = v.get_int("group.share.max.size"),
-          .session_timeouts = {v.get_int("group.share.min.session.timeout.ms"),
-                               v.get_int("group.share.max.session.timeout.ms")},
-          .heartbeat_intervals = {v.get_int("group.share.min.heartbeat.interval.ms"),
-                                  v.get_int("group.share.max.heartbeat.interval.ms")},
-          .assignment_intervals = {v.get_int("group.share.min.assignment.interval.ms"),
-                                   v.get_int("group.share.max.assignment.interval.ms")}};
+          .max_size = v.get_int("group.share.max.size")};
 }
 
 }  // namespace

@@ -152,13 +152,9 @@ Result<Values> resolve(Table table, const Values& server, const TextMap& overrid
   Values out = Values::defaults(table);
   for (const Setting& setting : settings(table)) {
     const auto at = overrides.find(setting.name);
-    if (at != overrides.end()) {
-      DOHLE_ASSIGN(auto value, parse_value(setting, at->second));
-      out.set(setting.name, std::move(value));
-    } else {
-      DOHLE_ASSIGN(auto value, inherited_value(setting, server));
-      out.set(setting.name, std::move(value));
-    }
+    DOHLE_ASSIGN(auto value,
+                 at == overrides.end() ? inherited_value(setting, server) : parse_value(setting, at->second));
+    out.set(setting.name, std::move(value));
   }
   return out;
 }

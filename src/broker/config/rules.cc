@@ -67,10 +67,8 @@ bool in_range(const Rule& rule, const Value& value) {
 }
 
 std::string range_text(const Rule& rule) {
-  if (std::isinf(rule.max))
-    return fmt::format("of at least {}", rule.min == std::floor(rule.min) ? fmt::format("{:.0f}", rule.min)
-                                                                          : fmt::format("{}", rule.min));
   const auto text = [](double d) { return d == std::floor(d) ? fmt::format("{:.0f}", d) : fmt::format("{}", d); };
+  if (std::isinf(rule.max)) return "of at least " + text(rule.min);
   return fmt::format("from {} to {}", text(rule.min), text(rule.max));
 }
 

@@ -28,12 +28,9 @@ Result<> check_log(const ServerConfig& config) {
     return no(fmt::format("node.id is {} and broker.id is {}; they must be the same, and node.id alone is enough",
                           v.get_int("node.id"), v.get_int("broker.id")));
   }
-  if (config.log_roll_ms() < 1)
-    return no(
-        fmt::format("'{}' for configuration log.roll.ms is not allowed; it must be at least 1", config.log_roll_ms()));
+  if (config.log_roll_ms() < 1) return must_be("log.roll.ms", config.log_roll_ms(), "at least 1");
   if (config.log_roll_jitter_ms() < 0) {
-    return no(fmt::format("'{}' for configuration log.roll.jitter.ms is not allowed; it must be at least 0",
-                          config.log_roll_jitter_ms()));
+    return must_be("log.roll.jitter.ms", config.log_roll_jitter_ms(), "at least 0");
   }
   if (config.log_retention_ms() == 0) {
     return no("'0' for configuration log.retention.ms is not allowed; it must be -1 for no limit, or at least 1");
@@ -41,10 +38,8 @@ Result<> check_log(const ServerConfig& config) {
   if (config.log_dirs().empty()) return no("log.dirs and log.dir name no directory; at least one is required");
   const std::int32_t cleaner_threads = std::max(v.get_int("log.cleaner.threads"), 1);  // 0 is a valid value
   if (v.get_long("log.cleaner.dedupe.buffer.size") / cleaner_threads <= 1024 * 1024) {
-    return no(
-        fmt::format("'{}' for configuration log.cleaner.dedupe.buffer.size is not allowed; it must be more than "
-                    "1048576 for each of the {} log.cleaner.threads",
-                    v.get_long("log.cleaner.dedupe.buffer.size"), cleaner_threads));
+    return must_be("log.cleaner.dedupe.buffer.size", v.get_long("log.cleaner.dedupe.buffer.size"),
+                   fmt::format("more than 1048576 for each of the {} log.cleaner.threads", cleaner_threads));
   }
   return {};
 }
@@ -54,17 +49,13 @@ Result<> check_limits(const ServerConfig& config) {
   const auto wait_ms = v.get_int("replica.fetch.wait.max.ms");
   for (const std::string_view limit : {"replica.socket.timeout.ms", "replica.lag.time.max.ms"}) {
     if (wait_ms > *v.find_integer(limit)) {
-      return no(fmt::format(
-          "'{}' for configuration replica.fetch.wait.max.ms is not allowed; it must be at most {}, which is {}",
-          wait_ms, limit, *v.find_integer(limit)));
+      return must_be("replica.fetch.wait.max.ms", wait_ms, "at most", limit, *v.find_integer(limit));
     }
   }
   const auto queued = v.get_long("queued.max.request.bytes");
   if (queued > 0 && queued < v.get_int("socket.request.max.bytes")) {
-    return no(
-        fmt::format("'{}' for configuration queued.max.request.bytes is not allowed; it must be at least "
-                    "socket.request.max.bytes, which is {}",
-                    queued, v.get_int("socket.request.max.bytes")));
+    return must_be("queued.max.request.bytes", queued, "at least", "socket.request.max.bytes",
+                   v.get_int("socket.request.max.bytes"));
   }
   if (v.get_int("max.connections.per.ip") == 0 && v.get_string("max.connections.per.ip.overrides").empty()) {
     return no("'0' for configuration max.connections.per.ip is only allowed with max.connections.per.ip.overrides");
@@ -72,10 +63,8 @@ Result<> check_limits(const ServerConfig& config) {
   const auto idle_ms = v.get_long("connections.max.idle.ms");
   const auto delay_ms = v.get_int("connection.failed.authentication.delay.ms");
   if (idle_ms >= 0 && delay_ms >= idle_ms) {
-    return no(
-        fmt::format("'{}' for configuration connection.failed.authentication.delay.ms is not allowed; it must be less "
-                    "than connections.max.idle.ms, which is {}",
-                    delay_ms, idle_ms));
+    return must_be("connection.failed.authentication.delay.ms", delay_ms, "less than", "connections.max.idle.ms",
+                   idle_ms);
   }
   if (!contains(v.get_list("group.coordinator.rebalance.protocols"), "classic")) {
     return no("configuration group.coordinator.rebalance.protocols must contain classic");
@@ -90,8 +79,7 @@ Result<> check_connection_overrides(const ServerConfig& config) {
     const auto digits = colon == std::string::npos ? std::string() : item.substr(colon + 1);
     const bool number =
         !digits.empty() && digits.size() < 10 && digits.find_first_not_of("0123456789") == std::string::npos;
-    if (colon == 0 || !number)
-      return no(fmt::format("'{}' for configuration {} is not allowed; it must be address:count", item, kKey));
+    if (colon == 0 || !number) return must_be(kKey, item, "address:count");
   }
   return {};
 }

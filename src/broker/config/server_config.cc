@@ -146,10 +146,7 @@ Result<> ServerConfig::read_inter_broker() {
     return fail(Errc::kInvalidConfig, fmt::format("only one of {} and {} may be set", kName, kProtocol));
   inter_broker_listener_ = ascii_upper(values_.get_string(kName));
   if (!protocols_.contains(inter_broker_listener_)) {
-    return fail(
-        Errc::kInvalidConfig,
-        fmt::format("'{}' for configuration {} is not allowed; it must be a name in listener.security.protocol.map",
-                    inter_broker_listener_, kName));
+    return must_be(kName, inter_broker_listener_, "a name in listener.security.protocol.map");
   }
   return {};
 }
@@ -160,8 +157,7 @@ Result<> ServerConfig::read_metrics_listener() {
   const std::string address = text.substr(metrics_use_https() ? text.find("://") + 3 : 0);
   const auto parsed = parse_host_port(address);
   if (!parsed || address.contains("://")) {
-    return fail(Errc::kInvalidConfig,
-                fmt::format("'{}' for configuration metrics.listener is not allowed; it must be host:port", text));
+    return must_be("metrics.listener", text, "host:port");
   }
   metrics_listener_ = *parsed;
   return {};

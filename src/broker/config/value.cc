@@ -12,10 +12,6 @@
 namespace dohle::broker::config {
 namespace {
 
-bool equals_ignoring_case(std::string_view a, std::string_view lower) {
-  return std::ranges::equal(a, lower, [](unsigned char x, unsigned char y) { return std::tolower(x) == y; });
-}
-
 template <typename T>
 std::optional<T> parse_integer(std::string_view text) {
   if (text.starts_with('+')) {
@@ -130,8 +126,8 @@ Result<Value> parse_type(const Setting& setting, std::string_view raw) {
   const std::string_view text = trim(raw);
   switch (setting.type) {
     case ValueType::kBoolean:
-      if (equals_ignoring_case(text, "true")) return Value(true);
-      if (equals_ignoring_case(text, "false")) return Value(false);
+      if (ascii_lower(text) == "true") return Value(true);
+      if (ascii_lower(text) == "false") return Value(false);
       return bad(setting, raw);
     case ValueType::kInt:
       return or_bad(setting, raw, parse_integer<std::int32_t>(text));

@@ -7,17 +7,12 @@ Result<Values> Values::parse(Table table, const TextMap& texts) {
   Values out(table);
   for (const Setting& setting : settings(table)) {
     const auto at = texts.find(setting.name);
-    if (at == texts.end()) {
-      if (setting.dynamic_only && setting.required) {
-        out.values_.emplace_back();
-        continue;
-      }
-      DOHLE_ASSIGN(auto value, default_value(setting));
-      out.values_.push_back(std::move(value));
-    } else {
-      DOHLE_ASSIGN(auto value, parse_value(setting, at->second));
-      out.values_.push_back(std::move(value));
+    if (at == texts.end() && setting.dynamic_only && setting.required) {
+      out.values_.emplace_back();
+      continue;
     }
+    DOHLE_ASSIGN(auto value, at == texts.end() ? default_value(setting) : parse_value(setting, at->second));
+    out.values_.push_back(std::move(value));
   }
   return out;
 }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <base/ascii.h>
+#include <broker/config/alter.h>
 #include <broker/config/value.h>
 
 namespace dohle::broker {
@@ -12,26 +12,11 @@ coordinator::GroupTopic to_group_topic(const metadata::TopicImage& topic) {
   return {topic.id.uuid, topic.name, static_cast<std::int32_t>(topic.partitions.size())};
 }
 
-std::optional<std::int64_t> number_of(const metadata::ConfigMap& settings, std::string_view name) {
-  const auto at = settings.find(name);
-  if (at == settings.end()) return std::nullopt;
-  std::string_view text = config::trim(at->second);
-  if (text.starts_with('+')) text.remove_prefix(1);
-  return parse_number<std::int64_t>(text);
-}
-
-std::optional<std::int32_t> number_within(const metadata::ConfigMap& settings, std::string_view name,
-                                          const coordinator::Bounds& bounds) {
-  const auto value = number_of(settings, name);
-  if (!value) return std::nullopt;
-  return static_cast<std::int32_t>(std::clamp<std::int64_t>(*value, bounds.least, std::max(bounds.least, bounds.most)));
-}
-
 }  // namespace
 
-GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config,
+GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const config::Values& server,
                              const ShardSettings& shard_settings)
-    : metadata_(metadata), config_(config), shard_settings_(shard_settings) {
+    : metadata_(metadata), server_(server), shard_settings_(shard_settings) {
   metadata_.add_listener(this);
 }
 
@@ -78,23 +63,22 @@ coordinator::GroupOverrides GroupMetadata::overrides(std::string_view group_id) 
 coordinator::GroupOverrides GroupMetadata::stored_overrides(std::string_view group_id) const {
   const auto& settings = image().configs().of(metadata::ConfigResourceType::kGroup, group_id);
   if (settings.empty()) return {};
-  const auto& consumer = config_.consumer;
-  const auto& streams = config_.streams;
+  const auto bounded = [&](std::string_view name) { return config::bounded_group_value(server_, settings, name); };
   const auto tags = settings.find("streams.rack.aware.assignment.tags");
-  return {number_within(settings, "consumer.session.timeout.ms", consumer.session_timeouts),
-          number_within(settings, "consumer.heartbeat.interval.ms", consumer.heartbeat_intervals),
-          number_within(settings, "consumer.assignment.interval.ms", consumer.assignment_intervals),
-          number_within(settings, "streams.session.timeout.ms", streams.session_timeouts),
-          number_within(settings, "streams.heartbeat.interval.ms", streams.heartbeat_intervals),
-          number_within(settings, "streams.assignment.interval.ms", streams.assignment_intervals),
-          number_within(settings, "streams.initial.rebalance.delay.ms", {}),
-          number_within(settings, "streams.num.standby.replicas", streams.standby_replica_counts),
-          number_within(settings, "streams.task.offset.interval.ms", streams.task_offset_intervals),
-          number_of(settings, "streams.acceptable.recovery.lag"),
+  return {bounded("consumer.session.timeout.ms"),
+          bounded("consumer.heartbeat.interval.ms"),
+          bounded("consumer.assignment.interval.ms"),
+          bounded("streams.session.timeout.ms"),
+          bounded("streams.heartbeat.interval.ms"),
+          bounded("streams.assignment.interval.ms"),
+          bounded("streams.initial.rebalance.delay.ms"),
+          bounded("streams.num.standby.replicas"),
+          bounded("streams.task.offset.interval.ms"),
+          config::stored_value<std::int64_t>(config::Table::kGroup, settings, "streams.acceptable.recovery.lag"),
           tags == settings.end() ? std::nullopt : std::optional(config::split_list(tags->second)),
-          number_within(settings, "share.session.timeout.ms", config_.share.session_timeouts),
-          number_within(settings, "share.heartbeat.interval.ms", config_.share.heartbeat_intervals),
-          number_within(settings, "share.assignment.interval.ms", config_.share.assignment_intervals)};
+          bounded("share.session.timeout.ms"),
+          bounded("share.heartbeat.interval.ms"),
+          bounded("share.assignment.interval.ms")};
 }
 
 void GroupMetadata::on_metadata_update(const metadata::MetadataUpdate& update) {

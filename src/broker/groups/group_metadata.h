@@ -1,7 +1,7 @@
 // GroupMetadata: what groups ask of the cluster's metadata, out of the newest image of this shard.
 #pragma once
 
-#include <coordinator/group/group_config.h>
+#include <broker/config/value.h>
 #include <coordinator/group/metadata_view.h>
 #include <metadata/publisher.h>
 
@@ -11,9 +11,8 @@ namespace dohle::broker {
 
 class GroupMetadata final : public coordinator::MetadataView, public metadata::MetadataListener {
  public:
-  // `metadata` must outlive this object, or close() be called before. `shard_settings` must outlive it.
-  GroupMetadata(metadata::ShardMetadata& metadata, const coordinator::GroupConfig& config,
-                const ShardSettings& shard_settings);
+  // `metadata` must outlive this object, or close() be called before. The other arguments must outlive it.
+  GroupMetadata(metadata::ShardMetadata& metadata, const config::Values& server, const ShardSettings& shard_settings);
   void close();
 
   // coordinator::MetadataView
@@ -35,7 +34,7 @@ class GroupMetadata final : public coordinator::MetadataView, public metadata::M
   [[nodiscard]] coordinator::GroupOverrides stored_overrides(std::string_view group_id) const;
 
   metadata::ShardMetadata& metadata_;
-  const coordinator::GroupConfig config_;
+  const config::Values& server_;
   const ShardSettings& shard_settings_;
   std::int64_t created_at_ = 0;
   std::int64_t changed_at_ = 0;

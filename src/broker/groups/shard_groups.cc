@@ -17,7 +17,7 @@ ShardGroups::ShardGroups(BrokerShard& here, runtime::Shards& shards,
       streams_topic_creator_(here.broker().controller(), here.shard().clock(), here.broker().audit_log()),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
-      metadata_(metadata, config, here.settings()),
+      metadata_(metadata, here.broker().config().from_file().values(), here.settings()),
       coordinator_(here.shard(), partitions_, share_state, here.settled_clock(), metadata_, config),
       router_(shards, coordinators, partitions_.placement()) {}
 

@@ -18,11 +18,6 @@ RequestSettings request_settings(const ServerConfig& server) {
   const Values& values = server.values();
   RequestSettings out;
   out.auto_create_topics = values.get_bool("auto.create.topics.enable");
-  out.delete_topic_enable = values.get_bool("delete.topic.enable");
-  if (server.is_set("num.partitions")) out.num_partitions = values.get_int("num.partitions");
-  if (server.is_set("default.replication.factor")) {
-    out.default_replication_factor = static_cast<std::int16_t>(values.get_int("default.replication.factor"));
-  }
   out.fetch_max_bytes = values.get_int("fetch.max.bytes");
   out.max_request_partition_size_limit = values.get_int("max.request.partition.size.limit");
   out.request_timeout_ms = values.get_int("request.timeout.ms");
@@ -86,8 +81,9 @@ InternalTopicShape topic_shape(const ServerConfig& server, std::string_view topi
              {"retention.ms", std::to_string(wanted.retention_ms)},
              {"unclean.leader.election.enable", "false"}}};
   }
-  const RequestSettings requests = request_settings(server);
-  return {requests.num_partitions, requests.default_replication_factor, {}};
+  // -1 leaves the choice to the controller.
+  const auto if_set = [&](std::string_view name) { return server.is_set(name) ? values.get_int(name) : -1; };
+  return {if_set("num.partitions"), static_cast<std::int16_t>(if_set("default.replication.factor")), {}};
 }
 
 }  // namespace dohle::broker

@@ -32,9 +32,6 @@ class NodeSecurity;
 // What requests need of the settings, in their units. The rest stays with the modules that own it.
 struct RequestSettings {
   bool auto_create_topics = true;
-  bool delete_topic_enable = true;
-  std::int32_t num_partitions = -1;  // -1: not set, the controller's default applies
-  std::int16_t default_replication_factor = -1;
   std::int32_t fetch_max_bytes = 55 * 1024 * 1024;
   std::int32_t max_request_partition_size_limit = 2000;
   std::int32_t request_timeout_ms = 30000;

@@ -1,31 +1,18 @@
 #include "share/share_settings.h"
 
-#include <algorithm>
-#include <optional>
-#include <utility>
-#include <variant>
-
 #include <base/duration.h>
+#include <broker/config/alter.h>
 #include <metadata/features.h>
 
 namespace dohle::broker {
 namespace {
 
+using config::stored_value;
 using config::Table;
 using metadata::ConfigMap;
 using metadata::ConfigResourceType;
 
 constexpr std::int16_t kShareVersionWithDeadLetters = 2;
-
-// Nothing if the setting is absent or is not of its type.
-template <typename T>
-std::optional<T> stored_value(Table table, const ConfigMap& stored, std::string_view name) {
-  const auto at = stored.find(name);
-  if (at == stored.end()) return std::nullopt;
-  auto value = config::parse_type(*config::find_setting(table, name), at->second);
-  if (!value || !std::holds_alternative<T>(*value)) return std::nullopt;
-  return std::get<T>(std::move(*value));
-}
 
 ShareOffsetReset parse_offset_reset(std::string_view text) {
   constexpr std::string_view kByDuration = "by_duration:";
@@ -41,24 +28,16 @@ ShareOffsetReset parse_offset_reset(std::string_view text) {
 ShareSettings share_settings(const config::Values& server, const metadata::MetadataImage& image,
                              std::string_view group_id) {
   const ConfigMap& group = image.configs().of(ConfigResourceType::kGroup, group_id);
-  // The bounds may have changed since the group's value was stored.
-  const auto bounded = [&](std::string_view name, std::string_view fallback, std::string_view min,
-                           std::string_view max) {
-    return std::clamp(stored_value<std::int32_t>(Table::kGroup, group, name).value_or(server.get_int(fallback)),
-                      server.get_int(min), server.get_int(max));
+  const auto bounded = [&](std::string_view name, std::string_view of_broker) {
+    return config::bounded_group_value(server, group, name).value_or(server.get_int(of_broker));
   };
   const auto text = [&](std::string_view name) {
     return stored_value<std::string>(Table::kGroup, group, name).value_or("");
   };
   ShareSettings out;
-  out.record_lock_duration_ms =
-      bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms",
-              "group.share.min.record.lock.duration.ms", "group.share.max.record.lock.duration.ms");
-  out.delivery_count_limit = bounded("share.delivery.count.limit", "group.share.delivery.count.limit",
-                                     "group.share.min.delivery.count.limit", "group.share.max.delivery.count.limit");
-  out.max_record_locks =
-      bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks",
-              "group.share.min.partition.max.record.locks", "group.share.max.partition.max.record.locks");
+  out.record_lock_duration_ms = bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms");
+  out.delivery_count_limit = bounded("share.delivery.count.limit", "group.share.delivery.count.limit");
+  out.max_record_locks = bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks");
   out.offset_reset = parse_offset_reset(text("share.auto.offset.reset"));
   out.read_committed = text("share.isolation.level") == "read_committed";
   out.renew_enabled = stored_value<bool>(Table::kGroup, group, "share.renew.acknowledge.enable").value_or(true);

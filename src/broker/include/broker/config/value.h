@@ -41,6 +41,16 @@ using Value =
 [[nodiscard]] std::vector<std::string> split_map(std::string_view text);
 [[nodiscard]] bool contains(const std::vector<std::string>& items, std::string_view item);
 
+// Nothing if the setting is absent or is not of its type.
+template <typename T>
+[[nodiscard]] std::optional<T> stored_value(Table table, const TextMap& stored, std::string_view name) {
+  const auto at = stored.find(name);
+  if (at == stored.end()) return std::nullopt;
+  auto value = parse_type(*find_setting(table, name), at->second);
+  if (!value || !std::holds_alternative<T>(*value)) return std::nullopt;
+  return std::get<T>(std::move(*value));
+}
+
 // All values of one table.
 class Values {
  public:

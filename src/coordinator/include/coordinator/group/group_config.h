@@ -10,21 +10,12 @@
 
 namespace dohle::coordinator {
 
-// What may be set for a single group lies in these bounds; a value beyond counts as the bound.
-struct Bounds {
-  std::int32_t least = 0;
-  std::int32_t most = std::numeric_limits<std::int32_t>::max();
-};
-
 // Groups of the consumer protocol (KIP-848).
 struct ConsumerGroupConfig {
   bool enabled = true;                          // group.coordinator.rebalance.protocols has "consumer"
   std::int32_t session_timeout_ms = 45'000;     // group.consumer.session.timeout.ms
   std::int32_t heartbeat_interval_ms = 5'000;   // group.consumer.heartbeat.interval.ms
   std::int32_t assignment_interval_ms = 1'000;  // group.consumer.assignment.interval.ms
-  Bounds session_timeouts{45'000, 60'000};      // group.consumer.{min,max}.session.timeout.ms
-  Bounds heartbeat_intervals{5'000, 15'000};    // group.consumer.{min,max}.heartbeat.interval.ms
-  Bounds assignment_intervals{0, 15'000};       // group.consumer.{min,max}.assignment.interval.ms
   std::int32_t max_size = std::numeric_limits<std::int32_t>::max();  // group.consumer.max.size
   std::vector<std::string> assignors = {"uniform", "range"};  // group.consumer.assignors; the first is the default
   bool may_upgrade = true;                                    // group.consumer.migration.policy: from classic
@@ -44,11 +35,6 @@ struct StreamsGroupConfig {
   std::int64_t acceptable_recovery_lag = 10'000;    // acceptable.recovery.lag
   std::vector<std::string> rack_aware_tags;         // rack.aware.assignment.tags
   std::int32_t max_size = std::numeric_limits<std::int32_t>::max();  // max.size
-  Bounds session_timeouts{45'000, 60'000};                           // {min,max}.session.timeout.ms
-  Bounds heartbeat_intervals{5'000, 15'000};                         // {min,max}.heartbeat.interval.ms
-  Bounds assignment_intervals{0, 15'000};                            // {min,max}.assignment.interval.ms
-  Bounds standby_replica_counts{0, 2};                               // max.standby.replicas
-  Bounds task_offset_intervals{.least = 15'000};                     // min.task.offset.interval.ms
 };
 
 // Share groups (KIP-932). Each comment names a setting without its prefix `group.share.`.
@@ -58,9 +44,6 @@ struct ShareGroupConfig {
   std::int32_t assignment_interval_ms = 1'000;         // assignment.interval.ms
   std::int32_t initialize_retry_interval_ms = 30'000;  // initialize.retry.interval.ms; at least the commit time-out
   std::int32_t max_size = 200;                         // max.size
-  Bounds session_timeouts{45'000, 60'000};             // {min,max}.session.timeout.ms
-  Bounds heartbeat_intervals{5'000, 15'000};           // {min,max}.heartbeat.interval.ms
-  Bounds assignment_intervals{0, 15'000};              // {min,max}.assignment.interval.ms
 };
 
 struct GroupConfig {
