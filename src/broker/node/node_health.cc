@@ -32,8 +32,6 @@ constexpr std::size_t kMaxStopChecks = 4;
 constexpr unsigned kMaxStopWaitSeconds = 600;
 constexpr std::chrono::seconds kImageCatchUpTimeout{2};
 
-runtime::Task<runtime::Unit> do_nothing() { co_return runtime::Unit{}; }
-
 // The peer is new, so this opens a connection and exchanges ApiVersions.
 runtime::Task<bool> peer_responds(std::shared_ptr<transport::Peer> peer) {
   if (peer == nullptr) co_return false;
@@ -85,7 +83,7 @@ void NodeHealth::set_phase(Phase phase) {
 // A shard that is stuck makes the probe time out.
 runtime::Task<http::Response> NodeHealth::alive() {
   for (std::size_t i = 0; i < parts_.shards.size(); ++i) {
-    co_await runtime::submit_to(parts_.shards.at(i), [] { return do_nothing(); });
+    co_await runtime::submit_to(parts_.shards.at(i), [] { return runtime::Unit{}; });
   }
   co_return http::Response::text(200, fmt::format("Node {} is alive.", parts_.config.node_id()));
 }

@@ -14,13 +14,6 @@ namespace {
 
 constexpr std::size_t kBytesPerSlice = 256 * 1024;
 
-// Lets everything else that is ready on this shard run first.
-struct YieldShard {
-  [[nodiscard]] bool await_ready() const noexcept { return false; }
-  void await_suspend(std::coroutine_handle<> waiter) const { runtime::Executor::current()->resume_later(waiter); }
-  void await_resume() const noexcept {}
-};
-
 }  // namespace
 
 runtime::Task<void> PartitionRuntime::load() {
@@ -58,7 +51,7 @@ runtime::Task<Result<>> PartitionRuntime::load_records() {
       if (cursor.consumed() - yielded_at < kBytesPerSlice && !DOHLE_ODD("coordinator.small_slice")) continue;
       DOHLE_MARK("coordinator.load_in_slices");
       yielded_at = cursor.consumed();
-      co_await YieldShard{};
+      co_await runtime::yield();
       if (state_ == State::kClosed) co_return Result<>{};
     }
     if (next_offset_ == before && !chunk->batches.empty()) {

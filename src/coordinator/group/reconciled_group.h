@@ -125,12 +125,10 @@ class ReconciledGroup : public Group {
   }
 
   void set_epoch(std::int32_t epoch, std::int64_t metadata_hash, UndoLog& undo) {
-    undo.push([this, before = epoch_] { epoch_ = before; });
-    epoch_ = {epoch, metadata_hash};
+    undo.assign(epoch_, {epoch, metadata_hash});
   }
   void set_assignment_epoch(std::int32_t epoch, std::int64_t at_ms, UndoLog& undo) {
-    undo.push([this, before = assignment_] { assignment_ = before; });
-    assignment_ = {epoch, at_ms};
+    undo.assign(assignment_, {epoch, at_ms});
   }
   void put_member(Ref member, UndoLog& undo) {
     Ref before = find(member->id);
@@ -144,14 +142,10 @@ class ReconciledGroup : public Group {
     undo.push([this, before = std::move(before)] { exchange(nullptr, before); });
   }
   void put_target(std::string_view member_id, TargetRef target, UndoLog& undo) {
-    remove_target(member_id, undo);
-    targets_.emplace(member_id, std::move(target));
-    undo.push([this, id = std::string(member_id)] { targets_.erase(id); });
+    undo.put(targets_, std::string(member_id), std::move(target));
   }
   void remove_target(std::string_view member_id, UndoLog& undo) {
-    const auto at = targets_.find(member_id);
-    if (at == targets_.end()) return;
-    undo.push([this, node = targets_.extract(at)]() mutable { targets_.insert(std::move(node)); });
+    undo.put(targets_, std::string(member_id), std::nullopt);
   }
 
  protected:

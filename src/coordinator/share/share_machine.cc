@@ -196,26 +196,13 @@ ShareMachine::Entry ShareMachine::replayed(const Entry* previous, ShareRecord::T
 Result<> ShareMachine::replay(const ReplayedRecord& record, UndoLog& undo) {
   DOHLE_ASSIGN(auto decoded, decode_share_record(record.key, record.value));
   if (!decoded) return {};
-  auto at = entries_.find(decoded->key);
-  std::optional<Entry> previous;
-  if (at != entries_.end()) previous = std::move(at->second);
-  const Offset previous_tombstone = last_tombstone_;
+  std::optional<Entry> next;
   if (decoded->type == ShareRecord::Type::kTombstone) {
-    if (previous) entries_.erase(at);
-    last_tombstone_ = record.offset;
+    undo.assign(last_tombstone_, record.offset);
   } else {
-    entries_.insert_or_assign(
-        at, decoded->key,
-        replayed(previous ? &*previous : nullptr, decoded->type, std::move(decoded->state), record.offset));
+    next = replayed(find_entry(decoded->key), decoded->type, std::move(decoded->state), record.offset);
   }
-  undo.push([this, key = std::move(decoded->key), previous = std::move(previous), previous_tombstone]() mutable {
-    last_tombstone_ = previous_tombstone;
-    if (previous) {
-      entries_.insert_or_assign(key, std::move(*previous));
-    } else {
-      entries_.erase(key);
-    }
-  });
+  undo.put(entries_, std::move(decoded->key), std::move(next));
   return {};
 }
 

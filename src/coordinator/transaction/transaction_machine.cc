@@ -36,23 +36,6 @@ const Transaction* TransactionMachine::find(std::string_view transactional_id) c
   return at == transactions_.end() ? nullptr : &at->second;
 }
 
-void TransactionMachine::set(const std::string& transactional_id, std::optional<Transaction> next, UndoLog& undo) {
-  std::optional<Transaction> before;
-  if (const auto* known = find(transactional_id)) before = *known;
-  if (next) {
-    transactions_.insert_or_assign(transactional_id, std::move(*next));
-  } else {
-    transactions_.erase(transactional_id);
-  }
-  undo.push([this, transactional_id, before = std::move(before)]() mutable {
-    if (before) {
-      transactions_.insert_or_assign(transactional_id, std::move(*before));
-    } else {
-      transactions_.erase(transactional_id);
-    }
-  });
-}
-
 Result<> TransactionMachine::replay(const ReplayedRecord& record, UndoLog& undo) {
   Reader reader(record.key);
   const auto type = reader.read<std::int16_t>();
@@ -60,7 +43,7 @@ Result<> TransactionMachine::replay(const ReplayedRecord& record, UndoLog& undo)
   if (type != protocol::TransactionLogKey::kType) return {};  // left alone, for whoever understands it
   DOHLE_ASSIGN(const auto key, protocol::TransactionLogKey::decode(reader, 0));
   if (!record.value) {
-    set(key.transactional_id.str(), std::nullopt, undo);
+    undo.put(transactions_, key.transactional_id.str(), std::nullopt);
     return {};
   }
   auto transaction = decode_transaction(*record.value);
@@ -69,7 +52,7 @@ Result<> TransactionMachine::replay(const ReplayedRecord& record, UndoLog& undo)
     return {};
   }
   if (!transaction) return fail(std::move(transaction).error());
-  set(key.transactional_id.str(), std::move(*transaction), undo);
+  undo.put(transactions_, key.transactional_id.str(), std::move(*transaction));
   return {};
 }
 
@@ -106,7 +89,7 @@ void TransactionMachine::change(Turn& turn, const std::string& transactional_id,
   next.updated_ms = turn.wall_ms();
   turn.add(transaction_record(transactional_id, next, cluster_version_()));
   turn.already_applied();
-  set(transactional_id, std::move(next), turn.undo());
+  turn.undo().put(transactions_, transactional_id, std::move(next));
 }
 
 ProducerIdentity TransactionMachine::init(Turn& turn, const InitProducer& request, std::optional<ProducerId> spare) {

@@ -104,7 +104,6 @@ class TransactionMachine final : public StateMachine {
  private:
   // Records the new state of a transaction, and shows it from now on.
   void change(Turn& turn, const std::string& transactional_id, Transaction next);
-  void set(const std::string& transactional_id, std::optional<Transaction> next, UndoLog& undo);
   [[nodiscard]] ProducerIdentity decide(Turn& turn, const std::string& transactional_id, Transaction next,
                                         const EndTransaction& how, std::optional<ProducerId> spare);
   [[nodiscard]] ProducerIdentity end_with_epochs_raised(Turn& turn, const Transaction& known,

@@ -51,14 +51,14 @@ void ConsumerGroups::join(Turn& turn, ConsumerGroup& group, const RequestContext
     return;
   }
   // Not only in the outcome: records that time out may still be committed, and then the member needs a session.
-  if (!joined->downgraded) schedule_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
+  if (!joined->downgraded) timers_.start_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
   turn.on_outcome([this, group_id = group.id(), session_ms = request.session_timeout_ms,
                    rebalance_ms = request.rebalance_timeout_ms, joined = std::move(*joined),
                    answer = std::make_shared<JoinReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(join_error("", operation_error(error)));
     if (!joined.downgraded) {
       has_rejoined(later, group_id, joined.member_id);
-      schedule_session(later, group_id, joined.member_id, session_ms);
+      timers_.start_session(later, group_id, joined.member_id, session_ms);
       expect_sync(later, group_id, joined.member_id, rebalance_ms);
     }
     // Nobody leads: the assignment is the coordinator's.
@@ -158,7 +158,7 @@ void ConsumerGroups::sync(Turn& turn, const ConsumerGroup& group, const protocol
                    answer = std::make_shared<SyncReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(sync_error(operation_error(error)));
     has_synced(later, group_id, member_id);
-    schedule_session(later, group_id, member_id, session_ms);
+    timers_.start_session(later, group_id, member_id, session_ms);
     (*answer)(response);
   });
 }
@@ -167,7 +167,7 @@ ErrorCode ConsumerGroups::heartbeat(Turn& turn, const ConsumerGroup& group, cons
   const auto found = classic_member(group, request.member_id, request.group_instance_id, request.generation_id);
   if (!found) return found.error().code;
   const ConsumerMember& member = **found;
-  schedule_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
+  timers_.start_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
   const auto can_get_more = [&] {
     const Partitions& target = *group.target_of(member);
     return std::ranges::none_of(target, [&](const auto& topic) {

@@ -92,11 +92,6 @@ bool ConsumerGroup::supports(std::string_view protocol_type, const std::vector<M
   });
 }
 
-void ConsumerGroup::set_checked_at(std::int64_t version, UndoLog& undo) {
-  undo.push([this, before = checked_at_] { checked_at_ = before; });
-  checked_at_ = version;
-}
-
 void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* after) {
   if (before != nullptr) {
     subscriptions_.count(*before, -1);
@@ -150,11 +145,6 @@ void ConsumerGroup::set_pattern(const std::string& pattern, std::optional<Resolv
   if (const auto* found = find_pattern(pattern)) before = *found;
   exchange_pattern(pattern, std::move(resolved));
   undo.push([this, pattern, before = std::move(before)]() mutable { exchange_pattern(pattern, std::move(before)); });
-}
-
-void ConsumerGroup::set_has_partition_metadata(bool has, UndoLog& undo) {
-  undo.push([this, before = has_partition_metadata_] { has_partition_metadata_ = before; });
-  has_partition_metadata_ = has;
 }
 
 }  // namespace dohle::coordinator

@@ -61,11 +61,11 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
 
   // The version of topics and brokers that the metadata hash was last held against; not in any record.
   [[nodiscard]] std::int64_t checked_at() const { return checked_at_; }
-  void set_checked_at(std::int64_t version, UndoLog& undo);
+  void set_checked_at(std::int64_t version, UndoLog& undo) { undo.assign(checked_at_, version); }
 
   // Removes the pattern if `resolved` is empty.
   void set_pattern(const std::string& pattern, std::optional<ResolvedPattern> resolved, UndoLog& undo);
-  void set_has_partition_metadata(bool has, UndoLog& undo);
+  void set_has_partition_metadata(bool has, UndoLog& undo) { undo.assign(has_partition_metadata_, has); }
 
  private:
   void reindex(const ConsumerMember* before, const ConsumerMember* after) override;

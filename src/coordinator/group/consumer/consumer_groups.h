@@ -108,7 +108,6 @@ class ConsumerGroups {
   // fencing.cc
   void remove_members(Turn& turn, ConsumerGroup& group, const std::vector<MemberRef>& members);
   void expire(Turn& turn, const std::string& group_id, const std::string& member_id, std::string_view why);
-  void schedule_session(Turn& turn, const std::string& group_id, const std::string& member_id, std::int32_t timeout_ms);
   void schedule_revocation(Turn& turn, const std::string& group_id, const ConsumerMember& member);
   // Of classic members: each of these is out when it takes too long.
   void expect_rejoin(Turn& turn, const std::string& group_id, const ConsumerMember& member);

@@ -32,11 +32,6 @@ std::int32_t ConsumerGroups::session_timeout_ms(const std::string& group_id) con
   return metadata_.overrides(group_id).consumer_session_timeout_ms.value_or(config_.consumer.session_timeout_ms);
 }
 
-void ConsumerGroups::schedule_session(Turn& turn, const std::string& group_id, const std::string& member_id,
-                                      std::int32_t timeout_ms) {
-  timers_.start_session(turn, group_id, member_id, timeout_ms);
-}
-
 void ConsumerGroups::schedule_revocation(Turn& turn, const std::string& group_id, const ConsumerMember& member) {
   if (member.state != MemberState::kUnrevokedPartitions) {
     timers_.cancel_revocation(turn, group_id, member.id);
@@ -83,7 +78,7 @@ void ConsumerGroups::on_loaded(Turn& turn) {
   for (const ConsumerGroup* group : groups_.all_of<ConsumerGroup>()) {
     const std::string& id = group->id();
     for (const auto& [member_id, member] : group->members()) {
-      schedule_session(turn, id, member_id, session_timeout_ms(id));
+      timers_.start_session(turn, id, member_id, session_timeout_ms(id));
       if (!member->classic) schedule_revocation(turn, id, *member);
     }
   }

@@ -96,7 +96,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   DOHLE_TRY(reconcile(turn, change, target, subscription_changed, owned));
   finish(turn, change);
   const std::string group_id = request.group_id.str();
-  schedule_session(turn, group_id, member_id, session_timeout_ms(group_id));
+  timers_.start_session(turn, group_id, member_id, session_timeout_ms(group_id));
 
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(member_id);
@@ -189,7 +189,7 @@ void ConsumerGroups::finish(Turn& turn, Change& change) {
   log::info("coordinator", "group {}: converted from a classic group to a consumer group", id);
   answer_parked(*change.upgraded, ErrorCode::kRebalanceInProgress);
   for (const auto& [member, ref] : change.group->members()) {
-    schedule_session(turn, id, member, ref->classic->session_timeout_ms);
+    timers_.start_session(turn, id, member, ref->classic->session_timeout_ms);
   }
 }
 

@@ -7,32 +7,24 @@
 #include "group/metadata_hash.h"
 
 namespace dohle::coordinator {
-namespace {
-
-template <typename Map, typename Key>
-void drop_if(Map& map, const Key& key, bool nothing_left) {
-  if (nothing_left) map.erase(key);
-}
-
-}  // namespace
 
 void Subscriptions::count(const ConsumerMember& member, std::int32_t by) {
   for (const auto& topic : member.topics) {
     Count& found = topics[topic];
     found.by_name += by;
-    drop_if(topics, topic, found.by_name == 0 && found.by_pattern == 0);
+    if (found.by_name == 0 && found.by_pattern == 0) topics.erase(topic);
   }
   if (member.pattern.empty()) return;
   std::int32_t& members = patterns[member.pattern];
   members += by;
-  drop_if(patterns, member.pattern, members == 0);
+  if (members == 0) patterns.erase(member.pattern);
 }
 
 void Subscriptions::count(const ResolvedPattern& resolved, std::int32_t by) {
   for (const auto& topic : resolved.topics) {
     Count& found = topics[topic];
     found.by_pattern += by;
-    drop_if(topics, topic, found.by_name == 0 && found.by_pattern == 0);
+    if (found.by_name == 0 && found.by_pattern == 0) topics.erase(topic);
   }
 }
 

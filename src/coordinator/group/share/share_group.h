@@ -85,8 +85,8 @@ class ShareGroup final : public ReconciledGroup<Member, Partitions> {
     return state_ ? *state_ : none;
   }
   void set_state(std::optional<StatePartitions> state, UndoLog& undo) {
-    set_settled(std::nullopt, undo);
-    undo.push([this, before = std::exchange(state_, std::move(state))]() mutable { state_ = std::move(before); });
+    undo.assign(settled_, std::nullopt);
+    undo.assign(state_, std::move(state));
   }
 
   // Soft state: a heartbeat found nothing to initialize or assign, with this MetadataView::topics_changed_at().
@@ -94,7 +94,7 @@ class ShareGroup final : public ReconciledGroup<Member, Partitions> {
     return settled_ == Settled{metadata_version, epoch()};
   }
   void mark_settled(std::int64_t metadata_version, UndoLog& undo) {
-    set_settled(Settled{metadata_version, epoch()}, undo);
+    undo.assign(settled_, Settled{metadata_version, epoch()});
   }
 
   // Soft state: no request to initialize share state has been sent with a later state epoch.
@@ -103,10 +103,6 @@ class ShareGroup final : public ReconciledGroup<Member, Partitions> {
 
  private:
   using Settled = std::pair<std::int64_t, std::int32_t>;  // metadata version, group epoch
-
-  void set_settled(std::optional<Settled> settled, UndoLog& undo) {
-    undo.push([this, before = std::exchange(settled_, settled)] { settled_ = before; });
-  }
 
   std::optional<StatePartitions> state_;
   std::optional<Settled> settled_;

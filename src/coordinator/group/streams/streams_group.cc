@@ -27,10 +27,6 @@ void StreamsGroup::set_topology(std::shared_ptr<const Topology> topology, UndoLo
   });
 }
 
-void StreamsGroup::set_details(GroupDetails details, UndoLog& undo) {
-  undo.push([this, before = std::exchange(details_, std::move(details))] { details_ = before; });
-}
-
 void StreamsGroup::reindex(const Member* before, const Member* after) {
   if (before != nullptr) {
     for (const Tasks* tasks : {&before->assigned, &before->revoking}) {

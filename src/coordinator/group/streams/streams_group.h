@@ -116,7 +116,7 @@ class StreamsGroup final : public ReconciledGroup<Member, Tasks> {
   [[nodiscard]] const SoftState& soft() const { return soft_; }
 
   void set_topology(std::shared_ptr<const Topology> topology, UndoLog& undo);
-  void set_details(GroupDetails details, UndoLog& undo);
+  void set_details(GroupDetails details, UndoLog& undo) { undo.assign(details_, std::move(details)); }
 
  private:
   void reindex(const Member* before, const Member* after) override;

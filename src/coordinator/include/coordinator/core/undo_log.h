@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <utility>
 
 namespace dohle::coordinator {
@@ -17,6 +18,22 @@ class UndoLog {
 
   void push(Undo undo) {
     if (recording_) undos_.push_back(std::move(undo));
+  }
+  // Sets `field`, which must stay at its address for as long as this can be undone.
+  template <typename T>
+  void assign(T& field, std::type_identity_t<T> value) {
+    push([&field, before = std::exchange(field, std::move(value))]() mutable { field = std::move(before); });
+  }
+  // The same for an entry of a std::map, which is erased if `value` is empty. Undoing restores the old entry at its
+  // old address.
+  template <typename Map>
+  void put(Map& map, Map::key_type key, std::optional<typename Map::mapped_type> value) {
+    auto before = map.extract(key);
+    if (value) map.emplace(key, std::move(*value));
+    push([&map, key = std::move(key), before = std::move(before)]() mutable {
+      map.erase(key);
+      map.insert(std::move(before));
+    });
   }
   [[nodiscard]] Mark mark() const { return dropped_ + undos_.size(); }
   // Takes back every change made after `mark`.
