@@ -88,9 +88,8 @@ bool OffsetStore::has_pending(std::string_view group) const {
 }
 
 void OffsetStore::end_transaction(ProducerId producer, bool committed, UndoLog& undo) {
-  auto node = pending_.extract(producer);
-  if (node.empty()) return;
-  for (const auto& [group, by_topic] : node.mapped()) {
+  if (!pending_.contains(producer)) return;
+  for (const auto& [group, by_topic] : pending_[producer]) {
     if (!committed) break;
     for (const auto& [topic, by_partition] : by_topic) {
       for (const auto& [partition, pending] : by_partition) {
@@ -101,8 +100,7 @@ void OffsetStore::end_transaction(ProducerId producer, bool committed, UndoLog& 
       }
     }
   }
-  undo.push(
-      [this, producer, offsets = std::move(node.mapped())]() mutable { pending_[producer] = std::move(offsets); });
+  undo.put(pending_, producer, std::nullopt);  // earlier undo entries refer to these offsets by address
 }
 
 }  // namespace dohle::coordinator
