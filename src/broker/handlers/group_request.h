@@ -1,18 +1,27 @@
 // What the handlers of group requests share.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include <coordinator/group/request_context.h>
 #include <metadata/features.h>
+#include <security/ip_address.h>
 
-#include "groups/client_host.h"
 #include "groups/shard_groups.h"
 #include "handlers/handlers.h"
 
 namespace dohle::broker {
+
+using coordinator::GroupCoordinator;
+
+// A member's address as Java's InetAddress prints it: "/192.0.2.1", "/2001:db8:0:0:0:0:0:1".
+[[nodiscard]] inline std::string client_host(const std::string& address) {
+  const auto ipv6 = address.contains(':') ? security::IpAddress::parse(address) : std::nullopt;
+  return "/" + (ipv6 ? ipv6->to_string() : address);
+}
 
 [[nodiscard]] inline coordinator::RequestContext group_context(const RequestContext& ctx) {
   return {.client_id = std::string(ctx.client_id()),
@@ -48,18 +57,28 @@ template <typename Row>
   return group_ids;
 }
 
+// Whether the client may describe all topics of an assignment in a group's description.
+[[nodiscard]] bool may_describe_assignment(const Access& access, const auto& assignment) {
+  return std::ranges::all_of(assignment.topic_partitions, [&](const auto& topic) {
+    return access.allows_topic(AclOperation::kDescribe, topic.topic_name);
+  });
+}
+
 // The consumer protocol (KIP-848) needs group.version 1, and may be switched off.
 [[nodiscard]] inline bool serves_consumer_protocol(RequestContext& ctx, ShardGroups& groups) {
   return groups.serves_consumer_protocol() && ctx.here.image()->features().level(metadata::kGroupFeature) >= 1;
 }
 
-// Requests that the coordinator answers as it finds them. `Response` is what the handler returns.
-template <typename Response, typename Request>
-Answer<Response> ask_coordinator(
-    RequestContext& ctx, const Request& request,
-    runtime::Task<Response> (coordinator::GroupRouter::*method)(coordinator::RequestContext, const Request&),
-    ShardGroups& groups) {
-  co_return co_await (groups.router().*method)(group_context(ctx), request);
+// Calls `method` of the coordinator of the request's group. `request` must outlive the task.
+[[nodiscard]] auto ask_coordinator(const RequestContext& ctx, ShardGroups& groups, auto method, const auto& request,
+                                   auto... more) {
+  return groups.router().call(request.group_id, method, group_context(ctx), request, more...);
+}
+
+// The handler of a request that goes to the group coordinator unchanged.
+template <typename Request, auto kMethod>
+Answer<typename Request::Response> handle_in_group(RequestContext& ctx, const Request& request, ShardGroups& groups) {
+  co_return co_await ask_coordinator(ctx, groups, kMethod, request);
 }
 
 }  // namespace dohle::broker

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <base/log.h>
+#include <coordinator/core/operation_error.h>
 
-#include "core/operation_error.h"
 #include "group/consumer/consumer_groups.h"
 #include "group/consumer/embedded_protocol.h"
 
@@ -21,15 +21,6 @@ constexpr std::int16_t kFirstVersionWithKnownIds = 4;
 std::optional<Text> own(const std::optional<Text>& text) {
   if (!text) return std::nullopt;
   return Text(text->str());
-}
-
-std::vector<MemberProtocol> protocols_of(const protocol::JoinGroupRequest& request) {
-  std::vector<MemberProtocol> out;
-  for (const auto& protocol : request.protocols) {
-    const Bytes metadata = protocol.metadata.get();
-    out.push_back({protocol.name.str(), ByteVector(metadata.begin(), metadata.end())});
-  }
-  return out;
 }
 
 MemberRef updated(const MemberRef& before, const RequestContext& context, const protocol::JoinGroupRequest& request,
@@ -60,14 +51,14 @@ void ConsumerGroups::join(Turn& turn, ConsumerGroup& group, const RequestContext
     return;
   }
   // Not only in the outcome: records that time out may still be committed, and then the member needs a session.
-  if (!joined->downgraded) schedule_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
+  if (!joined->downgraded) timers_.start_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
   turn.on_outcome([this, group_id = group.id(), session_ms = request.session_timeout_ms,
                    rebalance_ms = request.rebalance_timeout_ms, joined = std::move(*joined),
                    answer = std::make_shared<JoinReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(join_error("", operation_error(error)));
     if (!joined.downgraded) {
       has_rejoined(later, group_id, joined.member_id);
-      schedule_session(later, group_id, joined.member_id, session_ms);
+      timers_.start_session(later, group_id, joined.member_id, session_ms);
       expect_sync(later, group_id, joined.member_id, rebalance_ms);
     }
     // Nobody leads: the assignment is the coordinator's.
@@ -91,7 +82,7 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
   if (request.group_instance_id) instance_id = request.group_instance_id->get();
   const std::string member_id = is_new ? random_.uuid().to_string() : request.member_id.str();
   DOHLE_TRY(group.check_capacity(member_id, instance_id, config_.consumer.max_size));
-  auto protocols = protocols_of(request);
+  auto protocols = protocols_of(request.protocols);
   if (!group.supports(request.protocol_type, protocols)) return refuse(ErrorCode::kInconsistentGroupProtocol);
   if (is_new && !instance_id && context.api_version >= kFirstVersionWithKnownIds) {
     return Joined{.member_id = member_id, .needs_id = true};
@@ -167,7 +158,7 @@ void ConsumerGroups::sync(Turn& turn, const ConsumerGroup& group, const protocol
                    answer = std::make_shared<SyncReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(sync_error(operation_error(error)));
     has_synced(later, group_id, member_id);
-    schedule_session(later, group_id, member_id, session_ms);
+    timers_.start_session(later, group_id, member_id, session_ms);
     (*answer)(response);
   });
 }
@@ -176,7 +167,7 @@ ErrorCode ConsumerGroups::heartbeat(Turn& turn, const ConsumerGroup& group, cons
   const auto found = classic_member(group, request.member_id, request.group_instance_id, request.generation_id);
   if (!found) return found.error().code;
   const ConsumerMember& member = **found;
-  schedule_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
+  timers_.start_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
   const auto can_get_more = [&] {
     const Partitions& target = *group.target_of(member);
     return std::ranges::none_of(target, [&](const auto& topic) {

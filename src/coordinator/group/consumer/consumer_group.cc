@@ -92,11 +92,6 @@ bool ConsumerGroup::supports(std::string_view protocol_type, const std::vector<M
   });
 }
 
-void ConsumerGroup::set_checked_at(std::int64_t version, UndoLog& undo) {
-  undo.push([this, before = checked_at_] { checked_at_ = before; });
-  checked_at_ = version;
-}
-
 void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* after) {
   if (before != nullptr) {
     subscriptions_.count(*before, -1);
@@ -145,30 +140,11 @@ void ConsumerGroup::exchange_pattern(const std::string& pattern, std::optional<R
   patterns_[pattern] = std::move(*after);
 }
 
-void ConsumerGroup::put_pattern(std::string_view pattern, ResolvedPattern resolved, UndoLog& undo) {
+void ConsumerGroup::set_pattern(const std::string& pattern, std::optional<ResolvedPattern> resolved, UndoLog& undo) {
   std::optional<ResolvedPattern> before;
   if (const auto* found = find_pattern(pattern)) before = *found;
-  std::string name(pattern);
-  exchange_pattern(name, std::move(resolved));
-  undo.push([this, name = std::move(name), before = std::move(before)]() mutable {
-    exchange_pattern(name, std::move(before));
-  });
-}
-
-void ConsumerGroup::remove_pattern(std::string_view pattern, UndoLog& undo) {
-  const auto* found = find_pattern(pattern);
-  if (found == nullptr) return;
-  std::string name(pattern);
-  ResolvedPattern before = *found;
-  exchange_pattern(name, std::nullopt);
-  undo.push([this, name = std::move(name), before = std::move(before)]() mutable {
-    exchange_pattern(name, std::move(before));
-  });
-}
-
-void ConsumerGroup::set_has_partition_metadata(bool has, UndoLog& undo) {
-  undo.push([this, before = has_partition_metadata_] { has_partition_metadata_ = before; });
-  has_partition_metadata_ = has;
+  exchange_pattern(pattern, std::move(resolved));
+  undo.push([this, pattern, before = std::move(before)]() mutable { exchange_pattern(pattern, std::move(before)); });
 }
 
 }  // namespace dohle::coordinator

@@ -66,16 +66,6 @@ MemberRef updated(const MemberRef& before, const RequestContext& context,
   return after == *before ? before : std::make_shared<const ConsumerMember>(std::move(after));
 }
 
-ConsumerGroupHeartbeatResponse::Assignment assignment_of(const ConsumerMember& member) {
-  ConsumerGroupHeartbeatResponse::Assignment out;
-  for (const auto& [topic, epochs] : member.assigned) {
-    auto& row = out.topic_partitions.emplace_back();
-    row.topic_id = topic;
-    for (const auto& [partition, epoch] : epochs) row.partitions.push_back(partition);
-  }
-  return out;
-}
-
 }  // namespace
 
 GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn, const RequestContext& context,
@@ -106,7 +96,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   DOHLE_TRY(reconcile(turn, change, target, subscription_changed, owned));
   finish(turn, change);
   const std::string group_id = request.group_id.str();
-  schedule_session(turn, group_id, member_id, session_timeout_ms(group_id));
+  timers_.start_session(turn, group_id, member_id, session_timeout_ms(group_id));
 
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(member_id);
@@ -117,7 +107,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   const bool tells_all =
       request.rebalance_timeout_ms != -1 && owned && (request.subscribed_topic_names || request.subscribed_topic_regex);
   if (joins || tells_all || change.after->assigned != change.before->assigned) {
-    response.assignment = assignment_of(*change.after);
+    add_partition_rows(without_epochs(change.after->assigned), response.assignment.emplace().topic_partitions);
   }
   return response;
 }
@@ -199,16 +189,13 @@ void ConsumerGroups::finish(Turn& turn, Change& change) {
   log::info("coordinator", "group {}: converted from a classic group to a consumer group", id);
   answer_parked(*change.upgraded, ErrorCode::kRebalanceInProgress);
   for (const auto& [member, ref] : change.group->members()) {
-    schedule_session(turn, id, member, ref->classic->session_timeout_ms);
+    timers_.start_session(turn, id, member, ref->classic->session_timeout_ms);
   }
 }
 
 GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
                                                                   const ConsumerGroupHeartbeatRequest& request) {
-  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id);
-  if (group == nullptr) {
-    return refuse(ErrorCode::kGroupIdNotFound, groups_.not_found_message(request.group_id, GroupType::kConsumer));
-  }
+  DOHLE_ASSIGN(auto* group, groups_.require<ConsumerGroup>(request.group_id));
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;
