@@ -247,11 +247,13 @@ Task<Outcome<>> ConsumerInstance::commit(std::optional<client::Offsets> offsets)
   }
 }
 
-Task<void> ConsumerInstance::maintain(bool is_cold) {
-  if (is_cold && std::exchange(has_read_ahead_, false)) {
-    for (const auto& [partition, position] : positions()) consumer_.seek(partition, position.offset);
-    queue_ = {};
-  }
+void ConsumerInstance::drop_read_ahead() {
+  if (!std::exchange(has_read_ahead_, false)) return;
+  for (const auto& [partition, position] : positions()) consumer_.seek(partition, position.offset);
+  queue_.clear();
+}
+
+Task<void> ConsumerInstance::maintain() {
   // An error recurs in the next request.
   if (is_subscribed_) static_cast<void>(co_await fetch(0));
   if (now_ms() >= next_commit_ms_) co_await commit_confirmed();

@@ -61,7 +61,8 @@ class ConsumerInstance final : public Instance {
     const client::ConsumerRecord* record;
   };
 
-  runtime::Task<void> maintain(bool is_cold) override;
+  runtime::Task<void> maintain() override;
+  void drop_read_ahead() override;
   runtime::Task<void> leave(bool is_requested) override;
   [[nodiscard]] client::RebalanceListener listener();
   [[nodiscard]] client::Offsets positions() const;

@@ -12,8 +12,8 @@ namespace {
 
 constexpr auto kMaintenanceInterval = std::chrono::milliseconds(250);
 constexpr auto kMaxLeaveTime = std::chrono::seconds(4);
-// About this many instances keep the records that they have read ahead.
-constexpr std::uint64_t kWarmInstances = 32;
+// This many idle instances keep the records that they have read ahead.
+constexpr std::size_t kWarmInstances = 32;
 
 }  // namespace
 
@@ -22,7 +22,12 @@ std::unexpected<ApiError> instance_not_found() { return reject(kInstanceNotFound
 Instances::Lease::~Lease() {
   if (instance_ == nullptr) return;
   instance_->last_used_ms_ = instance_->now_ms();
-  instance_->last_use_ = ++instances_.uses_;
+  std::deque<Instance*>& warm = instances_.warm_;
+  warm.push_back(instance_.get());
+  if (warm.size() <= kWarmInstances) return;
+  // At once: with a timer, memory would grow with the rate of polls.
+  warm.front()->drop_read_ahead();
+  warm.pop_front();
 }
 
 Outcome<> Instances::add(const InstanceKey& key, std::int64_t timeout_ms,
@@ -52,9 +57,10 @@ Task<void> Instances::run(InstanceKey key, std::shared_ptr<Instance> instance, s
       instance->closing_.stop();
       break;
     }
-    co_await instance->maintain(uses_ - instance->last_use_ > kWarmInstances);
+    co_await instance->maintain();
   }
   const auto turn = co_await instance->turn_.lock();
+  std::erase(warm_, instance.get());
   co_await instance->leave(instance->is_deletion_requested_);
   executor.cancel_timer(cut_timer);
   co_await instance->cluster_.close();
@@ -67,6 +73,7 @@ Task<Outcome<Instances::Lease>> Instances::lease(const InstanceKey& key) {
   std::shared_ptr<Instance> instance = found->second;
   auto turn = co_await instance->turn_.lock();
   if (instance->is_closing()) co_return instance_not_found();
+  std::erase(warm_, instance.get());
   co_return Lease(*this, std::move(instance), std::move(turn));
 }
 

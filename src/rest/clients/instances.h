@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -50,9 +51,10 @@ class Instance {
   PollOptions poll_defaults;
 
  protected:
-  // Called a few times a second between requests. `is_cold`: so many other instances have been used since this one
-  // that it should release the records that it has read ahead.
-  [[nodiscard]] virtual runtime::Task<void> maintain(bool is_cold) = 0;
+  // Called a few times a second between requests.
+  [[nodiscard]] virtual runtime::Task<void> maintain() = 0;
+  // Frees the records that it has fetched and not returned. Called between requests, possibly during maintain().
+  virtual void drop_read_ahead() {}
   // `is_requested`: by the client, rather than by a timeout or a shutdown.
   [[nodiscard]] virtual runtime::Task<void> leave(bool is_requested) = 0;
 
@@ -68,7 +70,6 @@ class Instance {
   runtime::Event closed_;
   bool is_deletion_requested_ = false;
   std::int64_t last_used_ms_ = 0;
-  std::uint64_t last_use_ = 0;  // of Instances::uses_
 };
 
 class Instances {
@@ -115,7 +116,7 @@ class Instances {
 
   std::size_t max_count_;
   std::map<InstanceKey, std::shared_ptr<Instance>> instances_;
-  std::uint64_t uses_ = 0;
+  std::deque<Instance*> warm_;  // those without a lease that keep their read-ahead, least recently used first
   bool is_closed_ = false;
   runtime::Gate running_;
 };

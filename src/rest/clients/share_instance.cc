@@ -60,7 +60,7 @@ Task<std::vector<Outcome<>>> ShareInstance::acknowledge(const std::vector<Acknow
 }
 
 // A share consumer reads nothing ahead, and has no rebalances.
-Task<void> ShareInstance::maintain(bool /*is_cold*/) { co_return; }
+Task<void> ShareInstance::maintain() { co_return; }
 
 Task<void> ShareInstance::leave(bool /*is_requested*/) { return consumer_.close(); }
 

@@ -32,7 +32,7 @@ class ShareInstance final : public Instance {
   [[nodiscard]] runtime::Task<std::vector<Outcome<>>> acknowledge(const std::vector<Acknowledgement>& acknowledgements);
 
  private:
-  runtime::Task<void> maintain(bool is_cold) override;
+  runtime::Task<void> maintain() override;
   runtime::Task<void> leave(bool is_requested) override;
   void acknowledge_remaining(client::AcknowledgeType type);
 
