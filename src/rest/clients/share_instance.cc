@@ -20,28 +20,43 @@ void ShareInstance::acknowledge_remaining(client::AcknowledgeType type) {
     static_cast<void>(consumer_.acknowledge(record.topic, record.partition, record.offset, type));
   }
   received_.reset();
-  consumer_.commit_async();
+}
+
+// The consumer's next poll returns the records again.
+Task<void> ShareInstance::renew_locks() {
+  constexpr std::int32_t kRenewalsPerLock = 4;
+  const std::int64_t due_ms = now_ms() + consumer_.acquisition_lock_timeout_ms().value_or(0) / kRenewalsPerLock;
+  acknowledge_remaining(client::AcknowledgeType::kRenew);
+  const auto results = co_await consumer_.commit_sync(cluster().config().default_api_timeout_ms);
+  // If all locks are lost, a poll would acquire records that nobody has asked for.
+  const bool holds_any = std::ranges::any_of(results, [](const auto& entry) { return entry.second.has_value(); });
+  next_renewal_ms_ = holds_any ? std::optional(due_ms) : std::nullopt;
 }
 
 Task<Outcome<std::vector<std::string>>> ShareInstance::receive(Schemas& schemas, const PollOptions& options) {
   using enum client::AcknowledgeType;
   acknowledge_remaining(kRelease);
+  consumer_.commit_async();
   const std::int64_t deadline_ms = now_ms() + options.timeout_ms;
   const auto is_wanted = [&] { return !is_closing() && !options.is_abandoned(); };
   do {
     DOHLE_CO_ASSIGN(received_, co_await consumer_.poll(std::min(deadline_ms - now_ms(), kPollSliceMs)));
+    next_renewal_ms_.reset();
   } while (received_->empty() && now_ms() < deadline_ms && is_wanted());
 
   std::vector<std::string> records;
-  Outcome<> appended;
   for (const client::ConsumerRecord& record : *received_) {
-    appended = co_await schemas.append_record(records.emplace_back(), record, options.formats, OnUndecodable::kReport);
-    if (!appended) break;
+    const Outcome<> appended =
+        co_await schemas.append_record(records.emplace_back(), record, options.formats, OnUndecodable::kReport);
+    if (appended) continue;
+    // A release or an expired lock counts as a delivery attempt, so an outage of the registry would discard the
+    // records.
+    co_await renew_locks();
+    co_return std::unexpected(appended.error());
   }
-  if (appended && is_wanted()) co_return records;
-  // A release counts as a delivery attempt, so retries during an outage of the registry would discard the records.
-  acknowledge_remaining(appended ? kRelease : kRenew);
-  DOHLE_CO_TRY(appended);
+  if (is_wanted()) co_return records;
+  acknowledge_remaining(kRelease);
+  consumer_.commit_async();
   co_return std::vector<std::string>();
 }
 
@@ -59,8 +74,13 @@ Task<std::vector<Outcome<>>> ShareInstance::acknowledge(const std::vector<Acknow
   co_return outcomes;
 }
 
-// A share consumer reads nothing ahead, and has no rebalances.
-Task<void> ShareInstance::maintain() { co_return; }
+Task<void> ShareInstance::maintain() {
+  if (!next_renewal_ms_ || now_ms() < *next_renewal_ms_) co_return;
+  auto renewed = co_await consumer_.poll(0);
+  if (!renewed) co_return;
+  received_ = std::move(*renewed);
+  co_await renew_locks();
+}
 
 Task<void> ShareInstance::leave(bool /*is_requested*/) { return consumer_.close(); }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,7 @@ class ShareInstance final : public Instance {
                 std::vector<std::string> topics);
 
   // Releases the records of the previous call that were not acknowledged, and returns the next ones as JSON objects.
-  // If they cannot be converted now, it fails and renews their locks, and the next call gets them again.
+  // If they cannot be converted now, it fails, and their locks are renewed until the next call gets them again.
   [[nodiscard]] runtime::Task<Outcome<std::vector<std::string>>> receive(Schemas& schemas, const PollOptions& options);
   // Waits for the brokers. Returns the outcome of each acknowledgement.
   [[nodiscard]] runtime::Task<std::vector<Outcome<>>> acknowledge(const std::vector<Acknowledgement>& acknowledgements);
@@ -35,9 +36,11 @@ class ShareInstance final : public Instance {
   runtime::Task<void> maintain() override;
   runtime::Task<void> leave(bool is_requested) override;
   void acknowledge_remaining(client::AcknowledgeType type);
+  [[nodiscard]] runtime::Task<void> renew_locks();
 
   client::ShareConsumer consumer_;
   std::shared_ptr<const client::ConsumerRecords> received_;  // may be null
+  std::optional<std::int64_t> next_renewal_ms_;              // while it holds records that no response has included
 };
 
 }  // namespace dohle::rest

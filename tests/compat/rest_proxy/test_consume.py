@@ -4,6 +4,7 @@ import itertools
 import json
 import time
 
+import dohle
 import pytest
 import requests
 from fixtures import eventually, eventually_equal
@@ -251,3 +252,20 @@ def test_queue_keeps_its_records_while_the_registry_is_down(api, broker, start_p
     records = uncached.poll(worker)
     assert [(record['value'], record['delivery_count']) for record in records] == [(0, 1), (1, 1), (2, 1)]
     uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset) for offset in range(3)]})
+
+
+def test_queue_keeps_its_records_for_a_worker_that_retries_slowly():
+    lock_s = 4
+    with dohle.Broker(settings={'group.share.min.record.lock.duration.ms': 1000, 'group.share.record.lock.duration.ms': 1000 * lock_s}) as broker:
+        registry = broker.start_registry()
+        writer, uncached = (Api(broker.start_rest_proxy().url) for _ in range(2))
+        topic = writer.topic()
+        assert writer.send(topic, [{'value': 7}], 'avro', value_schema='"int"').ok
+        worker = share_consumer(uncached, broker, topic, 'avro')
+        registry.stop()
+        for pause_s in (1.5 * lock_s, 0):
+            assert error_of(uncached.request('GET', f'{worker}/records?timeout=60000')) == 50003
+            time.sleep(pause_s)
+        registry.start()
+        assert [(record['value'], record['delivery_count']) for record in uncached.poll(worker)] == [(7, 1)]
+        uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=0)]})
