@@ -19,6 +19,8 @@ std::string branch_name(const Schema& branch) {
 
 class Encoder {
  public:
+  explicit Encoder(UnknownMembers unknown) : unknown_(unknown) {}
+
   Result<> put(const Schema& schema, const Json& value) {
     switch (schema.type) {
       case Type::kNull:
@@ -73,6 +75,7 @@ class Encoder {
       if (read.ec != std::errc()) return refuse(schema, value);
     }
     if (schema.type == Type::kFloat) {
+      if (std::isinf(static_cast<float>(number)) && !std::isinf(number)) return refuse(schema, value);
       append_float(out_, static_cast<float>(number));
     } else {
       append_double(out_, number);
@@ -141,9 +144,15 @@ class Encoder {
         return fail(Errc::kMalformed, fmt::format("field {}: {}", field.name, done.error().message));
       }
     }
+    if (unknown_ == UnknownMembers::kIgnore || value.members().size() == schema.fields.size()) return {};
+    for (const Json::Member& member : value.members()) {
+      if (std::ranges::count(schema.fields, member.name, &Field::name) > 0) continue;
+      return fail(Errc::kMalformed, fmt::format("{} has no field {:.100}", schema.full_name(), member.name));
+    }
     return {};
   }
 
+  UnknownMembers unknown_;
   std::vector<std::uint8_t> out_;
 };
 
@@ -257,8 +266,8 @@ class Decoder {
 
 }  // namespace
 
-Result<std::vector<std::uint8_t>> encode(const Schema& schema, const Json& value) {
-  Encoder encoder;
+Result<std::vector<std::uint8_t>> encode(const Schema& schema, const Json& value, UnknownMembers unknown) {
+  Encoder encoder(unknown);
   DOHLE_TRY(encoder.put(schema, value));
   return encoder.take();
 }

@@ -47,6 +47,19 @@ TEST(AvroCodec, ReadsWhatItWrites) {
   }
 }
 
+TEST(AvroCodec, RejectsAFloatThatWouldBecomeInfinite) {
+  EXPECT_EQ(encoded(R"("float")", "3.4028235e38"), "ffff7f7f");
+  EXPECT_EQ(encoded(R"("float")", R"("Infinity")"), "0000807f");
+  EXPECT_EQ(encoded(R"("float")", "-3.5e38"), "refused: -3.5e38 is not a valid float");
+}
+
+TEST(AvroCodec, RejectsUnknownMembersOnlyOnRequest) {
+  const auto schema = *parse(R"({"type":"record","name":"R","fields":[{"name":"next","type":["null","R"]}]})");
+  const Json value = *parse_json(R"({"next":{"R":{"next":null,"note":1}}})");
+  EXPECT_TRUE(encode(schema->root(), value));
+  EXPECT_EQ(encode(schema->root(), value, UnknownMembers::kReject).error().message, "field next: R has no field note");
+}
+
 TEST(AvroCodec, SaysWhatDoesNotFit) {
   using testing::HasSubstr;
   EXPECT_THAT(encoded(kSchema, R"({"i":"x"})"), HasSubstr(R"(field i: "x" is not a valid int)"));

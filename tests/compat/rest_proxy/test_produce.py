@@ -114,6 +114,23 @@ def test_invalid_request_stores_nothing(api, format, body, code):
     assert api.get(f'/topics/{topic}/partitions/0/offsets') == {'beginning_offset': 0, 'end_offset': 0}
 
 
+@pytest.mark.parametrize('format, schema', [
+    ('avro', json.dumps({'type': 'record', 'name': 'Parcel', 'fields': [{'name': 'weight', 'type': 'float'}]})),
+    ('protobuf', 'syntax = "proto3"; message Parcel { float weight = 1; }')], ids=['avro', 'protobuf'])
+@pytest.mark.parametrize('field, value', [('colour', 'red'), ('weight', 1e39), ('weight', -10**39), ('weight', '1e39')])
+def test_data_that_the_schema_cannot_hold_is_rejected(api, format, schema, field, value):
+    topic = api.topic()
+    response = api.send(topic, [{'value': {'weight': 1} | {field: value}}], format, value_schema=schema)
+    assert not response.ok and error_of(response) == 42203 and field in response.json()['message'], response.text
+    assert api.send(topic, [{'value': {'weight': 3.4028235e38}}], format, value_schema=schema).json()['offsets'][0]['offset'] == 0
+
+
+def test_json_schema_keeps_unknown_members_and_large_numbers(api):
+    topic, value = api.topic(), {'weight': 10**39 + 1, 'colour': 'red'}
+    assert api.send(topic, [{'value': value}], 'jsonschema', value_schema=json.dumps({'properties': {'weight': {'type': 'number'}}})).ok
+    assert values(api.get(f'/topics/{topic}/partitions/0/records', format='jsonschema', timeout=60_000)) == [value]
+
+
 def test_missing_topic_is_created_if_the_broker_does_that(api):
     api.produce(unique('automatic'), [1])
     assert error_of(api.send('not a name', [{}])) == 40401

@@ -11,8 +11,12 @@
 
 namespace dohle::registry::avro {
 
+// What to do with a member of a JSON object that is not a field of its record.
+enum class UnknownMembers : std::uint8_t { kIgnore, kReject };
+
 // kMalformed names the field that does not fit its type, or is missing.
-[[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Schema& schema, const Json& value);
+[[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Schema& schema, const Json& value,
+                                                       UnknownMembers unknown = UnknownMembers::kIgnore);
 // kMalformed where the bytes end too early or cannot be such a value.
 [[nodiscard]] Result<Json> decode(const Schema& schema, Bytes bytes);
 
