@@ -5,11 +5,11 @@
 #include <base/json.h>
 #include <fmt/format.h>
 #include <formats/avro/avro_schema.h>
+#include <formats/avro/codec.h>
 #include <formats/json_schema/json_schema.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <google/protobuf/descriptor.h>
 
-#include "avro/validation.h"
 #include "json_schema/validation.h"
 #include "protobuf/validation.h"
 

@@ -19,5 +19,7 @@ enum class UnknownMembers : std::uint8_t { kIgnore, kReject };
                                                        UnknownMembers unknown = UnknownMembers::kIgnore);
 // kMalformed where the bytes end too early or cannot be such a value.
 [[nodiscard]] Result<Json> decode(const Schema& schema, Bytes bytes);
+// A stricter decode() that builds no value; see validate_payload(). Each value takes a step.
+[[nodiscard]] Result<> validate(const Schema& schema, Bytes bytes, std::size_t& steps_left);
 
 }  // namespace dohle::registry::avro
