@@ -78,6 +78,16 @@ void print_help(std::span<const Command> commands, std::FILE* to) {
 
 }  // namespace
 
+int report_failure(const Error& error) {
+  std::fprintf(stderr, "dohle: %s\n", error.message.c_str());
+  return kExitFailure;
+}
+
+int print_usage(const char* usage, const Arguments& arguments) {
+  std::fputs(usage, asks_for_help(arguments) ? stdout : stderr);
+  return asks_for_help(arguments) ? 0 : kExitFailure;
+}
+
 int run_command_line(int argc, char** argv, std::span<const Command> platform_commands) {
   std::vector commands(kNodeCommands.begin(), kNodeCommands.end());
   commands.insert(commands.end(), platform_commands.begin(), platform_commands.end());

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include <base/result.h>
+
 #include "tools/cli/arguments.h"
 
 namespace dohle::app {
@@ -28,6 +30,23 @@ int run_command_line(int argc, char** argv, std::span<const Command> platform_co
 int run_server(const Arguments& arguments);
 int run_dev(const Arguments& arguments);
 int run_container(const Arguments& arguments);
+int run_console(const Arguments& arguments);
+int run_schema_registry(const Arguments& arguments);
+int run_rest_proxy(const Arguments& arguments);
+
+// The tools that need the Schema Registry's client.
+int run_avro_console_producer(const Arguments& arguments);
+int run_json_schema_console_producer(const Arguments& arguments);
+int run_protobuf_console_producer(const Arguments& arguments);
+int run_schema_console_consumer(const Arguments& arguments);
+// `dohle doctor` for rule files and dashboards, which needs the metrics of all servers. Passes other arguments on to
+// run_doctor().
+int run_monitoring_doctor(const Arguments& arguments);
+
+inline constexpr int kExitFailure = 1;
+// Both return the exit code. Unless `arguments` ask for help, the usage is an error.
+int report_failure(const Error& error);
+int print_usage(const char* usage, const Arguments& arguments);
 
 // The log of a server process, from LOG_LEVEL and LOG_FORMAT.
 void configure_log_from_environment();

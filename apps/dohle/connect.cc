@@ -2,7 +2,6 @@
 #include "dohle/connect.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include <base/log.h>
@@ -89,16 +88,10 @@ Result<connect::WorkerOptions> read_options(const Arguments& arguments, bool is_
 }
 
 int run(const Arguments& arguments, bool is_distributed, const char* usage) {
-  if (arguments.empty() || asks_for_help(arguments)) {
-    std::fputs(usage, arguments.empty() ? stderr : stdout);
-    return arguments.empty() ? 1 : 0;
-  }
+  if (arguments.empty() || asks_for_help(arguments)) return print_usage(usage, arguments);
   configure_log_from_environment();
   auto options = read_options(arguments, is_distributed);
-  if (!options) {
-    std::fprintf(stderr, "dohle: %s\n", options.error().message.c_str());
-    return 1;
-  }
+  if (!options) return report_failure(options.error());
   return connect::run_workers({std::move(*options)}, report_bound, report_ready);
 }
 

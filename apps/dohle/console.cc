@@ -1,5 +1,4 @@
-#include "dohle/console.h"
-
+// dohle console: the web console, alone or beside a broker.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -13,13 +12,11 @@
 #include <client/audit_topic.h>
 #include <console/server.h>
 #include <fmt/format.h>
-#include <runtime/expiry_warnings.h>
-#include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 
+#include "dohle/command.h"
 #include "dohle/environment.h"
-#include "dohle/server_process.h"
-#include "tools/cli/closing.h"
+#include "dohle/service_process.h"
 #include "tools/cli/config_providers.h"
 
 namespace dohle::app {
@@ -99,19 +96,14 @@ Result<PropertyMap> read_console_settings(const Arguments& arguments) {
   return resolve_variables(std::move(settings));
 }
 
-int report_console_error(const Error& error) {
-  std::fprintf(stderr, "dohle: %s\n", error.message.c_str());
-  return kExitFailure;
-}
-
 }  // namespace
 
-runtime::Task<int> serve_console(runtime::Shards& shards, PropertyMap settings, runtime::StopSource& stopped) {
-  settings = with_trimmed_values(std::move(settings));
+runtime::Task<int> serve_console(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped) {
+  const PropertyMap settings = with_trimmed_values(std::move(options.settings));
   auto config = console::ConsoleConfig::from(settings);
-  if (!config) co_return report_console_error(config.error());
+  if (!config) co_return report_failure(config.error());
   const auto audit_log = client::open_audit_log(shards, "console", settings);
-  if (!audit_log) co_return report_console_error(audit_log.error());
+  if (!audit_log) co_return report_failure(audit_log.error());
   http::Url address = config->listener;
   if (address.host.empty() || address.host == "0.0.0.0" || address.host == "::") address.host = "localhost";
   const auto served = co_await console::serve(
@@ -123,26 +115,16 @@ runtime::Task<int> serve_console(runtime::Shards& shards, PropertyMap settings, 
       },
       audit_log->get());
   if (*audit_log) co_await (*audit_log)->stop();
-  co_return served ? 0 : report_console_error(served.error());
+  co_return served ? 0 : report_failure(served.error());
 }
 
 int run_console(const Arguments& arguments) {
-  if (arguments.empty() ? with_variables({}, "CONSOLE_").empty() : asks_for_help(arguments)) {
-    std::fputs(kConsoleUsage, arguments.empty() ? stderr : stdout);
-    return arguments.empty() ? kExitFailure : 0;
-  }
+  if (arguments.empty() ? with_variables({}, "CONSOLE_").empty() : asks_for_help(arguments))
+    return print_usage(kConsoleUsage, arguments);
   configure_log_from_environment();
   auto settings = read_console_settings(arguments);
-  if (!settings) return report_console_error(settings.error());
-  runtime::StopSource stopped;
-  runtime::LiveShards shards({.shards = 1, .on_signal = [&stopped](int /*signal*/) {
-                                end_within(std::chrono::seconds(5), 0);
-                                stopped.stop();
-                              }});
-  return shards.run([&]() {
-    runtime::start_expiry_warnings(shards.at(0));
-    return serve_console(shards, std::move(*settings), stopped);
-  });
+  if (!settings) return report_failure(settings.error());
+  return run_service(serve_console, *settings, std::chrono::seconds(5));
 }
 
 }  // namespace dohle::app

@@ -186,8 +186,7 @@ Result<int> run_container_step(const Arguments& arguments) {
   }
   if (arguments.size() != 2 ||
       (command != "find-broker" && command != "format" && command != "guard" && command != "address")) {
-    std::fputs(kUsage, stderr);
-    return kExitFailure;
+    return print_usage(kUsage, arguments);
   }
   const auto print = [](const Result<std::string>& line) -> Result<int> {
     if (!line) return std::unexpected(line.error());
@@ -207,14 +206,9 @@ Result<int> run_container_step(const Arguments& arguments) {
 }  // namespace
 
 int run_container(const Arguments& arguments) {
-  if (asks_for_help(arguments)) {
-    std::fputs(kUsage, stdout);
-    return 0;
-  }
+  if (asks_for_help(arguments)) return print_usage(kUsage, arguments);
   const Result<int> done = run_container_step(arguments);
-  if (done) return *done;
-  fmt::print(stderr, "dohle: {}\n", done.error().message);
-  return kExitFailure;
+  return done ? *done : report_failure(done.error());
 }
 
 }  // namespace dohle::app

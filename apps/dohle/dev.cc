@@ -1,7 +1,8 @@
 // dohle dev: a broker for development and tests. No configuration, a temporary directory, gone without a trace on exit.
 #include <algorithm>
 #include <cstdio>
-#include <iostream>
+#include <functional>
+#include <map>
 #include <sstream>
 #include <string>
 
@@ -11,17 +12,14 @@
 #include <connect/worker.h>
 #include <fmt/format.h>
 #include <metadata/storage_format.h>
-#include <registry/registry_config.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
 
 #include "dohle/command.h"
 #include "dohle/connect.h"
-#include "dohle/console.h"
 #include "dohle/environment.h"
-#include "dohle/rest_proxy.h"
-#include "dohle/schema_registry.h"
 #include "dohle/server_process.h"
+#include "dohle/service_process.h"
 
 namespace dohle::app {
 namespace {
@@ -197,125 +195,101 @@ std::uint16_t free_port(runtime::Shard& shard, const std::string& host, std::uin
   return usual;  // whose listener will say what is wrong
 }
 
-// The addresses of the servers beside the broker. Each port is chosen when it is first needed.
-class DevAddresses {
+// The servers beside the broker. Each port is chosen when it is first needed.
+class DevServers {
  public:
-  explicit DevAddresses(const DevOptions& options) : host_(options.http_host()), client_host_(options.client_host()) {}
+  DevServers(const DevOptions& options, std::string directory) : options_(options), directory_(std::move(directory)) {}
 
-  std::uint16_t connect_port(runtime::Shard& shard) { return choose(shard, connect_port_, 8083); }
-  std::uint16_t registry_port(runtime::Shard& shard) { return choose(shard, registry_port_, 8081); }
-  std::uint16_t console_port(runtime::Shard& shard) { return choose(shard, console_port_, 9000); }
-  std::uint16_t rest_port(runtime::Shard& shard) { return choose(shard, rest_port_, 8082); }
-  [[nodiscard]] std::string listener(std::uint16_t port) const { return "http://" + host_and_port(host_, port); }
-  [[nodiscard]] std::string url(std::uint16_t port) const { return "http://" + host_and_port(client_host_, port); }
+  [[nodiscard]] std::string url(std::uint16_t port) const {
+    return "http://" + host_and_port(options_.client_host(), port);
+  }
   [[nodiscard]] std::string brokers(const broker::Node& node) const {
-    return host_and_port(client_host_, node.ports().at("PLAINTEXT"));
+    return host_and_port(options_.client_host(), node.ports().at("PLAINTEXT"));
+  }
+  // The broker's settings need the URL before the node's shards exist.
+  std::string choose_registry_url() {
+    runtime::LiveShards probe;
+    return url(port(probe, kRegistryPort));
+  }
+
+  runtime::Task<int> connect(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
+    auto worker = read_worker({{"bootstrap.servers", brokers(node)},
+                               {"key.converter", "org.apache.kafka.connect.json.JsonConverter"},
+                               {"value.converter", "org.apache.kafka.connect.json.JsonConverter"},
+                               {"offset.storage.file.filename", directory_ + "/connect.offsets"},
+                               {"listeners", listener(shards, kConnectPort)}},
+                              false);
+    if (!worker) co_return report_failure(worker.error());
+    worker->on_ready = [this](const std::vector<std::uint16_t>& ports) { print_url("Connect", ports.front()); };
+    co_return co_await connect::serve_worker(shards, std::move(*worker), stopped);
+  }
+
+  runtime::Task<int> registry(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
+    const PropertyMap settings{{"kafkastore.bootstrap.servers", brokers(node)},
+                               {"kafkastore.topic.replication.factor", "1"},
+                               {"listeners", listener(shards, kRegistryPort)}};
+    const auto on_ready = [this](std::uint16_t bound) { print_url("Schema Registry", bound); };
+    return serve_schema_registry(shards, {with_variables(settings, "SCHEMA_REGISTRY_"), on_ready}, stopped);
+  }
+
+  runtime::Task<int> console(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
+    PropertyMap settings{{"bootstrap.servers", brokers(node)}, {"listeners", listener(shards, kConsolePort)}};
+    if (options_.with_connect) settings["connect.url"] = url(port(shards, kConnectPort));
+    if (options_.with_registry) settings["schema.registry.url"] = url(port(shards, kRegistryPort));
+    if (const auto metrics = node.metrics_port(); metrics != 0) {
+      settings["metrics.url.1"] = host_and_port(options_.client_host(), metrics);
+    }
+    return serve_console(shards, {with_variables(settings, "CONSOLE_")}, stopped);
+  }
+
+  runtime::Task<int> rest(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
+    const PropertyMap settings{{"bootstrap.servers", brokers(node)},
+                               {"listeners", listener(shards, kRestPort)},
+                               {"schema.registry.url", options_.with_registry ? url(port(shards, kRegistryPort)) : ""}};
+    const auto on_ready = [this](std::uint16_t bound) { print_url("REST proxy", bound); };
+    return serve_rest_proxy(shards, {with_variables(settings, "KAFKA_REST_"), on_ready}, stopped);
   }
 
  private:
-  std::uint16_t choose(runtime::Shard& shard, std::uint16_t& port, std::uint16_t usual) const {
-    if (port == 0) port = free_port(shard, host_, usual);
-    return port;
+  enum UsualPort : std::uint16_t { kRegistryPort = 8081, kRestPort = 8082, kConnectPort = 8083, kConsolePort = 9000 };
+
+  std::uint16_t port(runtime::Shards& shards, UsualPort usual) {
+    if (!ports_.contains(usual)) ports_[usual] = free_port(shards.at(0), options_.http_host(), usual);
+    return ports_[usual];
   }
-  std::string host_;
-  std::string client_host_;
-  std::uint16_t connect_port_ = 0;
-  std::uint16_t registry_port_ = 0;
-  std::uint16_t console_port_ = 0;
-  std::uint16_t rest_port_ = 0;
-};
-
-// The broker's settings need the URL before the node's shards exist.
-std::string choose_registry_url(DevAddresses& addresses) {
-  runtime::LiveShards probe;
-  return addresses.url(addresses.registry_port(probe.at(0)));
-}
-
-std::function<void(const std::vector<std::uint16_t>&)> say_where(const char* name, const DevAddresses& addresses) {
-  return [name, &addresses](const std::vector<std::uint16_t>& ports) {
-    std::printf("%s: %s\n", name, addresses.url(ports.front()).c_str());
+  std::string listener(runtime::Shards& shards, UsualPort usual) {
+    return "http://" + host_and_port(options_.http_host(), port(shards, usual));
+  }
+  void print_url(const char* name, std::uint16_t bound) const {
+    std::printf("%s: %s\n", name, url(bound).c_str());
     std::fflush(stdout);
-  };
-}
-
-runtime::Task<int> serve_connect(runtime::Shards& shards, const broker::Node& node, std::string directory,
-                                 DevAddresses& addresses, runtime::StopSource& stopped) {
-  auto options = read_worker({{"bootstrap.servers", addresses.brokers(node)},
-                              {"key.converter", "org.apache.kafka.connect.json.JsonConverter"},
-                              {"value.converter", "org.apache.kafka.connect.json.JsonConverter"},
-                              {"offset.storage.file.filename", directory + "/connect.offsets"},
-                              {"listeners", addresses.listener(addresses.connect_port(shards.at(0)))}},
-                             false);
-  if (!options) {
-    std::fprintf(stderr, "dohle: %s\n", options.error().message.c_str());
-    co_return kExitFailure;
   }
-  options->on_ready = say_where("Connect", addresses);
-  co_return co_await connect::serve_worker(shards, std::move(*options), stopped);
-}
 
-runtime::Task<int> serve_registry(runtime::Shards& shards, const broker::Node& node, DevAddresses& addresses,
-                                  runtime::StopSource& stopped) {
-  const auto config = registry::RegistryConfig::from(
-      with_variables({{"kafkastore.bootstrap.servers", addresses.brokers(node)},
-                      {"kafkastore.topic.replication.factor", "1"},
-                      {"listeners", addresses.listener(addresses.registry_port(shards.at(0)))}},
-                     "SCHEMA_REGISTRY_"));
-  if (!config) {
-    std::fprintf(stderr, "dohle: %s\n", config.error().message.c_str());
-    co_return kExitFailure;
-  }
-  co_return co_await serve_schema_registry(shards, *config, stopped, say_where("Schema Registry", addresses));
-}
-
-PropertyMap console_settings(runtime::Shard& shard, const broker::Node& node, const DevOptions& options,
-                             DevAddresses& addresses) {
-  PropertyMap settings{{"bootstrap.servers", addresses.brokers(node)},
-                       {"listeners", addresses.listener(addresses.console_port(shard))}};
-  if (options.with_connect) settings["connect.url"] = addresses.url(addresses.connect_port(shard));
-  if (options.with_registry) settings["schema.registry.url"] = addresses.url(addresses.registry_port(shard));
-  if (node.metrics_port() != 0) settings["metrics.url.1"] = host_and_port(options.client_host(), node.metrics_port());
-  return with_variables(std::move(settings), "CONSOLE_");
-}
-
-runtime::Task<int> serve_rest(runtime::Shards& shards, const broker::Node& node, const DevOptions& options,
-                              DevAddresses& addresses, runtime::StopSource& stopped) {
-  runtime::Shard& shard = shards.at(0);
-  PropertyMap settings{{"bootstrap.servers", addresses.brokers(node)},
-                       {"listeners", addresses.listener(addresses.rest_port(shard))},
-                       {"schema.registry.url", ""}};
-  if (options.with_registry) settings["schema.registry.url"] = addresses.url(addresses.registry_port(shard));
-  return serve_rest_proxy(shards, with_variables(std::move(settings), "KAFKA_REST_"), stopped,
-                          say_where("REST proxy", addresses));
-}
+  const DevOptions& options_;
+  std::string directory_;
+  std::map<UsualPort, std::uint16_t> ports_;
+};
 
 }  // namespace
 
 int run_dev(const Arguments& arguments) {
-  if (asks_for_help(arguments)) {
-    std::fputs(kUsage, stdout);
-    return 0;
-  }
+  if (asks_for_help(arguments)) return print_usage(kUsage, arguments);
   log::configure(log::Level::kWarn, log::Format::kText);
-  const auto complain = [](const Error& error) {
-    std::fprintf(stderr, "dohle: %s\n", error.message.c_str());
-    return kExitFailure;
-  };
   const auto options = parse(arguments);
-  if (!options) return complain(options.error());
+  if (!options) return report_failure(options.error());
 
   const auto files = runtime::make_system_files();
   const auto random = runtime::make_system_random();
   const TemporaryDirectory directory(*files, temporary_path("dohle-dev-" + random->uuid().to_string()));
-  DevAddresses addresses(*options);
-  auto config = make_config(*options, directory.path(), options->with_registry ? choose_registry_url(addresses) : "");
-  if (!config) return complain(config.error());
-  if (auto formatted = format(*files, *random, *config); !formatted) return complain(formatted.error());
+  DevServers servers(*options, directory.path());
+  auto config = make_config(*options, directory.path(), options->with_registry ? servers.choose_registry_url() : "");
+  if (!config) return report_failure(config.error());
+  if (auto formatted = format(*files, *random, *config); !formatted) return report_failure(formatted.error());
   const bool warns = std::ranges::any_of(config->listeners(), is_exposed);
   ServerProcess process{.config = std::move(*config), .advertise_peer_address = true};
   process.on_ready = [&](const broker::Node& node) {
-    std::printf("%s\n", addresses.brokers(node).c_str());
-    if (node.metrics_port() != 0) std::printf("%s/metrics\n", addresses.url(node.metrics_port()).c_str());
+    std::printf("%s\n", servers.brokers(node).c_str());
+    if (node.metrics_port() != 0) std::printf("%s/metrics\n", servers.url(node.metrics_port()).c_str());
     std::fflush(stdout);
     if (!warns) return;
     std::fprintf(stderr,
@@ -323,26 +297,10 @@ int run_dev(const Arguments& arguments) {
                  "pass --host 127.0.0.1\n",
                  options->host.empty() ? "all interfaces" : options->host.c_str());
   };
-  if (options->with_connect) {
-    process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
-      return serve_connect(shards, node, directory.path(), addresses, stopped);
-    });
-  }
-  if (options->with_registry) {
-    process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
-      return serve_registry(shards, node, addresses, stopped);
-    });
-  }
-  if (options->with_console) {
-    process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
-      return serve_console(shards, console_settings(shards.at(0), node, *options, addresses), stopped);
-    });
-  }
-  if (options->with_rest) {
-    process.beside.emplace_back([&](runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
-      return serve_rest(shards, node, *options, addresses, stopped);
-    });
-  }
+  if (options->with_connect) process.beside.emplace_back(std::bind_front(&DevServers::connect, &servers));
+  if (options->with_registry) process.beside.emplace_back(std::bind_front(&DevServers::registry, &servers));
+  if (options->with_console) process.beside.emplace_back(std::bind_front(&DevServers::console, &servers));
+  if (options->with_rest) process.beside.emplace_back(std::bind_front(&DevServers::rest, &servers));
   return run_server_process(std::move(process));
 }
 

@@ -1,5 +1,4 @@
-#include "dohle/monitoring_doctor.h"
-
+// `dohle doctor` for rule files and dashboards.
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -24,7 +23,9 @@
 #include <runtime/process_metrics.h>
 
 #include "dohle/backup_commands.h"
+#include "dohle/command.h"
 #include "tools/doctor/query_files.h"
+#include "tools/tools.h"
 
 namespace dohle::app {
 namespace {

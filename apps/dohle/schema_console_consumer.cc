@@ -10,8 +10,8 @@
 #include <registry/registry_client.h>
 #include <serde/json_decoder.h>
 
+#include "dohle/command.h"
 #include "dohle/schema_console_properties.h"
-#include "dohle/schema_registry.h"
 #include "tools/console/console_plugins.h"
 #include "tools/console/message_formatter.h"
 

@@ -11,8 +11,8 @@
 #include <formats/schema_parser.h>
 #include <registry/registry_client.h>
 
+#include "dohle/command.h"
 #include "dohle/schema_console_properties.h"
-#include "dohle/schema_registry.h"
 #include "tools/console/console_plugins.h"
 
 namespace dohle::app {

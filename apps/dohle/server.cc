@@ -1,6 +1,5 @@
 // dohle server, kafka-server-start.sh: a node from server.properties.
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 #include <utility>
 
@@ -55,18 +54,23 @@ Result<> check_working_directory(const broker::config::ServerConfig& config) {
 
 }  // namespace
 
+Result<> apply_overrides(PropertyMap& settings, std::span<const std::string> arguments) {
+  for (std::size_t i = 0; i < arguments.size(); i += 2) {
+    if (arguments[i] != "--override" || i + 1 == arguments.size()) {
+      return fail(Errc::kInvalidConfig, "expected --override property=value, found '" + arguments[i] + "'");
+    }
+    DOHLE_TRY(broker::config::apply_override(settings, arguments[i + 1]));
+  }
+  return {};
+}
+
 Result<broker::config::ServerConfig> read_server_config(const Arguments& arguments) {
   const auto files = runtime::make_system_files();
   auto text = runtime::read_file(*files, arguments.front());
   if (!text) return fail(text.error().code, "cannot read " + arguments.front() + ": " + text.error().message);
   auto properties = broker::config::parse_properties(*text);
   if (!properties) return fail(properties.error().code, arguments.front() + ": " + properties.error().message);
-  for (std::size_t i = 1; i < arguments.size(); i += 2) {
-    if (arguments[i] != "--override" || i + 1 == arguments.size()) {
-      return fail(Errc::kInvalidConfig, "expected --override property=value, found '" + arguments[i] + "'");
-    }
-    DOHLE_TRY(broker::config::apply_override(*properties, arguments[i + 1]));
-  }
+  DOHLE_TRY(apply_overrides(*properties, std::span(arguments).subspan(1)));
   auto resolved = resolve_variables(std::move(*properties));
   if (!resolved) return fail(resolved.error().code, arguments.front() + ": " + resolved.error().message);
   auto config = broker::config::ServerConfig::from(std::move(*resolved));
@@ -76,20 +80,13 @@ Result<broker::config::ServerConfig> read_server_config(const Arguments& argumen
 }
 
 int run_server(const Arguments& arguments) {
-  if (arguments.empty() || asks_for_help(arguments)) {
-    std::fputs(kUsage, arguments.empty() ? stderr : stdout);
-    return arguments.empty() ? kExitFailure : 0;
-  }
-  const auto complain = [](const Error& error) {
-    std::fprintf(stderr, "dohle: %s\n", error.message.c_str());
-    return kExitFailure;
-  };
+  if (arguments.empty() || asks_for_help(arguments)) return print_usage(kUsage, arguments);
   auto log_file = log_file_from_environment();
-  if (!log_file) return complain(log_file.error());
+  if (!log_file) return report_failure(log_file.error());
   configure_log_from_environment();
   auto config = read_server_config(arguments);
-  if (!config) return complain(config.error());
-  if (const auto found = check_working_directory(*config); !found) return complain(found.error());
+  if (!config) return report_failure(config.error());
+  if (const auto found = check_working_directory(*config); !found) return report_failure(found.error());
   log::info("broker", "Dohle {} is starting.", DOHLE_VERSION);
   for (const auto& warning : variables_without_effect()) log::warn("config", "{}", warning);
   for (const auto& warning : config->warnings()) log::warn("config", "{}", warning);

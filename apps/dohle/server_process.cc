@@ -144,10 +144,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
     Ending::tell_given_up();
     co_return ending->exit_code.value_or(0);
   }
-  if (!node) {
-    std::fprintf(stderr, "dohle: %s\n", node.error().message.c_str());
-    co_return kExitFailure;
-  }
+  if (!node) co_return report_failure(node.error());
   ending->serving = true;
   ending->promise.emplace();
   auto end = ending->promise->future();

@@ -30,9 +30,10 @@ struct ServerProcess {
   std::unique_ptr<runtime::OutputFile> log_file;  // looked after while the process runs; may be null
 };
 
-inline constexpr int kExitFailure = 1;
 inline constexpr int kExitDirectoryFailed = 3;  // the metadata directory, or the last log directory, failed
 
+// `arguments` are pairs of --override and key=value.
+[[nodiscard]] Result<> apply_overrides(PropertyMap& settings, std::span<const std::string> arguments);
 // The configuration of a file and what follows it on the command line, `--override key=value` each; only what can be
 // served is accepted. kInvalidConfig or kUnsupported with one sentence.
 [[nodiscard]] Result<broker::config::ServerConfig> read_server_config(const Arguments& arguments);

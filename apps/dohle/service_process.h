@@ -1,24 +1,30 @@
-// Settings and signal handling for the processes of the Schema Registry and the REST proxy.
+// The Schema Registry, the REST proxy and the console, each as a process or beside a broker.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
-#include <string_view>
 
 #include <base/properties.h>
-#include <base/result.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
-#include "dohle/command.h"
-
 namespace dohle::app {
 
-// The settings of `[FILE] [--override key=value]...`. Variables that begin with `prefix` override the file, and config
-// providers are resolved.
-[[nodiscard]] Result<PropertyMap> read_service_settings(const Arguments& arguments, std::string_view prefix);
-// Runs `serve` on one shard, and returns its exit code. SIGTERM stops its StopSource, and the process a few seconds
-// later.
-int run_service(const std::function<runtime::Task<int>(runtime::Shards&, runtime::StopSource&)>& serve);
+struct ServiceOptions {
+  PropertyMap settings;
+  std::function<void(std::uint16_t port)> on_ready = {};  // with the port of the first listener; may be empty
+};
+
+// Each serves on shard 0 until `stopped`, and returns the exit code.
+runtime::Task<int> serve_schema_registry(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
+runtime::Task<int> serve_rest_proxy(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
+// Prints a line `Console: URL` instead of calling `on_ready`.
+runtime::Task<int> serve_console(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
+using Service = runtime::Task<int> (*)(runtime::Shards&, ServiceOptions, runtime::StopSource&);
+
+// Runs `service` on one shard, and returns its exit code. SIGTERM stops it, and ends the process after `max_stop_time`.
+int run_service(Service service, const PropertyMap& settings, std::chrono::seconds max_stop_time);
 
 }  // namespace dohle::app

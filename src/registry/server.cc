@@ -33,14 +33,13 @@ struct Server::Impl {
   std::unique_ptr<Service> service;
   security::RestAccess access;
   std::vector<std::unique_ptr<http::Server>> listeners;
-  std::vector<std::uint16_t> ports;
 };
 
 Server::Server(runtime::Shard& shard, RegistryConfig config, std::string version)
     : impl_(std::make_unique<Impl>(shard, std::move(config), std::move(version))) {}
 Server::~Server() = default;
 
-const std::vector<std::uint16_t>& Server::ports() const { return impl_->ports; }
+std::uint16_t Server::port() const { return impl_->config.listeners.front().port; }
 
 namespace {
 
@@ -94,15 +93,22 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
   }
   if (stopped.stopped()) co_return Result<>{};
   stopped.remove(cutting);  // from here on, who has asked gets an answer first
-  for (const http::Url& url : impl_->config.listeners) {
+  for (http::Url& url : impl_->config.listeners) {
     const runtime::Endpoint endpoint = url.endpoint();
     auto listener =
         std::make_unique<http::Server>(impl_->shard, make_routes(*impl_->service, access, impl_->version), options);
     const auto port = listener->listen(endpoint, url.is_https);
     if (!port) co_return cannot_listen(endpoint, port.error());
-    impl_->ports.push_back(*port);
+    url.port = *port;
     impl_->service->traffic().listeners.push_back(listener.get());
     impl_->listeners.push_back(std::move(listener));
+  }
+  for (const http::Url& url : impl_->config.listeners) {
+    log::info("registry", "Schema Registry serves {}://{}", url.is_https ? "https" : "http",
+              runtime::Endpoint{url.host, url.port}.to_string());
+  }
+  if (!impl_->config.listeners_were_set) {
+    log::info("registry", "only this machine can reach it: listeners=http://0.0.0.0:8081 opens it to others");
   }
   co_return Result<>{};
 }

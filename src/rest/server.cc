@@ -31,33 +31,37 @@ Server::Server(runtime::Shard& shard, ProxyConfig config)
 
 Server::~Server() = default;
 
-Result<> Server::start(security::AuditLog* audit_log) {
+Task<Result<>> Server::start(runtime::StopSource& /*stopped*/, security::AuditLog* audit_log,
+                             std::function<void()> on_bound) {
   const ProxyConfig& config = proxy_->config;
   for (const std::string& warning : config.warnings) log::warn("config", "{}", warning);
   if (const auto unknown = unknown_route_names(config.access); !unknown.empty()) {
-    return fail(Errc::kInvalidConfig, "api.endpoints.allowlist, api.endpoints.blocklist or rate.limit.costs lists " +
-                                          unknown.front() +
-                                          ", but no route has this name; see x-route-name in /openapi.json");
+    co_return fail(Errc::kInvalidConfig, "api.endpoints.allowlist, api.endpoints.blocklist or rate.limit.costs lists " +
+                                             unknown.front() +
+                                             ", but no route has this name; see x-route-name in /openapi.json");
   }
-  DOHLE_TRY(proxy_->schemas.open());
-  DOHLE_TRY(proxy_->peers.open());
+  DOHLE_CO_TRY(proxy_->schemas.open());
+  DOHLE_CO_TRY(proxy_->peers.open());
   http::ServerOptions options = config.http;
   options.streams = is_produce_stream;
   const bool has_https = std::ranges::any_of(urls_, &http::Url::is_https);
-  DOHLE_ASSIGN(options.security, security::registry_rest_security({config.settings, has_https, proxy_->shard.files()}));
+  DOHLE_CO_ASSIGN(options.security,
+                  security::registry_rest_security({config.settings, has_https, proxy_->shard.files()}));
   options.security.observer = security::rest_audit(audit_log);
   for (http::Url& url : urls_) {
     auto listener = std::make_unique<http::Server>(proxy_->shard, make_routes(*proxy_, url, audit_log), options);
     const auto port = listener->listen(url.endpoint(), url.is_https);
     if (!port) {
-      return fail(port.error().code,
-                  fmt::format("cannot listen on {}: {}", url.endpoint().to_string(), port.error().message));
+      co_return fail(port.error().code,
+                     fmt::format("cannot listen on {}: {}", url.endpoint().to_string(), port.error().message));
     }
     url.port = *port;
     proxy_->listeners.push_back(std::move(listener));
   }
   log::info("rest", "Server started, listening for requests");  // scripts for Confluent's proxy wait for these words
-  return {};
+  for (const http::Url& url : urls_) log::info("rest", "REST proxy serves {}", url.origin());
+  on_bound();
+  co_return Result<>();
 }
 
 Task<void> Server::stop() {

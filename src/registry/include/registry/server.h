@@ -5,7 +5,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include <base/result.h>
 #include <registry/registry_config.h>
@@ -30,8 +29,8 @@ class Server {
   [[nodiscard]] runtime::Task<Result<>> start(runtime::StopSource& stopped, security::AuditLog* audit_log = nullptr,
                                               std::function<void()> on_bound = {});
   [[nodiscard]] runtime::Task<void> stop();
-  // Of the listeners, in their order.
-  [[nodiscard]] const std::vector<std::uint16_t>& ports() const;
+  // Of the first listener, after start().
+  [[nodiscard]] std::uint16_t port() const;
 
  private:
   struct Impl;

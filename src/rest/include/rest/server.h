@@ -1,12 +1,14 @@
 // Server: a REST proxy, from its listeners to its Kafka clients.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
 #include <base/result.h>
 #include <rest/proxy_config.h>
 #include <runtime/shard.h>
+#include <runtime/sync.h>
 #include <runtime/task.h>
 #include <security/audit_log.h>
 
@@ -23,12 +25,13 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   // Listens, without waiting for Kafka. Blocks while it reads key stores and password files. `audit_log` may be null,
-  // and outlives stop().
-  [[nodiscard]] Result<> start(security::AuditLog* audit_log);
+  // and outlives stop(). `on_bound` is called when it listens.
+  [[nodiscard]] runtime::Task<Result<>> start(runtime::StopSource& stopped, security::AuditLog* audit_log,
+                                              std::function<void()> on_bound);
   // Gives the requests in progress a few seconds. Consumer instances leave their groups.
   [[nodiscard]] runtime::Task<void> stop();
-  // The listeners, with their real ports.
-  [[nodiscard]] const std::vector<http::Url>& urls() const { return urls_; }
+  // Of the first listener, after start().
+  [[nodiscard]] std::uint16_t port() const { return urls_.front().port; }
 
  private:
   std::unique_ptr<Proxy> proxy_;
