@@ -133,6 +133,12 @@ std::string why(const std::string& text) {
   return type ? "it was taken" : type.error().message;
 }
 
+TEST(ProtobufSchemas, IgnoreADecimalScaleThatIsNotANumber) {
+  EXPECT_EQ(why(R"(syntax = "proto3"; import "confluent/type/decimal.proto"; message M {
+      confluent.type.Decimal a = 1 [(confluent.field_meta) = { params: [{ key: "scale", value: "-" }] }]; })"),
+            "it was taken");
+}
+
 TEST(ProtobufSchemas, SayWhatConnectCannotHave) {
   EXPECT_THAT(why("syntax = \"proto3\"; message Node { string name = 1; Node next = 2; }"), HasSubstr("itself"));
   const Schema list{.type = Type::kArray, .values = schema_of(Type::kInt32)};

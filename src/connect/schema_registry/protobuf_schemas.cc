@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/message.h>
@@ -450,14 +451,12 @@ class FromProto {
   }
 
   static Schema read_decimal(const pb::FieldDescriptor& field) {
-    const auto hints = hints_of(field);
-    const auto is_number = [&](const char* name) {
-      const auto at = hints.find(name);
-      return at != hints.end() && !at->second.empty() && at->second.size() < 10 &&
-             at->second.find_first_not_of("0123456789", at->second.starts_with('-') ? 1 : 0) == std::string::npos;
+    auto hints = hints_of(field);
+    const auto number = [&](const char* name) {
+      return hints[name].size() < 10 ? parse_number<std::int32_t>(hints[name]) : std::nullopt;
     };
-    Schema out = *decimal_schema(is_number("scale") ? std::stoi(hints.at("scale")) : 0);
-    if (is_number("precision")) out.parameters.emplace_back(kPrecision, hints.at("precision"));
+    Schema out = *decimal_schema(number("scale").value_or(0));
+    if (number("precision")) out.parameters.emplace_back(kPrecision, hints["precision"]);
     return out;
   }
 
