@@ -302,10 +302,8 @@ class Reader {
       case avro::Type::kInt:
       case avro::Type::kLong:
         return value_of(reader_.take_long());
-      case avro::Type::kFloat: {
-        DOHLE_ASSIGN(const float number, reader_.take_float());
-        return Value(double{number});
-      }
+      case avro::Type::kFloat:
+        return value_of(Result<double>(reader_.take_float()));
       case avro::Type::kDouble:
         return value_of(reader_.take_double());
       case avro::Type::kString: {
@@ -326,7 +324,9 @@ class Reader {
         return bytes_value(schema, bytes);
       }
       case avro::Type::kArray:
-        return schema.type == Type::kMap ? take_entries(as, schema) : take_elements(as, schema);
+        if (schema.type != Type::kMap) return take_list([&] { return take(*as.items, *schema.values); });
+        return take_pairs([&] { return take(*as.items->fields[0].type, *schema.keys); },
+                          [&] { return take(*as.items->fields[1].type, *schema.values); });
       case avro::Type::kMap:
         return take_map(as, schema);
       case avro::Type::kRecord: {
@@ -376,15 +376,14 @@ class Reader {
   }
 
   Result<Value> take_plain(Anything type, std::size_t depth) {
+    const auto take_inner = [&] { return take_anything(depth + 1); };
     switch (type) {
       case Anything::kBoolean:
         return value_of(reader_.take_bool());
       case Anything::kDouble:
         return value_of(reader_.take_double());
-      case Anything::kFloat: {
-        DOHLE_ASSIGN(const float number, reader_.take_float());
-        return Value(double{number});
-      }
+      case Anything::kFloat:
+        return value_of(Result<double>(reader_.take_float()));
       case Anything::kInt:
       case Anything::kLong:
         return value_of(reader_.take_long());
@@ -396,25 +395,10 @@ class Reader {
         DOHLE_ASSIGN(const Bytes text, reader_.take_counted());
         return Value(as_text(text));
       }
-      case Anything::kArray: {
-        Value::List out;
-        DOHLE_TRY(each_item([&]() -> Result<> {
-          DOHLE_ASSIGN(Value element, take_anything(depth + 1));
-          out.push_back(std::move(element));
-          return {};
-        }));
-        return Value(std::move(out));
-      }
-      case Anything::kMap: {
-        Value::Map out;
-        DOHLE_TRY(each_item([&]() -> Result<> {
-          DOHLE_ASSIGN(Value key, take_anything(depth + 1));
-          DOHLE_ASSIGN(Value held, take_anything(depth + 1));
-          out.push_back({std::move(key), std::move(held)});
-          return {};
-        }));
-        return Value(std::move(out));
-      }
+      case Anything::kArray:
+        return take_list(take_inner);
+      case Anything::kMap:
+        return take_pairs(take_inner, take_inner);
     }
     return fail(Errc::kMalformed, "an invalid type");
   }
@@ -428,10 +412,10 @@ class Reader {
     }
   }
 
-  Result<Value> take_elements(const avro::Schema& as, const Schema& schema) {
+  Result<Value> take_list(const auto& take_element) {
     Value::List out;
     DOHLE_TRY(each_item([&]() -> Result<> {
-      DOHLE_ASSIGN(Value element, take(*as.items, *schema.values));
+      DOHLE_ASSIGN(Value element, take_element());
       out.push_back(std::move(element));
       return {};
     }));
@@ -453,11 +437,11 @@ class Reader {
     return Value(std::move(out));
   }
 
-  Result<Value> take_entries(const avro::Schema& as, const Schema& schema) {
+  Result<Value> take_pairs(const auto& take_key, const auto& take_value) {
     Value::Map out;
     DOHLE_TRY(each_item([&]() -> Result<> {
-      DOHLE_ASSIGN(Value key, take(*as.items->fields[0].type, *schema.keys));
-      DOHLE_ASSIGN(Value held, take(*as.items->fields[1].type, *schema.values));
+      DOHLE_ASSIGN(Value key, take_key());
+      DOHLE_ASSIGN(Value held, take_value());
       out.push_back({std::move(key), std::move(held)});
       return {};
     }));

@@ -61,14 +61,14 @@ class ToAvro {
  public:
   explicit ToAvro(const AvroOptions& options) : options_(options) {}
 
-  Result<Json> write(const Schema& schema, bool wraps_optional = true) {
+  Result<Json> write(const Schema& schema) {
     if (schema.type == Type::kStruct && schema.is(kAvroUnion)) return write_union(schema);
     if (schema.type == Type::kStruct && schema.optional) {
       DOHLE_ASSIGN(Json record, write(required(schema)));
       return Json::array({"null", std::move(record)});
     }
     DOHLE_ASSIGN(Json out, write_named_once(schema));
-    if (!schema.optional || !wraps_optional) return out;
+    if (!schema.optional) return out;
     // A default has the type of the first branch.
     if (schema.default_value.is_null()) return Json::array({"null", std::move(out)});
     return Json::array({std::move(out), "null"});
@@ -263,7 +263,7 @@ class ToAvro {
     Json out = Json::array();
     if (schema.optional) out.add("null");
     for (const Field& field : schema.fields) {
-      DOHLE_ASSIGN(Json branch, write(required(*field.schema), false));
+      DOHLE_ASSIGN(Json branch, write(required(*field.schema)));
       out.add(std::move(branch));
     }
     return out;
