@@ -17,10 +17,6 @@
 namespace dohle::registry::avro {
 namespace {
 
-std::string branch_name(const Schema& branch) {
-  return is_named(branch.type) ? branch.full_name() : std::string(name_of(branch.type));
-}
-
 class Encoder {
  public:
   explicit Encoder(UnknownMembers unknown) : unknown_(unknown) {}
@@ -128,7 +124,7 @@ class Encoder {
                                                                                   : "";
     for (std::size_t at = 0; at < schema.branches.size(); ++at) {
       const Schema& branch = *schema.branches[at];
-      if (branch_name(branch) != wanted) continue;
+      if (union_tag(branch) != wanted) continue;
       append_long(out_, static_cast<std::int64_t>(at));
       return put(branch, value.is_null() ? value : value.members().front().value);
     }
@@ -274,7 +270,7 @@ class Decoder {
     DOHLE_ASSIGN(Value value, take(branch, depth + 1));
     if (branch.type == Type::kNull) return value;
     Value out = Value::object();
-    if constexpr (!kValidates) out.add(branch_name(branch), std::move(value));
+    if constexpr (!kValidates) out.add(union_tag(branch), std::move(value));
     return out;
   }
 

@@ -11,20 +11,6 @@
 namespace dohle::registry::avro {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, Type>, 8> kPrimitives = {{{"null", Type::kNull},
-                                                                           {"boolean", Type::kBoolean},
-                                                                           {"int", Type::kInt},
-                                                                           {"long", Type::kLong},
-                                                                           {"float", Type::kFloat},
-                                                                           {"double", Type::kDouble},
-                                                                           {"bytes", Type::kBytes},
-                                                                           {"string", Type::kString}}};
-
-std::optional<Type> primitive(std::string_view name) {
-  const auto found = std::ranges::find(kPrimitives, name, [](const auto& entry) { return entry.first; });
-  return found == kPrimitives.end() ? std::nullopt : std::optional(found->second);
-}
-
 // Longer ones are no names; and what works with names may copy them often.
 constexpr std::size_t kMaxNameLength = 1000;
 
@@ -132,7 +118,7 @@ class Parser {
     if (type == nullptr) return refuse("an object that describes a type needs the attribute \"type\"");
     if (!type->is_string()) return refuse("the attribute \"type\" of a schema must be a name");
     const std::string& name = type->as_string();
-    if (const auto simple = primitive(name)) {
+    if (const auto simple = primitive_named(name)) {
       Schema& schema = add(*simple);
       schema.properties = other_members(json, {"type"});
       return &schema;
@@ -146,7 +132,7 @@ class Parser {
   }
 
   Result<const Schema*> read_name(const std::string& name, const std::string& space) {
-    if (const auto simple = primitive(name)) {
+    if (const auto simple = primitive_named(name)) {
       const Schema*& shared = primitives_[static_cast<std::size_t>(*simple)];
       if (shared == nullptr) shared = &add(*simple);
       return shared;
@@ -164,7 +150,7 @@ class Parser {
     for (const Json& item : json.items()) {
       DOHLE_ASSIGN(const Schema* branch, read(item, space));
       if (branch->type == Type::kUnion) return refuse("a union cannot be directly in another one");
-      const std::string name = is_named(branch->type) ? branch->full_name() : std::string(avro::name_of(branch->type));
+      const std::string name = union_tag(*branch);
       if (!seen.insert(name).second) return refuse(fmt::format("{} is in the union twice", name));
       schema.branches.push_back(branch);
     }
@@ -201,7 +187,7 @@ class Parser {
                       shown(text)));
     }
     if (schema.space.size() > kMaxNameLength) return refuse("its namespace is too long");
-    if (schema.space.empty() && primitive(schema.name)) {
+    if (schema.space.empty() && primitive_named(schema.name)) {
       return refuse(fmt::format("a named type cannot be called \"{}\"", text));
     }
     if (const Json* aliases = json.find("aliases"); aliases != nullptr) {
@@ -312,7 +298,7 @@ class Parser {
 
   Document& out_;
   bool checks_names_ = false;
-  std::array<const Schema*, kPrimitives.size()> primitives_{};
+  std::array<const Schema*, std::to_underlying(Type::kString) + 1> primitives_{};
   std::vector<std::string> places_;
 };
 

@@ -18,6 +18,17 @@ std::string_view name_of(Type type) {
   return kNames.at(static_cast<std::size_t>(type));
 }
 
+std::optional<Type> primitive_named(std::string_view name) {
+  for (auto type = Type::kNull; type <= Type::kString; type = static_cast<Type>(static_cast<int>(type) + 1)) {
+    if (name_of(type) == name) return type;
+  }
+  return std::nullopt;
+}
+
+std::string union_tag(const Schema& branch) {
+  return is_named(branch.type) ? branch.full_name() : std::string(name_of(branch.type));
+}
+
 std::string Schema::described() const {
   if (is_named(type)) return fmt::format("{} {}", name_of(type), full_name());
   if (type == Type::kArray)
@@ -29,7 +40,7 @@ std::string Schema::described() const {
   for (std::size_t at = 0; at < std::min(branches.size(), kShown); ++at) {
     const Schema& branch = *branches[at];
     out += at == 0 ? "" : at + 1 == branches.size() ? " and " : ", ";
-    out += is_named(branch.type) ? branch.full_name() : std::string(name_of(branch.type));
+    out += union_tag(branch);
   }
   return branches.empty() ? "an empty union" : branches.size() > kShown ? out + " and more" : out;
 }
@@ -67,14 +78,6 @@ namespace {
 
 using Names = std::map<std::string, const Schema*, std::less<>>;
 
-// A type of one's own may be called "string" where it has a namespace, and then cannot go without it.
-bool is_primitive(std::string_view name) {
-  for (auto type = Type::kNull; type <= Type::kString; type = static_cast<Type>(static_cast<int>(type) + 1)) {
-    if (name_of(type) == name) return true;
-  }
-  return false;
-}
-
 class TextWriter {
  public:
   TextWriter(const Names& known, bool sorts) : sorts_(sorts) {
@@ -84,7 +87,8 @@ class TextWriter {
   Json write(const Schema& schema, const std::string& space) {
     if (is_named(schema.type)) {
       if (!written_.insert(address_of(schema)).second) {
-        return schema.space == space && !is_primitive(schema.name) ? schema.name : schema.full_name();
+        // A named type may be called "string" if it has a namespace, and then needs its full name.
+        return schema.space == space && !primitive_named(schema.name) ? schema.name : schema.full_name();
       }
       return write_named(schema, space);
     }
@@ -113,9 +117,7 @@ class TextWriter {
       for (const Field& field : schema.fields) fields.add(write_field(field, schema.space));
       out.add("fields", std::move(fields));
     } else if (schema.type == Type::kEnum) {
-      Json symbols = Json::array();
-      for (const std::string& symbol : schema.symbols) symbols.add(symbol);
-      out.add("symbols", std::move(symbols));
+      out.add("symbols", Json::array({schema.symbols.begin(), schema.symbols.end()}));
       if (schema.default_symbol) out.add("default", *schema.default_symbol);
     } else {
       out.add("size", schema.size);
@@ -140,11 +142,7 @@ class TextWriter {
     if (field.doc) out.add("doc", *field.doc);
     if (field.default_value) out.add("default", *field.default_value);
     if (!field.order.empty()) out.add("order", field.order);
-    if (!field.aliases.empty()) {
-      Json aliases = Json::array();
-      for (const std::string& alias : field.aliases) aliases.add(alias);
-      out.add("aliases", std::move(aliases));
-    }
+    if (!field.aliases.empty()) out.add("aliases", Json::array({field.aliases.begin(), field.aliases.end()}));
     add_properties(out, field.properties);
     return out;
   }

@@ -109,6 +109,8 @@ class SchemaReader {
     return node;
   }
 
+  Node& add_part(Kind kind, std::vector<Node*>& parts) { return *parts.emplace_back(&add(kind)); }
+
   // A schema that is referred to from several places is read once.
   Result<const Node*> read(const Json& json, const std::string& base) {
     const auto place = reinterpret_cast<std::uintptr_t>(&json);
@@ -131,39 +133,31 @@ class SchemaReader {
   Result<> read_parts(const Json& json, const std::string& base, std::vector<Node*>& parts) {
     if (const Json* reference = json.find("$ref")) {
       if (!reference->is_string()) return refuse("\"$ref\" must be a string");
-      Node& node = add(Kind::kReference);
-      parts.push_back(&node);
-      references_.push_back({&node, reference->as_string(), base, place_});
+      references_.push_back({&add_part(Kind::kReference, parts), reference->as_string(), base, place_});
       if (!is_new()) return {};  // up to draft 7, what stands beside it does not count
     }
     if (const Json* values = json.find("enum")) {
       if (!values->is_array()) return refuse("\"enum\" must be a list");
-      Node& node = add(Kind::kEnum);
-      node.values = values;
-      parts.push_back(&node);
+      add_part(Kind::kEnum, parts).values = values;
     }
     for (const auto& [word, criterion] :
          {std::pair("allOf", Node::Criterion::kAll), std::pair("anyOf", Node::Criterion::kAny),
           std::pair("oneOf", Node::Criterion::kOne)}) {
-      if (const Json* list = json.find(word)) DOHLE_TRY(read_combination(word, criterion, *list, base, parts));
+      const Json* list = json.find(word);
+      if (list == nullptr) continue;
+      Node& node = add_part(Kind::kCombined, parts);
+      node.criterion = criterion;
+      DOHLE_ASSIGN(node.parts, read_list(word, *list, base));
     }
-    if (const Json* never = json.find("not")) {
-      const Inside inside(*this, "not");
-      DOHLE_ASSIGN(const Node* inner, read(*never, base));
-      Node& node = add(Kind::kNot);
-      node.parts.push_back(inner);
-      parts.push_back(&node);
-    }
+    DOHLE_ASSIGN(const Node* never, read_member(json, "not", base));
+    if (never != nullptr) add_part(Kind::kNot, parts).parts = {never};
     if (const Json* value = json.find("const"); value != nullptr && draft_ != Draft::k4) {
-      Node& node = add(Kind::kConst);
-      node.values = value;
-      parts.push_back(&node);
+      add_part(Kind::kConst, parts).values = value;
     }
     return read_types(json, base, parts);
   }
 
-  Result<> read_combination(std::string_view word, Node::Criterion criterion, const Json& list, const std::string& base,
-                            std::vector<Node*>& parts) {
+  Result<std::vector<const Node*>> read_list(std::string_view word, const Json& list, const std::string& base) {
     const Inside inside(*this, word);
     if (!list.is_array()) return refuse("it must be a list of schemas");
     std::vector<const Node*> inner;
@@ -172,11 +166,7 @@ class SchemaReader {
       DOHLE_ASSIGN(const Node* one, read(list.items()[at], base));
       inner.push_back(one);
     }
-    Node& node = add(Kind::kCombined);
-    node.criterion = criterion;
-    node.parts = std::move(inner);
-    parts.push_back(&node);
-    return {};
+    return inner;
   }
 
   Result<> read_types(const Json& json, const std::string& base, std::vector<Node*>& parts) {
@@ -229,9 +219,7 @@ class SchemaReader {
       DOHLE_ASSIGN(const Node* one, read_member(json, word, base));
       inner.push_back(one);
     }
-    Node& node = add(Kind::kConditional);
-    node.parts = std::move(inner);
-    parts.push_back(&node);
+    add_part(Kind::kConditional, parts).parts = std::move(inner);
     return {};
   }
 
@@ -332,14 +320,8 @@ class SchemaReader {
         draft_ == Draft::k2020 ? json.find("prefixItems") != nullptr : items != nullptr && items->is_array();
     const char* rest = draft_ == Draft::k2020 ? "items" : "additionalItems";
     if (has_places) {
-      const Json& list = *json.find(draft_ == Draft::k2020 ? "prefixItems" : "items");
-      const Inside inside(*this, draft_ == Draft::k2020 ? "prefixItems" : "items");
-      if (!list.is_array()) return refuse("it must be a list of schemas");
-      for (std::size_t at = 0; at < list.items().size(); ++at) {
-        const Inside item(*this, std::to_string(at));
-        DOHLE_ASSIGN(const Node* one, read(list.items()[at], base));
-        rules.first_items.push_back(one);
-      }
+      const char* word = draft_ == Draft::k2020 ? "prefixItems" : "items";
+      DOHLE_ASSIGN(rules.first_items, read_list(word, *json.find(word), base));
     } else if (items != nullptr && is_new() && items->kind() == Json::Kind::kBool) {
       rules.allows_more = items->as_bool();
     } else {

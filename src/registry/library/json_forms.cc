@@ -16,10 +16,6 @@ namespace {
 
 using avro::Type;
 
-std::string union_tag(const avro::Schema& branch) {
-  return avro::is_named(branch.type) ? branch.full_name() : std::string(avro::name_of(branch.type));
-}
-
 // An estimate of the memory that a copy of `value` takes.
 std::size_t bytes_in_memory(const Json& value) {
   std::size_t bytes = sizeof(Json::Member) + value.as_string().size();
@@ -39,7 +35,7 @@ const avro::Schema* first_branch(const avro::Schema& schema, const Predicate& is
 // The branch that a value in Avro's JSON encoding names; null if there is none.
 const avro::Schema* named_branch(const avro::Schema& schema, const Json& value) {
   const std::string tag = value.is_null() ? "null" : value.members().size() == 1 ? value.members().front().name : "";
-  return first_branch(schema, [&](const avro::Schema& branch) { return union_tag(branch) == tag; });
+  return first_branch(schema, [&](const avro::Schema& branch) { return avro::union_tag(branch) == tag; });
 }
 
 // Does not look into the items of a container.
@@ -156,7 +152,7 @@ class AvroJsonConverter {
     if (branch.type == Type::kNull) return value;
     added_bytes_ += branch.space.size() + branch.name.size();
     Json out = Json::object();
-    out.add(union_tag(branch), std::move(value));
+    out.add(avro::union_tag(branch), std::move(value));
     return out;
   }
 

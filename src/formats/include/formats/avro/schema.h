@@ -34,6 +34,7 @@ enum class Type : std::uint8_t {
 };
 // As it stands in a schema: "int", "record".
 [[nodiscard]] std::string_view name_of(Type type);
+[[nodiscard]] std::optional<Type> primitive_named(std::string_view name);
 [[nodiscard]] constexpr bool is_named(Type type) {
   return type == Type::kRecord || type == Type::kEnum || type == Type::kFixed;
 }
@@ -72,6 +73,8 @@ struct Schema {
   [[nodiscard]] std::string described() const;
 };
 
+// How the JSON encoding of a union names this type.
+[[nodiscard]] std::string union_tag(const Schema& branch);
 // The logical type that a schema's properties name, where it is valid on that type; else the specification has it
 // ignored. Empty: none.
 [[nodiscard]] std::string_view logical_type(const Schema& schema);
