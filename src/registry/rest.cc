@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <chrono>
 #include <ranges>
 #include <utility>
@@ -70,11 +69,7 @@ struct Call {
     return out;
   }
   [[nodiscard]] std::string text(std::string_view name) const { return request->find_query(name).value_or(""); }
-  [[nodiscard]] bool flag(std::string_view name) const {
-    std::string value = text(name);
-    std::ranges::transform(value, value.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return value == "true";
-  }
+  [[nodiscard]] bool flag(std::string_view name) const { return ascii_lower(text(name)) == "true"; }
   // A negative number, as clients send it for "all", is none.
   [[nodiscard]] std::size_t number(std::string_view name, std::size_t otherwise) const {
     return parse_number<std::size_t>(text(name)).value_or(otherwise);
@@ -115,11 +110,7 @@ http::Response respond(const http::Request& request, int status, std::string_vie
     const auto known = std::ranges::find_if(kTypes, [&](std::string_view one) { return accept->contains(one); });
     if (known != kTypes.end()) type = *known;
   }
-  http::Response out;
-  out.status = status;
-  out.content_type = type;
-  out.body.push_back(Slice::copy_of(as_bytes(body)));
-  return out;
+  return {.status = status, .content_type = std::string(type), .body = {Slice::copy_of(as_bytes(body))}};
 }
 
 std::string error_body(int code, std::string_view message) {
@@ -433,13 +424,7 @@ void add_about(Service& service, http::Routes& routes, const std::string& versio
 
 http::Routes make_routes(Service& service, const security::RestAccess& access, std::string version) {
   http::Routes routes;
-  routes.refuse = [](int status, std::string_view why) {
-    http::Response out;
-    out.status = status;
-    out.content_type = kOwnType;
-    out.body.push_back(Slice::copy_of(as_bytes(error_body(status, why))));
-    return out;
-  };
+  routes.refuse = [](int status, std::string_view why) { return respond({}, status, error_body(status, why)); };
   Table table(service, access, routes);
   add_subjects(table);
   add_versions(table);

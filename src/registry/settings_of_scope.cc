@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <iterator>
 #include <ranges>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -42,8 +42,7 @@ constexpr std::array<std::string_view, 5> kModes = {"READWRITE", "READONLY", "RE
 
 template <std::size_t N>
 std::optional<std::string> read_word(const std::array<std::string_view, N>& words, std::string_view text) {
-  std::string upper(text);
-  std::ranges::transform(upper, upper.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  std::string upper = ascii_upper(text);
   if (std::ranges::find(words, upper) == words.end()) return std::nullopt;
   return upper;
 }
