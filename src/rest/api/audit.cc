@@ -1,5 +1,4 @@
-#include "api/audit.h"
-
+// The audit events of requests, in the form of a broker's events for the same changes.
 #include <algorithm>
 #include <array>
 #include <string>

@@ -13,6 +13,7 @@
 
 #include <http/stream.h>
 #include <rest/proxy_config.h>
+#include <security/audit_log.h>
 
 #include "clients/identities.h"
 #include "clients/instances.h"
@@ -131,5 +132,10 @@ using RouteTable = std::vector<Route>;
 [[nodiscard]] RouteTable monitoring_routes();
 // All of them.
 [[nodiscard]] const RouteTable& route_table();
+
+// The OpenAPI 3.0 description of the routes. No I/O.
+[[nodiscard]] Json openapi_description(const RouteTable& routes, const std::string& server_url);
+// Records each change of v3 administration whatever its status, and any other request that was denied.
+void audit_call(security::AuditLog& log, const Call& call, const Payload& response);
 
 }  // namespace dohle::rest

@@ -9,8 +9,6 @@
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include "api/audit.h"
-
 namespace dohle::rest {
 
 using runtime::Task;

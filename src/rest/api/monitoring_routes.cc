@@ -7,7 +7,7 @@
 #include <runtime/live/system.h>
 #include <runtime/process_metrics.h>
 
-#include "api/openapi.h"
+#include "api/call.h"
 
 namespace dohle::rest {
 namespace {

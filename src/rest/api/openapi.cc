@@ -1,10 +1,11 @@
-#include "api/openapi.h"
-
+// Generates the OpenAPI description from the route table.
 #include <map>
 #include <utility>
 #include <vector>
 
 #include <base/ascii.h>
+
+#include "api/call.h"
 
 namespace dohle::rest {
 namespace {
