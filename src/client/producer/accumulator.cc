@@ -343,6 +343,19 @@ void Accumulator::fail_unsent(const KafkaError& error) {
   }
 }
 
+void Accumulator::fail_missing_topics(const ClusterMetadata& metadata, std::int64_t now_ms) {
+  for (auto& [partition, queue] : queues_) {
+    if (queue.waiting.empty()) continue;
+    const TopicInfo* topic = metadata.topic(partition.topic);
+    const bool is_missing = topic != nullptr && topic->error == ErrorCode::kUnknownTopicOrPartition;
+    auto& since_ms = queue.waiting.front()->topic_missing_since_ms;
+    since_ms = is_missing ? std::optional(since_ms.value_or(now_ms)) : std::nullopt;
+    if (!since_ms || now_ms - *since_ms < config_->missing_topic_timeout_ms.value_or(INT64_MAX)) continue;
+    const KafkaError error{topic->error, fmt::format("The topic {} does not exist", partition.topic)};
+    for (const auto& batch : std::exchange(queue.waiting, {})) drop(*batch, error);
+  }
+}
+
 void Accumulator::fail_all_waiting(const KafkaError& error) {
   for (auto& [partition, queue] : queues_) {
     for (const auto& batch : std::exchange(queue.waiting, {})) drop(*batch, error);

@@ -31,6 +31,7 @@ struct ProducerBatch {
   int attempts = 0;
   std::int64_t not_before_ms = 0;
   std::int32_t leader_epoch = -1;  // of the leader it was last sent to
+  std::optional<std::int64_t> topic_missing_since_ms;
   std::optional<std::int32_t> base_sequence;
   std::uint64_t ordinal = 0;  // among the batches of its partition that were numbered
   Slice bytes;
@@ -88,6 +89,8 @@ class Accumulator {
   // Fails what is older than delivery.timeout.ms. What is under way then has still to be handed back, and is not sent
   // again.
   void expire(std::int64_t now_ms);
+  // Applies missing_topic_timeout_ms. `metadata` has just been refreshed.
+  void fail_missing_topics(const ClusterMetadata& metadata, std::int64_t now_ms);
   void fail_all_waiting(const KafkaError& error);
   // The same for what has never been sent: nobody has to find out whether it was stored.
   void fail_unsent(const KafkaError& error);

@@ -172,6 +172,10 @@ Task<void> Producer::Impl::refresh(std::vector<std::string> topics) {
   const auto pass = gate_.enter();
   const auto refreshed = co_await cluster_.refresh_metadata(std::move(topics), true);
   refreshing_ = false;
+  if (refreshed && config_.missing_topic_timeout_ms && !transactions_) {
+    accumulator_.fail_missing_topics(cluster_.metadata(), now_ms());
+    announce_room();
+  }
   // While there is no leader, or none that can be reached, it is asked for less and less often.
   const bool useful = refreshed && std::ranges::all_of(accumulator_.waiting(), [this](const TopicPartition& partition) {
                         const std::int32_t leader = leader_of(partition);

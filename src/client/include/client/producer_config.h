@@ -27,6 +27,9 @@ struct ProducerConfig {
   bool partitioner_round_robin = false;  // partitioner.class is Kafka's RoundRobinPartitioner
   std::optional<std::string> transactional_id;
   std::int64_t transaction_timeout_ms = 60'000;  // what is open for longer is aborted by the coordinator
+  // Not a Kafka setting. Records fail with kUnknownTopicOrPartition once their topic has been missing for this long,
+  // instead of waiting until delivery.timeout.ms for it to be created again. Transactions ignore it.
+  std::optional<std::int64_t> missing_topic_timeout_ms = {};
 
   // Takes the keys it knows. kInvalidConfig names what is wrong, contradictions between keys too.
   [[nodiscard]] static Result<ProducerConfig> from(const Properties& properties);
