@@ -39,6 +39,11 @@ Outcome<client::ClientConfig> with_login(const ClientSettings& client, const std
   return config;
 }
 
+client::ProducerConfig failing_for_deleted_topics(client::ProducerConfig config) {
+  config.missing_topic_timeout_ms = kTopicCreationMs;
+  return config;
+}
+
 Task<void> close_identity(std::shared_ptr<Identity> identity, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
   co_await identity->close();
@@ -53,7 +58,7 @@ Identity::Identity(runtime::Shard& shard, Connections connections, const client:
       admin_cluster_(shard, std::move(connections.admin)),
       producer_cluster_(shard, std::move(connections.producer)),
       admin_(admin_cluster_),
-      producer_(producer_cluster_, producer) {}
+      producer_(producer_cluster_, failing_for_deleted_topics(producer)) {}
 
 Task<Outcome<std::int32_t>> Identity::partition_count(std::string topic, std::int32_t wanted_partition,
                                                       bool may_create) {

@@ -24,6 +24,8 @@ struct SendRound {
       // The broker's message may describe the record of another caller.
       record.result = reject(kRetriable, "Not stored, because another record in the same batch was invalid");
       rejected_with_batch.push_back(&record);
+    } else if (result.error().code == protocol::ErrorCode::kUnknownTopicOrPartition) {
+      record.result = reject(kTopicNotFound, result.error().message);
     } else {
       record.result = std::unexpected(result.error());
     }

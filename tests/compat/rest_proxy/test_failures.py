@@ -84,6 +84,19 @@ def test_failure_is_reported_while_kafka_is_down(dohle_broker):
     eventually(lambda: api.request('GET', '/health').ok and api.send('orders', [{}]).ok)
 
 
+@pytest.mark.parametrize('creates_topics', [False, True])
+def test_produce_to_a_topic_that_another_client_has_deleted(creates_topics):
+    with dohle.Broker(settings={'auto.create.topics.enable': creates_topics}) as broker:
+        api, clients = Api(broker.start_rest_proxy().url), Clients(broker)
+        api.produce(clients.create_topic('orders'), [1])
+        clients.delete_topic('orders')
+        if not creates_topics:
+            assert error_of(api.send('orders', [{'value': 2}])) == 40401  # 50003 after the delivery timeout
+            clients.create_topic('orders')
+        api.produce('orders', [3])
+        assert clients.values('orders') == ['3']
+
+
 def produce_until(stop, url, topic, name, stored):
     """Adds the value of each record that is reported as stored to `stored`, by its partition and offset."""
     api = Api(url)
