@@ -1,7 +1,9 @@
 """Consumer instances, reads by offset, server-sent events and share groups."""
 import contextlib
+import http.client
 import itertools
 import json
+import pathlib
 import time
 
 import dohle
@@ -269,3 +271,23 @@ def test_queue_keeps_its_records_for_a_worker_that_retries_slowly():
         registry.start()
         assert [(record['value'], record['delivery_count']) for record in uncached.poll(worker)] == [(7, 1)]
         uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=0)]})
+
+
+def test_a_burst_of_polls_leaves_few_instances_with_records_in_memory(start_proxy):
+    """Each instance fetches about 1 MiB, and returns one small record."""
+    proxy = start_proxy({})
+    topic, count = proxy.topic(), 200
+    proxy.produce(topic, [0, 1, 'x' * 900_000])
+    instances = [proxy.consumer() for _ in range(count)]
+    for instance in instances:
+        proxy.call('POST', f'{instance}/assignments', {'partitions': [at(topic)]})
+
+    def peak_mib():
+        return int(pathlib.Path(f'/proc/{proxy.process.pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
+
+    before_mib = peak_mib()
+    with contextlib.closing(http.client.HTTPConnection(proxy.url.removeprefix('http://'))) as connection:  # requests is too slow for a burst
+        for value, instance in itertools.product((0, 1), instances):
+            connection.request('GET', f'{instance}/records?max_bytes=1&timeout=60000')
+            assert values(json.load(connection.getresponse())) == [value]
+    assert peak_mib() - before_mib < 55
