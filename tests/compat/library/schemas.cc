@@ -1,4 +1,5 @@
 // The library's side of a Schema Registry: schemas HOST:PORT REGISTRY. A line a case, `ok` or `FAILED`.
+#include <chrono>
 #include <cstdio>
 #include <functional>
 #include <stdexcept>
