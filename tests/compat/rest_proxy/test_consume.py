@@ -1,9 +1,12 @@
 """Consumer instances, reads by offset, server-sent events and share groups."""
 import contextlib
+import http.client
 import itertools
 import json
+import pathlib
 import time
 
+import dohle
 import pytest
 import requests
 from fixtures import eventually, eventually_equal
@@ -251,3 +254,40 @@ def test_queue_keeps_its_records_while_the_registry_is_down(api, broker, start_p
     records = uncached.poll(worker)
     assert [(record['value'], record['delivery_count']) for record in records] == [(0, 1), (1, 1), (2, 1)]
     uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset) for offset in range(3)]})
+
+
+def test_queue_keeps_its_records_for_a_worker_that_retries_slowly():
+    lock_s = 4
+    with dohle.Broker(settings={'group.share.min.record.lock.duration.ms': 1000, 'group.share.record.lock.duration.ms': 1000 * lock_s}) as broker:
+        registry = broker.start_registry()
+        writer, uncached = (Api(broker.start_rest_proxy().url) for _ in range(2))
+        topic = writer.topic()
+        assert writer.send(topic, [{'value': 7}], 'avro', value_schema='"int"').ok
+        worker = share_consumer(uncached, broker, topic, 'avro')
+        registry.stop()
+        for pause_s in (1.5 * lock_s, 0):
+            assert error_of(uncached.request('GET', f'{worker}/records?timeout=60000')) == 50003
+            time.sleep(pause_s)
+        registry.start()
+        assert [(record['value'], record['delivery_count']) for record in uncached.poll(worker)] == [(7, 1)]
+        uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=0)]})
+
+
+def test_a_burst_of_polls_leaves_few_instances_with_records_in_memory(start_proxy):
+    """Each instance fetches about 1 MiB, and returns one small record."""
+    proxy = start_proxy({})
+    topic, count = proxy.topic(), 200
+    proxy.produce(topic, [0, 1, 'x' * 900_000])
+    instances = [proxy.consumer() for _ in range(count)]
+    for instance in instances:
+        proxy.call('POST', f'{instance}/assignments', {'partitions': [at(topic)]})
+
+    def peak_mib():
+        return int(pathlib.Path(f'/proc/{proxy.process.pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
+
+    before_mib = peak_mib()
+    with contextlib.closing(http.client.HTTPConnection(proxy.url.removeprefix('http://'))) as connection:  # requests is too slow for a burst
+        for value, instance in itertools.product((0, 1), instances):
+            connection.request('GET', f'{instance}/records?max_bytes=1&timeout=60000')
+            assert values(json.load(connection.getresponse())) == [value]
+    assert peak_mib() - before_mib < 55
