@@ -163,7 +163,7 @@ long_distributions = $(call for_hours,distributions) --no-build
 for_hours = tests/run $(unlimited) -k 'not shards1' tests/$(1)
 
 .PHONY: test-long
-test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases,$(TIER)),interop-packages,test-packages)
+test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases upgrade soak,$(TIER)),interop-packages,test-packages)
 	$(if $(long_$(TIER)),,$(error TIER must be one of: $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))))
 	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(build_for_tests))
 	@$(long_$(TIER))
