@@ -3,7 +3,7 @@
 #include <chrono>
 #include <deque>
 
-#include <coordinator/transaction/transaction_router.h>
+#include <coordinator/transaction/transaction_coordinator.h>
 #include <gtest/gtest.h>
 #include <records/builder.h>
 #include <runtime/memory/memory_shards.h>
