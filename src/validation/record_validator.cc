@@ -42,9 +42,7 @@ class RegistryValidator final : public security::RecordValidator {
     if (earlier == BatchFailure::kDeferred) {
       return unchecked(batch, "an earlier batch of this producer is waiting for the Schema Registry");
     }
-    if (earlier == BatchFailure::kRejected && !rules.counts_only) {
-      return SchemaVerdict{.violations = {{0, "An earlier batch of this producer failed schema validation"}}};
-    }
+    if (earlier == BatchFailure::kRejected && !rules.counts_only) return SchemaVerdict{.is_behind_rejection = true};
     auto decompressor = batch.is_compressed() ? std::move(spare_decompressor_) : nullptr;
     if (batch.is_compressed() && decompressor == nullptr) decompressor = std::make_unique<records::Decompressor>();
     records::Decompressor* const borrowed = decompressor.get();

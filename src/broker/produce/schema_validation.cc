@@ -105,12 +105,12 @@ runtime::Task<SchemaValidation::Rejection> SchemaValidation::await_verdict(runti
 
 SchemaValidation::Rejection SchemaValidation::apply_verdict(SchemaVerdict verdict, const ProducedBatch& batch,
                                                             bool counts_only) {
-  if (verdict.invalid_records == 0 && !verdict.violations.empty()) {
+  if (verdict.is_behind_rejection) {
     // The batch is behind a rejected one of a transaction. With this error and no log start offset, librdkafka aborts
     // with a new epoch, and Java's producer retries with the sequence numbers that it has corrected.
     AppendOutcome out;
     out.error = protocol::ErrorCode::kUnknownProducerId;
-    out.error_message = std::move(verdict.violations.front().reason);
+    out.error_message = "An earlier batch of this producer failed schema validation";
     return out;
   }
   const bool is_valid = verdict.invalid_records == 0 && verdict.unchecked_records == 0;

@@ -45,6 +45,8 @@ struct SchemaVerdict {
   // Records whose schema could not be looked up now, and why. Unless the rules only count, the check ends at the first.
   std::int64_t unchecked_records = 0;
   std::string unchecked_reason = {};
+  // The batch was not checked, because an earlier batch of its transaction was rejected.
+  bool is_behind_rejection = false;
 };
 
 struct RegistryLookups {
