@@ -553,6 +553,11 @@ Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
         cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
       }
       if (code == ErrorCode::kUnknownTopicId) (void)co_await refresh_topics_of(offsets);
+      // A commit that overlaps a join has the previous generation, which says nothing about the new one.
+      const bool overlaps_join = group_ && (group_->is_joining() || membership().generation != as.generation);
+      if (overlaps_join && (code == ErrorCode::kIllegalGeneration || code == ErrorCode::kRebalanceInProgress)) {
+        co_return failure(ErrorCode::kRebalanceInProgress);
+      }
       if (subscribed_) member_ ? member_->note_error(code) : group_->note_error(code);
       // The member is one still; a heartbeat is about to bring the epoch that it has by now.
       if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {
