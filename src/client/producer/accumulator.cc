@@ -342,11 +342,14 @@ void Accumulator::fail_missing_topics(const ClusterMetadata& metadata, std::int6
   for (auto& [partition, queue] : queues_) {
     if (queue.waiting.empty()) continue;
     const TopicInfo* topic = metadata.topic(partition.topic);
-    const bool is_missing = topic != nullptr && topic->error == ErrorCode::kUnknownTopicOrPartition;
+    const bool is_missing =
+        topic != nullptr && (topic->error == ErrorCode::kNone ? topic->partition(partition.partition) == nullptr
+                                                              : topic->error == ErrorCode::kUnknownTopicOrPartition);
     auto& since_ms = queue.waiting.front()->topic_missing_since_ms;
     since_ms = is_missing ? std::optional(since_ms.value_or(now_ms)) : std::nullopt;
     if (!since_ms || now_ms - *since_ms < config_->missing_topic_timeout_ms.value_or(INT64_MAX)) continue;
-    const KafkaError error{topic->error, fmt::format("The topic {} does not exist", partition.topic)};
+    const KafkaError error{ErrorCode::kUnknownTopicOrPartition,
+                           fmt::format("Partition {} of topic {} does not exist", partition.partition, partition.topic)};
     for (const auto& batch : std::exchange(queue.waiting, {})) drop(*batch, error);
   }
 }

@@ -19,6 +19,7 @@ namespace {
 constexpr std::int64_t kMaxJoinWaitMs = 10'000;
 // A cooperative rebalance gives a new member its partitions in a second round, if there are any for it.
 constexpr std::int64_t kSecondRoundWaitMs = 3'000;
+constexpr std::int64_t kRejoinWaitMs = 100;
 constexpr std::size_t kMaxRecordsPerPoll = 10'000;
 
 std::int64_t data_bytes(const client::ConsumerRecord& record) {
@@ -74,14 +75,39 @@ void ConsumerInstance::confirm_responses() {
 
 Task<void> ConsumerInstance::commit_confirmed() {
   next_commit_ms_ = now_ms() + commit_interval_ms_;
-  if (confirmed_.empty()) co_return;
-  const auto committed = co_await consumer_.commit(confirmed_);
-  if (committed) confirmed_.clear();
-  if (!committed) log::warn("rest", "An automatic commit has failed: {}", committed.error().message);
+  const std::int64_t deadline_ms = now_ms() + kMaxJoinWaitMs;
+  while (!confirmed_.empty()) {
+    const auto committed = co_await consumer_.commit(confirmed_);
+    if (committed) break;
+    const bool may_retry = committed.error().code == ErrorCode::kRebalanceInProgress && now_ms() < deadline_ms;
+    if (may_retry && co_await fetch(kRejoinWaitMs)) continue;
+    log::warn("rest", "An automatic commit has failed: {}", committed.error().message);
+    co_return;
+  }
+  confirmed_.clear();
+}
+
+bool ConsumerInstance::is_recreated(const std::string& topic) {
+  const client::TopicInfo* current = cluster().metadata().topic(topic);
+  const auto known = topic_ids_.find(topic);
+  return current != nullptr && !current->id.is_zero() && known != topic_ids_.end() && known->second != current->id;
+}
+
+// The consumer starts such a topic from its beginning, and offsets of the old topic must not override that.
+void ConsumerInstance::forget_recreated_topics() {
+  const std::vector<TopicPartition> assigned = assignment();
+  for (const TopicPartition& partition : assigned) {
+    if (is_recreated(partition.topic)) forget({partition});
+  }
+  for (const TopicPartition& partition : assigned) {
+    const client::TopicInfo* topic = cluster().metadata().topic(partition.topic);
+    if (topic != nullptr && !topic->id.is_zero()) topic_ids_[partition.topic] = topic->id;
+  }
 }
 
 Task<client::Answer<std::int64_t>> ConsumerInstance::fetch(std::int64_t timeout_ms) {
   DOHLE_CO_ASSIGN(client::ConsumerRecords polled, co_await consumer_.poll(timeout_ms));
+  forget_recreated_topics();
   if (polled.empty()) co_return 0;
   const auto records = std::make_shared<const client::ConsumerRecords>(std::move(polled));
   for (const client::ConsumerRecord& record : *records) queue_.push_back({records, &record});
@@ -231,7 +257,6 @@ Task<Outcome<PolledRecords>> ConsumerInstance::poll(Schemas& schemas, const Poll
 }
 
 Task<Outcome<>> ConsumerInstance::commit(std::optional<client::Offsets> offsets) {
-  constexpr std::int64_t kRejoinWaitMs = 100;
   const std::int64_t deadline_ms = now_ms() + cluster().config().default_api_timeout_ms;
   for (;;) {
     const client::Offsets wanted = offsets ? *offsets : positions();
@@ -243,13 +268,16 @@ Task<Outcome<>> ConsumerInstance::commit(std::optional<client::Offsets> offsets)
     const ErrorCode code = committed.error().code;
     const bool is_rebalancing = code == ErrorCode::kRebalanceInProgress || code == ErrorCode::kIllegalGeneration;
     if (!is_rebalancing || now_ms() >= deadline_ms || is_closing()) co_return std::unexpected(committed.error());
+    if (!offsets) confirmed_ = wanted;  // for the partitions that this rebalance revokes
     DOHLE_CO_TRY(co_await fetch(kRejoinWaitMs));
   }
 }
 
 void ConsumerInstance::drop_read_ahead() {
   if (!std::exchange(has_read_ahead_, false)) return;
-  for (const auto& [partition, position] : positions()) consumer_.seek(partition, position.offset);
+  for (const auto& [partition, position] : positions()) {
+    if (!is_recreated(partition.topic)) consumer_.seek(partition, position.offset);
+  }
   queue_.clear();
 }
 

@@ -5,10 +5,12 @@ import itertools
 import json
 import pathlib
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import dohle
 import pytest
 import requests
+from deployment import Clients
 from fixtures import eventually, eventually_equal
 
 from .api import Api, b64, error_of, media_type, unique, values
@@ -291,3 +293,42 @@ def test_a_burst_of_polls_leaves_few_instances_with_records_in_memory(start_prox
             connection.request('GET', f'{instance}/records?max_bytes=1&timeout=60000')
             assert values(json.load(connection.getresponse())) == [value]
     assert peak_mib() - before_mib < 55
+
+
+def test_a_commit_that_overlaps_a_rebalance_keeps_the_member_in_its_group(broker, api):
+    """The other member's proxy is frozen, so the first member is still joining when it commits."""
+    topic, group, other = api.topic(3), unique('group'), broker.start_rest_proxy()
+    for partition in range(3):
+        api.produce(topic, [partition], partition=partition)
+    first = api.consumer(topic, group)
+    Api(other.url).consumer(topic, group)
+    records = api.poll(first)
+    members = lambda: {member['consumer_id'] for member in api.get(f'{api.v3}/consumer-groups/{group}/consumers')['data']}
+    before = members()
+    with ThreadPoolExecutor() as threads:
+        other.pause()
+        third = threads.submit(Api(api.url).consumer, topic, group)
+        eventually_equal(lambda: len(members()), 3)
+        time.sleep(2)  # two heartbeats; no API shows who has rejoined
+        commit = threads.submit(Api(api.url).call, 'POST', f'{first}/offsets')
+        time.sleep(1)
+        other.resume()
+        commit.result()
+        third.result()
+    assert members() > before and len(members()) == 3
+    assert {(topic, record['partition']): 1 for record in records}.items() <= Clients(broker).committed_offsets(group).items()
+    assert other.stop() == 0
+
+
+def test_dropping_the_read_ahead_skips_no_record_of_a_recreated_topic(broker, start_proxy):
+    proxy, clients = start_proxy({'consumer.metadata.max.age.ms': 100}), Clients(broker)
+    topic = proxy.topic()
+    proxy.produce(topic, ['old'] * 3)
+    instance = proxy.consumer(topic)
+    assert values(proxy.poll(instance, max_bytes=1)) == ['old']
+    clients.delete_topic(topic)
+    clients.produce(clients.create_topic(topic), list('01234'))
+    proxy.process.wait_until(lambda: 'was re-created' in proxy.process.log)
+    for _ in range(33):
+        proxy.get(f'{proxy.consumer()}/subscription')
+    assert values(proxy.poll(instance))[0] == 0

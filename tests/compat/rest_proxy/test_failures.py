@@ -161,3 +161,11 @@ def test_nothing_reported_as_stored_is_lost():
     assert {value[:2] for _, value in stored} == {'v2', 'v3'}
     assert [(place, value) for place, value in stored if log.get(place) != value and place[1] >= 0] == []
     assert {value for _, value in stored} <= set(log.values())
+
+
+def test_produce_to_a_partition_that_the_recreated_topic_lacks(broker, api):
+    topic, clients = api.topic(2), Clients(broker)
+    api.produce(topic, [1], partition=1)
+    clients.delete_topic(topic)
+    clients.create_topic(topic)
+    assert api.send(topic, [{'value': 2, 'partition': 1}]).status_code == 404
