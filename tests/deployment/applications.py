@@ -56,7 +56,7 @@ class WordCount:
         self.process = cluster.sandbox.spawn('streams', [program, cluster.bootstrap_servers, *(f'{key}={value}' for key, value in settings.items())])
 
     def progress(self):
-        return sum(self._production.committed_offsets('words').values())
+        return _sum_of_offsets(self._production.cluster, self.OUTPUT, 'latest')
 
     def verify(self):
         eventually_equal(lambda: {record.key().decode(): int.from_bytes(record.value()) for record in self._production.read(self.OUTPUT)},
