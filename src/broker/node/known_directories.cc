@@ -71,8 +71,9 @@ Result<std::string> compare_directories(const metadata::MetadataImage& image, st
   // Partitions stay assigned to a replaced directory until their new logs are reported. So one new directory can stand
   // for several missing ones, and an earlier replacement no longer looks new.
   const std::size_t required = replacements > 0 ? missing.registered : missing.needed.size();
-  // A broker whose directories are all new has been rebuilt, possibly with fewer disks.
-  const bool is_rebuilt = replacements > 0 && replacements == found.all.size();
+  // A broker whose log directories are all new has been rebuilt, possibly with fewer disks.
+  const auto is_kept = [&](const FoundDirectory& each) { return each.holds_logs && missing.known.contains(*each.id); };
+  const bool is_rebuilt = replacements > 0 && found.failed == 0 && std::ranges::none_of(found.all, is_kept);
   if (is_rebuilt || replacements + found.failed >= required) {
     return fmt::format(
         "The log directory with directory.id={} was replaced by an empty one: its local data ({}) is lost.", id,

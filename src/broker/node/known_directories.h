@@ -19,6 +19,7 @@ namespace dohle::broker {
 struct FoundDirectory {
   std::string path;
   std::optional<Uuid> id;  // none: it has no meta.properties yet
+  bool holds_logs = true;  // false: only the metadata log
 };
 
 struct FoundDirectories {

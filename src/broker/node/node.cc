@@ -192,7 +192,8 @@ Result<> NodeOfRoles::check_metadata_place() {
 Result<> NodeOfRoles::accept_directories() {
   FoundDirectories found;
   for (const auto& directory : logs_->directories()) {
-    found.all.push_back({directory->path(), directory->meta() ? std::optional(directory->id()) : std::nullopt});
+    found.all.push_back({directory->path(), directory->meta() ? std::optional(directory->id()) : std::nullopt,
+                         config::contains(config_.log_dirs(), directory->path())});
   }
   found.failed = logs_->failed_directories().size();
   found.has_log_of = [this](const TopicPartition& partition) {
