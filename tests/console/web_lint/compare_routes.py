@@ -20,7 +20,7 @@ def registered():
     yield from re.findall(r'api\.add\(\s*"(\w+)", "([^"]+)"', source)
     for method, path in re.findall(r'\broute\("(\w+)", "([^"]*)"', source):
         yield method, path.removeprefix('/{cluster}') or '/clusters'
-    for path in re.findall(r'"([^"]+/configs)", \{ConfigResource', source):
+    for path in re.findall(r'"([^"]+/configs)", \{ConfigScope', source):
         yield from [('GET', path), ('PATCH', path)]
     for service, table in re.findall(r'k(Connect|Registry)Routes\{(.*?)\n\};', source, re.DOTALL):
         for method, path in re.findall(r'Forwarded\{"(\w+)", "([^"]+)"', table):
