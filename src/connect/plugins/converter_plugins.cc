@@ -158,7 +158,7 @@ const ConfigKeys& json_keys() {
   return kKeys;
 }
 
-// What the converters with a Schema Registry have in common, and their own.
+// The settings that all Schema Registry converters share, and those of one converter.
 ConfigKeys registry_keys(ConfigKeys own) {
   constexpr std::string_view kByTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
   ConfigKeys out{

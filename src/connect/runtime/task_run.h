@@ -33,7 +33,7 @@ struct NamedConverter {
   std::unique_ptr<Converter> converter;
 };
 
-// What a record passes through between Kafka and the connector, in either direction.
+// The steps that a record passes through between Kafka and the connector, in either direction.
 struct Pipeline {
   NamedConverter key;
   NamedConverter value;

@@ -20,7 +20,7 @@ namespace {
 using protocol::ErrorCode;
 constexpr std::string_view kModule = "metadata";
 
-// What the registrations of brokers and controllers have in common.
+// The fields that the registrations of brokers and controllers share.
 template <typename Record, typename Request>
 Record registration_record(const Request& request) {
   Record record{.incarnation_id = request.incarnation_id};

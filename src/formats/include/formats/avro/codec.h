@@ -11,7 +11,7 @@
 
 namespace dohle::registry::avro {
 
-// What to do with a member of a JSON object that is not a field of its record.
+// The policy for a member of a JSON object that is not a field of its record.
 enum class UnknownMembers : std::uint8_t { kIgnore, kReject };
 
 // kMalformed names the field that does not fit its type, or is missing.
