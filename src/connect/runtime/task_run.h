@@ -44,7 +44,7 @@ struct Pipeline {
 
 struct HerderOptions {
   PropertyMap worker;     // its settings
-  std::string worker_id;  // host:port of its REST face
+  std::string worker_id;  // host:port of its REST API
   // These two and `clients` outlive the herder: an abandoned task may still use them.
   runtime::FileSystem& files;
   runtime::Clock& clock;
