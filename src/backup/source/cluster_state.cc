@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <fmt/ranges.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/topic_links.h>

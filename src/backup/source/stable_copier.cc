@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <base/ascii.h>
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <mirror/log_bounds.h>
 
 #include "cluster/in_batches.h"

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/crc32c.h>
-#include <base/map_keys.h>
 #include <mirror/forwarding/batch_forwarder.h>
 
 #include "cluster/kafka_result.h"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/log_text.h>
-#include <base/map_keys.h>
 #include <mirror/log_bounds.h>
 #include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include <base/config_keys.h>
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <client/requests.h>
 #include <fmt/core.h>
 

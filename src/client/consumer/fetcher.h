@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <client/admin.h>
 #include <client/cluster.h>
 #include <client/consumer.h>

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 
 #include "api/source_identity.h"
 #include "data/json_members.h"

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/log.h>
-#include <base/map_keys.h>
 #include <fmt/format.h>
 #include <runtime/live/monitor.h>
 

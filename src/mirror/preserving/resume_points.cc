@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/log_bounds.h>
 #include <mirror/record_reader.h>

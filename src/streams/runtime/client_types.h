@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <client/consumer.h>
 #include <client/kafka_error.h>
 #include <client/requests.h>

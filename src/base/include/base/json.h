@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,13 @@ class Json {
   ~Json();
   [[nodiscard]] static Json number(std::string text);  // with a fraction, an exponent, or too large for 64 bits
   [[nodiscard]] static Json array(std::vector<Json> items = {});
+  // An array of the projection of each item.
+  template <typename Range, typename Projection = std::identity>
+  [[nodiscard]] static Json array_of(const Range& items, Projection project = {}) {
+    Json out = array();
+    for (const auto& item : items) out.add(std::invoke(project, item));
+    return out;
+  }
   [[nodiscard]] static Json object();
   [[nodiscard]] static Json object(std::vector<Member> members);
 

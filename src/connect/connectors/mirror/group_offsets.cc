@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <base/topic_name.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>

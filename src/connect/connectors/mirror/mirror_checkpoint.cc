@@ -11,8 +11,8 @@
 #include <vector>
 
 #include <base/bytes.h>
+#include <base/collections.h>
 #include <base/log.h>
-#include <base/map_keys.h>
 #include <base/prometheus.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>

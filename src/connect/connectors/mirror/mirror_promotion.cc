@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/forwarding/batch_forwarder.h>

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/log.h>
-#include <base/map_keys.h>
 #include <fmt/format.h>
 
 #include "connectors/mirror/mirror_connectors.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include <base/map_keys.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/preserving/share_offsets.h>
