@@ -138,20 +138,19 @@ def render(block: Block, results: Mapping[str, Results]) -> str:
     return '\n\n'.join(filter(None, [*images, table, '\n'.join(notes)]))
 
 
-def describe_machine(results: Iterable[Results], is_complete: bool) -> str:
-    """`is_complete`: every table of the page is from these results."""
+def describe_machine(results: Iterable[Results], subject: str) -> str:
     results = list(results)
     machines = sorted({each.machine for each in results})
     if len(machines) != 1:
         raise LayoutError(f'the results are from different machines: {" and ".join(machines)}')
     dates, commits = (', '.join(sorted({getattr(each, field) for each in results})) for field in ('date', 'commit'))
     dates, commits = (' and '.join(listed.rsplit(', ', 1)) for listed in (dates, commits))
-    text = (f'Unless a section says otherwise, the figures were measured on {dates} at commit{"s" * (" and " in commits)} {commits}, on {machines[0]}.\n'
+    text = (f'{subject} were measured on {dates} at commit{"s" * (" and " in commits)} {commits}, on {machines[0]}.\n'
             f'Brokers and clients share this machine, which was idle when each suite started. With all cores busy, it paused a thread for up to '
             f'{max(each.longest_pause_ms for each in results):.0f} ms.')
     if shortened := sorted(each.name for each in results if each.pairs < DEFAULT_PAIRS):
         text += f'\nThese suites had fewer pairs of runs than the method specifies: {", ".join(shortened)}.'
-    return text if is_complete else f'{text}\nOnly these suites were run: {", ".join(sorted(each.name for each in results))}. The other tables are from an earlier run.'
+    return text
 
 
 def section_of(text: str, block: Block) -> str:
@@ -191,13 +190,18 @@ def measured_blocks(blocks: Iterable[Block], results: Mapping[str, Results]) -> 
 
 
 def update(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
-    """The page with every block replaced whose suites have results, and with the descriptions of the machine and the noise if it has markers for them."""
+    """The page with every block replaced whose suites have results, and with the descriptions of the machine and the noise if it has markers for them.
+
+    After a partial run the page's machine is still that of the other tables, so each new table describes its own.
+    """
     measured = measured_blocks(blocks, results)
+    is_complete = len(measured) == len(blocks)
     for block in measured:
-        text = replace(text, block.name, render(block, results))
-    if measured and f'<!-- bench {MACHINE} -->' in text:
+        machine = [] if is_complete else [describe_machine((results[suite] for suite in block.suites), 'These figures')]
+        text = replace(text, block.name, '\n\n'.join([render(block, results), *machine]))
+    if is_complete and f'<!-- bench {MACHINE} -->' in text:
         used = {suite: results[suite] for block in measured for suite in block.suites}
-        text = replace(text, MACHINE, describe_machine(used.values(), len(measured) == len(blocks)))
+        text = replace(text, MACHINE, describe_machine(used.values(), 'Unless a section says otherwise, the figures'))
     if f'<!-- bench {NOISE} -->' in text:
         text = replace(text, NOISE, describe_noise(text, blocks, results))
     return text

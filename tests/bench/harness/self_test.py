@@ -192,15 +192,15 @@ class Pages(unittest.TestCase):
 
     def test_table_keeps_its_content_until_all_of_its_suites_have_run(self):
         partial = page.update(self.PAGE, self.BLOCKS, {'one': measured()})
-        self.assertEqual([f'old {name}' in partial for name in ('machine', 'first', 'second')], [False, False, True])
-        self.assertIn('Only these suites were run: one.', partial)
+        self.assertEqual([f'old {name}' in partial for name in ('machine', 'first', 'second')], [True, False, True])
+        self.assertRegex(partial, 'These figures were measured .* on a machine')
         both = {'one': measured(), 'two': measured('two')}
         complete = page.update(partial, self.BLOCKS, both)
         self.assertEqual(complete, page.update(self.PAGE, self.BLOCKS, both))
-        self.assertEqual([complete.count(text) for text in ('old ', 'Only these', 'a machine', 'Before')], [0, 0, 1, 3])
+        self.assertEqual([complete.count(text) for text in ('old ', 'These figures', 'a machine', 'Before')], [0, 0, 1, 3])
 
     def test_names_suites_with_too_few_pairs(self):
-        self.assertTrue(page.describe_machine([measured(), measured('two', pairs=1)], True).endswith('specifies: two.'))
+        self.assertTrue(page.describe_machine([measured(), measured('two', pairs=1)], 'They').endswith('specifies: two.'))
 
     def test_rejects_results_of_different_machines(self):
         with self.assertRaisesRegex(LayoutError, 'different machines'):
