@@ -1,7 +1,6 @@
 #include <mirror/offset_map.h>
 
 #include <algorithm>
-#include <utility>
 
 #include <base/base64.h>
 

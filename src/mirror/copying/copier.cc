@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>
 
@@ -41,9 +42,7 @@ Task<void> Copier::close() {
 }
 
 void Copier::assign(const std::vector<CopyAssignment>& assignments) {
-  std::vector<TopicPartition> keys;
-  keys.reserve(assignments.size());
-  for (const CopyAssignment& assignment : assignments) keys.push_back(assignment.source);
+  const auto keys = to_vector(assignments, &CopyAssignment::source);
   reader_.assign(keys);
   for (auto& [key, partition] : partitions_) {
     if (!std::ranges::binary_search(keys, key)) partition.remove();
@@ -150,9 +149,7 @@ Task<client::Answer<ForeignRange>> Copier::find_foreign(const PartitionCopy& par
 // Finds the records that other producers have written to the copies while this copier was not writing.
 Task<void> Copier::inspect(bool has_transactions) {
   const std::vector<TopicPartition> keys = in_state(State::kInspecting);
-  std::vector<TopicPartition> copies;
-  copies.reserve(keys.size());
-  for (const TopicPartition& key : keys) copies.push_back(partitions_.at(key).target());
+  const auto copies = to_vector(keys, [this](const TopicPartition& key) { return partitions_.at(key).target(); });
   const auto written = co_await list_log_bounds(options_.target, copies, client::IsolationLevel::kReadCommitted);
   const auto originals = co_await list_log_bounds(options_.source, keys, options_.consumer.isolation_level);
   for (const TopicPartition& key : keys) {
@@ -218,7 +215,6 @@ Task<void> Copier::resume() {
   std::map<TopicPartition, bool> compacted;
   for (const TopicPartition& key : in_state(State::kResuming))
     compacted[key] = partitions_.at(key).assignment().is_compacted;
-  if (compacted.empty()) co_return;
   for (const auto& [key, point] : co_await find_resume_points(options_.source, options_.target, std::move(compacted))) {
     if (partitions_.at(key).on_resumed(point, now_ms())) changed_.insert(key);
     start_if_ready(partitions_.at(key), point && point->is_copy_empty);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <client/share_admin.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
@@ -128,34 +129,29 @@ Task<Answer<>> add_partitions(client::Admin& admin, std::string topic, std::int6
 }
 
 Task<Answer<ReplicationFactors>> describe_replication_factors(client::Admin& admin, std::vector<std::string> topics) {
-  std::map<TopicPartition, std::size_t> counts;
-  const auto count = [&](const TopicPartition& key, std::size_t replicas) {
-    std::size_t& least = counts.try_emplace(key, replicas).first->second;
-    least = std::min(least, replicas);
+  ReplicationFactors factors;
+  bool has_several = false;
+  const auto count = [&](const std::string& topic, std::size_t replicas) {
+    factors[topic] = std::min(find_or(factors, topic, INT32_MAX), static_cast<std::int32_t>(replicas));
+    has_several |= replicas > 1;
   };
   const auto count_listed = [&] {
     for (const std::string& name : topics) {
       const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
       if (topic == nullptr) continue;
-      for (const client::PartitionInfo& partition : topic->partitions)
-        count({name, partition.index}, partition.replicas.size());
+      for (const client::PartitionInfo& partition : topic->partitions) count(name, partition.replicas.size());
     }
   };
   count_listed();
-  if (std::ranges::any_of(counts, [](const auto& entry) { return entry.second > 1; })) {
+  if (has_several) {
     DOHLE_CO_ASSIGN(const auto moves, co_await admin.list_reassignments());
     for (const auto& [key, move] : moves) {
       const std::size_t moving = std::min(std::max(move.adding.size(), move.removing.size()), move.replicas.size());
-      if (counts.contains(key)) count(key, move.replicas.size() - moving);
+      if (factors.contains(key.topic)) count(key.topic, move.replicas.size() - moving);
     }
     // A move may have ended after the first metadata.
     DOHLE_CO_TRY(co_await admin.refresh_metadata(topics));
     count_listed();
-  }
-  ReplicationFactors factors;
-  for (const auto& [key, replicas] : counts) {
-    std::int32_t& least = factors.try_emplace(key.topic, INT32_MAX).first->second;
-    least = std::min(least, static_cast<std::int32_t>(replicas));
   }
   co_return factors;
 }

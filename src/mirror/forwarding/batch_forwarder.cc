@@ -362,11 +362,10 @@ Task<client::Answer<>> BatchForwarder::ask_for_producer_id() {
   request.transactional_id.reset();
   request.transaction_timeout_ms = std::numeric_limits<std::int32_t>::max();
   const std::int64_t sent_ms = now_ms();
-  const auto reply = co_await cluster_.send_any(std::move(request));
-  if (!reply) co_return std::unexpected(reply.error());
-  if (reply->body.error_code != 0) co_return client::failure(reply->body.error_code);
-  producer_id_ = ProducerId(reply->body.producer_id);
-  producer_epoch_ = reply->body.producer_epoch;
+  DOHLE_CO_ASSIGN(const auto reply, co_await cluster_.send_any(std::move(request)));
+  if (reply->error_code != 0) co_return client::failure(reply->error_code);
+  producer_id_ = ProducerId(reply->producer_id);
+  producer_epoch_ = reply->producer_epoch;
   min_latency_ms_ = std::min(min_latency_ms_, now_ms() - sent_ms);
   wants_producer_id_ = false;
   co_return client::Answer<>{};

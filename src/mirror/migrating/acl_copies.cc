@@ -15,6 +15,7 @@ using security::AclPattern;
 using security::AclPermission;
 using security::AclResource;
 
+bool is_wildcard_acl(const Acl& acl) { return acl.pattern == AclPattern::kLiteral && acl.name == security::kWildcard; }
 bool is_acl_pattern(const Acl& acl) { return acl.pattern == AclPattern::kPrefixed || acl.name == security::kWildcard; }
 
 // ClusterAction is a mirror's own right.
@@ -33,9 +34,7 @@ const AclNames* names_of(const Acl& acl, const AclScope& scope) {
 }
 
 bool matches_any(const Acl& acl, const std::set<std::string>& names) {
-  const auto first = acl.name == security::kWildcard && acl.pattern == AclPattern::kLiteral
-                         ? names.begin()
-                         : names.lower_bound(acl.name);
+  const auto first = is_wildcard_acl(acl) ? names.begin() : names.lower_bound(acl.name);
   return first != names.end() && matches_name(acl, *first);
 }
 
@@ -55,8 +54,7 @@ void add_literals(const Acl& acl, const AclNames& names, Acls& out) {
 }
 
 void add_copies(const Acl& acl, const AclNames& names, Acls& out) {
-  const bool is_wildcard = is_acl_pattern(acl) && acl.pattern == AclPattern::kLiteral;
-  if (is_wildcard || matches_any(acl, names.others)) return add_literals(acl, names, out);
+  if (is_wildcard_acl(acl) || matches_any(acl, names.others)) return add_literals(acl, names, out);
   if (is_open(acl, names) || matches_any(acl, names.copied)) out.insert(acl);
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <mirror/preserving/acl_probes.h>
 
 namespace dohle::mirror {
@@ -47,23 +48,24 @@ Task<Answer<>> complete_scope(client::Admin& source, client::Admin& target, cons
   co_return Answer<>{};
 }
 
-}  // namespace
-
+// The settings, partitions and replicas of those of the topics that the cluster has.
 Task<Answer<>> read_topics(client::Admin& admin, std::vector<std::string> names, Dependencies& out) {
-  for (const std::string& name : names) {
-    const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
-    if (topic != nullptr && !topic->partitions.empty())
-      out.partitions[name] = static_cast<std::int32_t>(topic->partitions.size());
-  }
-  std::erase_if(names, [&out](const std::string& name) { return !out.partitions.contains(name); });
+  std::erase_if(names, [&admin](const std::string& name) { return partition_count(admin, name) == 0; });
+  for (const std::string& name : names) out.partitions[name] = partition_count(admin, name);
   out.replicas = co_await describe_replication_factors(admin, names);
   DOHLE_CO_ASSIGN(out.topics, co_await describe_settings(admin, ConfigResource::kTopic, std::move(names)));
   co_return Answer<>{};
 }
 
-Task<void> read_brokers(client::Admin& source, client::Admin& target, MigrationState& state) {
+}  // namespace
+
+Task<Answer<>> read_dependencies(client::Admin& source, client::Admin& target, MigrationState& state) {
+  DOHLE_CO_TRY(co_await read_topics(source, to_vector(state.scope.topics.copied), state.source));
+  DOHLE_CO_TRY(co_await read_topics(target, to_vector(state.scope.topics.copied), state.target));
+  DOHLE_CO_TRY(co_await read_access(source, target, state, true));
   state.source.brokers = co_await describe_brokers(source);
   state.target.brokers = co_await describe_brokers(target);
+  co_return Answer<>{};
 }
 
 Task<Answer<>> read_access(client::Admin& source, client::Admin& target, MigrationState& state, bool reads_all) {
@@ -72,11 +74,10 @@ Task<Answer<>> read_access(client::Admin& source, client::Admin& target, Migrati
   const Acls originals = state.source.acls.value_or(Acls{});
   DOHLE_CO_TRY(co_await complete_scope(source, target, originals, state.scope));
   if (!reads_all) co_return Answer<>{};
-  const std::vector groups(state.scope.groups.copied.begin(), state.scope.groups.copied.end());
   for (const auto& [admin, out] : {std::pair(&source, &state.source), std::pair(&target, &state.target)}) {
     out->quotas = co_await list_quotas(*admin);
     out->users = co_await list_scram_users(*admin);
-    out->groups = co_await describe_settings(*admin, ConfigResource::kGroup, groups);
+    out->groups = co_await describe_settings(*admin, ConfigResource::kGroup, to_vector(state.scope.groups.copied));
   }
   co_return Answer<>{};
 }

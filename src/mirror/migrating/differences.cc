@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <mirror/migrating/setting_copies.h>
@@ -18,10 +19,6 @@ using security::AclResource;
 
 bool has_no_authorizer(const Dependencies& cluster) {
   return !cluster.acls && cluster.acls.error().code == protocol::ErrorCode::kSecurityDisabled;
-}
-
-MigratedPrincipals migrated_principals(const Dependencies& source, const AclScope& scope) {
-  return {source.acls.value_or(Acls{}), scope};
 }
 
 bool applies_to(const QuotaEntity& entity, const MigratedPrincipals& migrated) {
@@ -61,10 +58,9 @@ struct BrokerLimit {
   // Only for the authorizer's settings, which a broker does not list unless they are set.
   std::optional<std::string_view> default_value = std::nullopt;
 };
-constexpr std::string_view kAllowEveryone = "allow.everyone.if.no.acl.found";
 // The settings with which a broker rejects requests that another one accepts.
 constexpr auto kBrokerLimits = std::to_array<BrokerLimit>({
-    {kAllowEveryone, BrokerRule::kEqual, "false"},
+    {"allow.everyone.if.no.acl.found", BrokerRule::kEqual, "false"},
     {"super.users", BrokerRule::kSuperset, ""},
     {"auto.create.topics.enable"},
     {"delete.topic.enable"},
@@ -121,7 +117,7 @@ struct Comparison {
   const Dependencies& source;
   const Dependencies& target;
   const MigrationScope& scope;
-  MigratedPrincipals migrated = migrated_principals(source, scope.names);
+  MigratedPrincipals migrated{source.acls.value_or(Acls{}), scope.names};
   std::vector<Difference> found = {};
 
   void add(std::string name, std::string text, std::string command = {}) {
@@ -151,11 +147,10 @@ struct Comparison {
 
   // Returns whether the source's retention.ms is too short for the copy. Either value is then a difference.
   bool compare_expiry(const std::string& topic, const PropertyMap& original, const PropertyMap& copy) {
-    const auto lead = source.marker_leads_ms.find(topic);
-    if (scope.keeps_offsets || lead == source.marker_leads_ms.end()) return false;
-    const auto early = find_early_expiry(original, original, lead->second);
-    if (!early) return false;
-    if (find_early_expiry(copy, original, lead->second)) {
+    const std::int64_t lead_ms = find_or(source.marker_leads_ms, topic);
+    const auto early = find_early_expiry(original, original, lead_ms);
+    if (scope.keeps_offsets || !early) return false;
+    if (find_early_expiry(copy, original, lead_ms)) {
       add("expiry:" + topic, early->cause + ", so the copy expires that much earlier",
           set_command("topics", topic, early->key, early->needed));
     } else {
@@ -360,7 +355,7 @@ AccessChanges access_to_copy(const Dependencies& source, const Dependencies& tar
   if (source.acls && target.acls) changes.acls = acls_to_copy(*source.acls, scope);
   std::erase_if(changes.acls, [&target](const Acl& acl) { return target.acls->contains(acl); });
   if (source.quotas && target.quotas) changes.quotas = *source.quotas;
-  const MigratedPrincipals migrated = migrated_principals(source, scope);
+  const MigratedPrincipals migrated(source.acls.value_or(Acls{}), scope);
   std::erase_if(changes.quotas, [&](const auto& quota) {
     const QuotaEntity& entity = quota.first.first;
     const bool is_default = std::ranges::none_of(entity, [](const auto& part) { return part.second.has_value(); });
@@ -371,9 +366,7 @@ AccessChanges access_to_copy(const Dependencies& source, const Dependencies& tar
 }
 
 std::vector<std::string> AccessChanges::describe() const {
-  std::vector<std::string> texts;
-  texts.reserve(acls.size() + quotas.size());
-  for (const Acl& acl : acls) texts.push_back("the ACL " + acl_text(acl));
+  std::vector<std::string> texts = to_vector(acls, [](const Acl& acl) { return "the ACL " + acl_text(acl); });
   for (const auto& [key, value] : quotas)
     texts.push_back(fmt::format("the quota {}={} of {}", key.second, value, entity_name(key.first)));
   for (const auto& [group, settings] : groups) {

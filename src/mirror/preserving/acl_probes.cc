@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <protocol/messages/describe_groups_request.h>
@@ -40,9 +41,7 @@ Task<std::optional<std::set<std::string>>> list_stored_topics(client::Admin& adm
   const auto is_fenced = [](const auto& broker) { return broker.is_fenced; };
   if (cluster && std::ranges::any_of(cluster->body.brokers, is_fenced)) co_return std::nullopt;
   const client::ClusterMetadata& metadata = admin.cluster().metadata();
-  std::set<std::int32_t> brokers;
-  for (const auto& [id, node] : metadata.nodes) brokers.insert(id);
-  const auto is_live = [&brokers](std::int32_t id) { return brokers.contains(id); };
+  const auto is_live = [&metadata](std::int32_t id) { return metadata.nodes.contains(id); };
   for (const auto& [name, topic] : metadata.topics) {
     for (const client::PartitionInfo& partition : topic.partitions) {
       if (!std::ranges::all_of(partition.replicas, is_live)) co_return std::nullopt;
@@ -51,7 +50,7 @@ Task<std::optional<std::set<std::string>>> list_stored_topics(client::Admin& adm
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
   std::set<std::string> names;
-  const auto replies = co_await admin.describe_log_dirs(std::vector(brokers.begin(), brokers.end()), request);
+  const auto replies = co_await admin.describe_log_dirs(map_keys(metadata.nodes), request);
   for (const auto& [broker, reply] : replies) {
     // Before version 3, a denial is an empty list.
     if (!reply || reply->body.error_code != 0 || reply->body.results.empty()) co_return std::nullopt;
@@ -176,11 +175,9 @@ Task<client::Answer<Sentences>> find_hidden_names(client::Admin& source, const N
     }
   }
   std::erase_if(candidates, [&](const std::string& name) {
-    const client::TopicInfo* topic = source.cluster().metadata().topic(name);
-    return (topic != nullptr && !topic->partitions.empty()) || !filters.copies_topic(name);
+    return partition_count(source, name) > 0 || !filters.copies_topic(name);
   });
-  DOHLE_CO_ASSIGN(const auto hidden,
-                  co_await find_hidden_topics(source, std::vector(candidates.begin(), candidates.end())));
+  DOHLE_CO_ASSIGN(const auto hidden, co_await find_hidden_topics(source, to_vector(candidates)));
   for (const std::string& name : hidden)
     found.push_back(fmt::format("The mirror may not describe the topic {} on the source", name));
   co_return found;

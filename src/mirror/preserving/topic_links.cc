@@ -1,6 +1,5 @@
 #include <mirror/preserving/topic_links.h>
 
-#include <algorithm>
 #include <utility>
 
 #include <base/log.h>
@@ -77,27 +76,22 @@ runtime::Task<client::Answer<>> set_link(client::Admin& admin, std::string name,
 runtime::Task<client::Answer<Links>> link_topics(client::Admin& source, client::Admin& target,
                                                  std::vector<std::string> names, bool may_fail_back) {
   Links links;
-  DOHLE_CO_ASSIGN(LinkedTopics unlinked, co_await describe_links(target, names));
-  std::vector<std::string> unlinked_names;
-  for (const std::string& name : names) {
-    const auto copy = unlinked.find(name);
-    if (copy != unlinked.end() && is_mirror_of(copy->second, source.cluster().metadata(), name)) {
-      links.copied.insert(unlinked.extract(copy));
-    } else {
-      unlinked_names.push_back(name);
-    }
+  DOHLE_CO_ASSIGN(LinkedTopics copies, co_await describe_links(target, names));
+  for (const auto& [name, copy] : copies) {
+    if (is_mirror_of(copy, source.cluster().metadata(), name)) links.copied[name] = copy;
   }
-  DOHLE_CO_ASSIGN(const LinkedTopics originals, co_await describe_links(source, unlinked_names));
-  for (const std::string& name : unlinked_names) {
+  std::erase_if(names, [&links](const std::string& name) { return links.copied.contains(name); });
+  DOHLE_CO_ASSIGN(const LinkedTopics originals, co_await describe_links(source, names));
+  for (const std::string& name : names) {
     client::Answer<LinkDecision> decision = LinkDecision{.problem = "is not known to every broker yet"};
-    if (originals.contains(name) && unlinked.contains(name)) {
-      decision = co_await link_topic(target, name, originals.at(name), unlinked.at(name), may_fail_back);
+    if (originals.contains(name) && copies.contains(name)) {
+      decision = co_await link_topic(target, name, originals.at(name), copies.at(name), may_fail_back);
     }
     if (!decision) decision = LinkDecision{.problem = "cannot be made a mirror topic: " + decision.error().message};
     if (decision->mirror_source.empty()) {
       links.problems.push_back(fmt::format("The topic {} {}", name, decision->problem));
     } else {
-      links.copied.insert(unlinked.extract(name)).position->second.mirror_source = decision->mirror_source;
+      links.copied.insert(copies.extract(name)).position->second.mirror_source = decision->mirror_source;
     }
   }
   co_return links;

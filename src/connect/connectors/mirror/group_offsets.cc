@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <utility>
 
 #include <base/collections.h>
 #include <base/topic_name.h>
+#include <client/share_admin.h>
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/acl_probes.h>
@@ -16,6 +16,7 @@
 #include <runtime/start_all.h>
 
 #include "connectors/mirror/copy_evidence.h"
+#include "connectors/mirror/mirror_clients.h"
 
 namespace dohle::connect::mm2 {
 namespace {
@@ -51,6 +52,32 @@ runtime::Task<client::Answer<>> read_group_into(client::Admin& admin, std::strin
   }
   result.offsets[name] = std::move(offsets).value_or(client::Offsets{});
   co_return client::Answer<>{};
+}
+
+runtime::Task<client::Answer<>> copy_share_group(client::Admin& source, client::Admin& target, std::string group,
+                                                 const TopicSync::Topics& topics) {
+  DOHLE_CO_ASSIGN(const auto originals, co_await client::list_share_group_offsets(source, group));
+  DOHLE_CO_ASSIGN(const auto copies, co_await mirror::list_group_offsets(target, group, true));
+  const auto copied_offset = [&copies](const TopicPartition& partition) {
+    const auto copy = copies.find(partition);
+    return copy == copies.end() || !copy->second ? -1 : copy->second->offset;
+  };
+  std::map<TopicPartition, std::int64_t> outdated;
+  for (const auto& [partition, original] : originals) {
+    if (!topics.contains(partition.topic)) continue;
+    DOHLE_CO_TRY(original);
+    if (original->start_offset < 0 || original->start_offset == copied_offset(partition)) continue;
+    outdated[partition] = client::kLatestTimestamp;
+  }
+  if (outdated.empty()) co_return client::Answer<>{};
+  client::Offsets starts;
+  for (const auto& [partition, end] : co_await target.list_offsets(std::move(outdated))) {
+    DOHLE_CO_TRY(end);
+    const std::int64_t start = std::min(originals.at(partition)->start_offset, end->offset);
+    if (start != copied_offset(partition)) starts[partition].offset = start;
+  }
+  if (starts.empty()) co_return client::Answer<>{};
+  co_return co_await mirror::alter_group_offsets(target, group, true, std::move(starts));
 }
 
 enum class Coordinators : std::uint8_t { kAvailable, kMissing, kUnknown, kDenied };
@@ -148,18 +175,12 @@ runtime::Task<GroupListing> list_selected_groups(client::Admin& admin, const Rep
 runtime::Task<GroupErrors> for_each_group(client::Admin& admin, std::vector<std::string> groups,
                                           std::function<runtime::Task<client::Answer<>>(const std::string&)> visit) {
   constexpr std::size_t kDefaultPartitions = 50;
-  const client::TopicInfo* topic = admin.cluster().metadata().topic(kConsumerOffsetsTopic);
-  const bool is_visible = topic != nullptr && !topic->partitions.empty();
-  const std::size_t partitions = is_visible ? topic->partitions.size() : kDefaultPartitions;
+  const auto visible = static_cast<std::size_t>(mirror::partition_count(admin, kConsumerOffsetsTopic));
+  const std::size_t partitions = visible > 0 ? visible : kDefaultPartitions;
   std::map<std::size_t, std::vector<std::string>> by_partition;
-  for (std::string& group : groups) {
-    const std::size_t partition = offsets_partition_of(group, partitions);
-    by_partition[partition].push_back(std::move(group));
-  }
+  for (const std::string& group : groups) by_partition[offsets_partition_of(group, partitions)].push_back(group);
   GroupErrors errors;
-  std::vector<runtime::Task<runtime::Unit>> visits;
-  visits.reserve(by_partition.size());
-  for (auto& [partition, names] : by_partition) visits.push_back(visit_in_turn(std::move(names), visit, errors));
+  auto visits = to_vector(by_partition, [&](const auto& entry) { return visit_in_turn(entry.second, visit, errors); });
   static_cast<void>(co_await runtime::start_all(std::move(visits)));
   co_return errors;
 }
@@ -171,6 +192,19 @@ runtime::Task<GroupOffsets> read_group_offsets(client::Admin& admin, Groups grou
   };
   result.errors = co_await for_each_group(admin, map_keys(groups), read);
   co_return result;
+}
+
+runtime::Task<Result<>> copy_share_offsets(client::Admin& source, client::Admin& target,
+                                           const ReplicationPolicy& policy, const TopicSync::Topics& topics) {
+  Result<> outcome;
+  const mirror::GroupList listed = co_await mirror::list_groups(source);
+  if (!listed.errors.empty()) outcome = failed_to("copy the offsets of share groups", listed.errors.begin()->second);
+  for (const auto& [name, group] : listed.groups) {
+    if (!group.is_share_group || !policy.copies_group(name)) continue;
+    const auto copied = co_await copy_share_group(source, target, name, topics);
+    if (outcome) outcome = result_of(copied, "copy the offsets of the share group " + name);
+  }
+  co_return outcome;
 }
 
 std::string describe_group_errors(std::string_view action, std::string_view cluster, const GroupErrors& errors) {

@@ -10,6 +10,7 @@
 #include <client/admin.h>
 
 #include "connectors/mirror/replication_policy.h"
+#include "connectors/mirror/topic_sync.h"
 
 namespace dohle::connect::mm2 {
 
@@ -37,6 +38,12 @@ struct GroupOffsets {
 };
 // A group that does not exist has no offsets. With `require_stable`, an open transaction's commit is an error.
 [[nodiscard]] runtime::Task<GroupOffsets> read_group_offsets(client::Admin& admin, Groups groups, bool require_stable);
+
+// Copies the start offsets of share groups into mirror topics, where they need no translation. No offset is set beyond
+// the end of its copy. A group that fails does not stop the others; the first is the error.
+[[nodiscard]] runtime::Task<Result<>> copy_share_offsets(client::Admin& source, client::Admin& target,
+                                                         const ReplicationPolicy& policy,
+                                                         const TopicSync::Topics& topics);
 
 // "Failed to ACTION of the groups a, b on CLUSTER: cause"; empty without errors.
 [[nodiscard]] std::string describe_group_errors(std::string_view action, std::string_view cluster,

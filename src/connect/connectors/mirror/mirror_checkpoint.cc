@@ -2,15 +2,12 @@
 // if asked to, commits them on the target.
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
-#include <base/bytes.h>
 #include <base/collections.h>
 #include <base/log.h>
 #include <base/prometheus.h>
@@ -36,10 +33,6 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 using Checkpoints = std::map<TopicPartition, Checkpoint>;  // of one group, by the partition on the target
-
-std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
-  return bytes ? as_text(*bytes) : std::string_view();
-}
 
 // The state of one partition according to its offset syncs.
 struct SyncedPartition {
@@ -95,16 +88,15 @@ class MirrorCheckpointTask final : public SourceTask {
                                        const client::TopicInfo& copy, std::int64_t committed);
   Task<Result<>> translate_all();
   [[nodiscard]] bool is_own_commit(const std::string& group, const TopicPartition& partition, std::int64_t offset);
-  [[nodiscard]] TopicPartition copy_of(const TopicPartition& key) const {
-    return {policy_.remote_topic(key.topic), key.partition};
-  }
   [[nodiscard]] bool has_syncs(const std::string& topic);
   Task<std::set<std::string>> find_uncopied_topics(std::set<std::string> topics);
   Task<std::set<std::string>> find_unlinked_topics(std::set<std::string> topics);
   Task<void> find_truncations(const GroupOffsets& source);
   [[nodiscard]] Checkpoints translate_group(const std::string& group, const client::Offsets& offsets);
   Task<void> start_at_log_starts(std::map<std::string, Checkpoints>& translated);
-  [[nodiscard]] std::int64_t first_unread(const TopicPartition& partition, const client::Offsets& present) const;
+  [[nodiscard]] std::int64_t first_unread(const TopicPartition& partition, const client::Offsets& present) const {
+    return std::max(find_or(present, partition).offset, find_or(log_starts_, partition));
+  }
   Task<void> inspect_inherited_records(const GroupOffsets& present);
   [[nodiscard]] client::Offsets plan_commit(const std::string& group, const client::Offsets& present);
   Task<client::Answer<>> commit_group(std::string group, client::Offsets changes);
@@ -199,8 +191,8 @@ Task<void> MirrorCheckpointTask::list_groups() {
 
 void MirrorCheckpointTask::take_sync(const client::ConsumerRecord& record) {
   const auto header = [&record](std::string_view key) -> std::optional<std::string_view> {
-    const auto found = std::ranges::find(record.headers, key, &records::Header::key);
-    return found == record.headers.end() ? std::nullopt : std::optional(text_or_empty(found->value));
+    const auto* found = find_by(record.headers, &records::Header::key, key);
+    return found == nullptr ? std::nullopt : std::optional(text_or_empty(found->value));
   };
   auto sync =
       decode_offset_sync(text_or_empty(record.key), text_or_empty(record.value), header(kRunLengthHeader).value_or(""));
@@ -261,9 +253,7 @@ Task<std::set<std::string>> MirrorCheckpointTask::find_uncopied_topics(std::set<
     const auto name_of = [&](const std::string& topic) {
       return admin == &*source_ ? topic : policy_.remote_topic(topic);
     };
-    std::vector<std::string> names;
-    std::ranges::transform(topics, std::back_inserter(names), name_of);
-    std::vector<TopicPartition> partitions = mirror::partitions_of(admin->cluster(), names);
+    std::vector<TopicPartition> partitions = mirror::partitions_of(admin->cluster(), to_vector(topics, name_of));
     std::set<std::string> used;
     const auto isolation = client::IsolationLevel::kReadUncommitted;
     for (const auto& [key, bounds] : co_await mirror::list_log_bounds(*admin, std::move(partitions), isolation)) {
@@ -296,7 +286,7 @@ Task<void> MirrorCheckpointTask::find_truncations(const GroupOffsets& source) {
 Checkpoints MirrorCheckpointTask::translate_group(const std::string& group, const client::Offsets& offsets) {
   Checkpoints checkpoints;
   for (const auto& [partition, commit] : offsets) {
-    const TopicPartition remote = copy_of(partition);
+    const TopicPartition remote{policy_.remote_topic(partition.topic), partition.partition};
     const client::TopicInfo* copy = target_->cluster().metadata().topic(remote.topic);
     if (copy == nullptr || copy->partition(remote.partition) == nullptr) continue;
     std::int64_t position = commit.offset;
@@ -386,14 +376,8 @@ Value commit_key(const std::string& group, const TopicPartition& partition) {
 // Whether that is the last offset that the mirror committed on the target, also before a restart.
 bool MirrorCheckpointTask::is_own_commit(const std::string& group, const TopicPartition& partition,
                                          std::int64_t offset) {
-  const client::Offsets& own = committed_[group];
-  if (const auto found = own.find(partition); found != own.end()) return found->second.offset == offset;
+  if (const auto* own = find_or_null(committed_[group], partition)) return own->offset == offset;
   return json_integer(context_.stored_offset(commit_key(group, partition)), "committed") == offset;
-}
-
-std::int64_t MirrorCheckpointTask::first_unread(const TopicPartition& partition, const client::Offsets& present) const {
-  const std::int64_t log_start = log_starts_.contains(partition) ? log_starts_.at(partition) : 0;
-  return std::max(present.contains(partition) ? present.at(partition).offset : -1, log_start);
 }
 
 Task<void> MirrorCheckpointTask::inspect_inherited_records(const GroupOffsets& present) {
@@ -403,8 +387,7 @@ Task<void> MirrorCheckpointTask::inspect_inherited_records(const GroupOffsets& p
     for (const auto& [partition, checkpoint] : latest_.at(group)) {
       const std::int64_t from = first_unread(partition, offsets);
       if (from >= std::min(checkpoint.downstream, synced_[origins_[partition]].uninspected_end)) continue;
-      std::int64_t& start = starts.try_emplace(partition, from).first->second;
-      start = std::min(start, from);
+      starts[partition] = std::min(find_or(starts, partition, from), from);
     }
   }
   const std::int64_t deadline_ms = clients_.now_ms() + kRoundMs;
@@ -432,7 +415,7 @@ Task<void> MirrorCheckpointTask::inspect_inherited_records(const GroupOffsets& p
 client::Offsets MirrorCheckpointTask::plan_commit(const std::string& group, const client::Offsets& present) {
   client::Offsets changes;
   for (const auto& [partition, checkpoint] : latest_.at(group)) {
-    const std::int64_t there = present.contains(partition) ? present.at(partition).offset : -1;
+    const std::int64_t there = find_or(present, partition).offset;
     // Without the source there is nothing new, so a group that has been at its checkpoint and is behind it was reset.
     std::int64_t& reached = reached_[group].try_emplace(partition, -1).first->second;
     if (!changes_ && there >= 0 && reached == checkpoint.downstream) continue;
@@ -510,7 +493,6 @@ void MirrorCheckpointTask::update_warning() {
 }
 
 std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints() {
-  const SchemaRef bytes = schema_of(Type::kBytes);
   std::vector<SourceRecord> records;
   for (const auto& [group, checkpoints] : latest_) {
     for (const auto& [partition, checkpoint] : checkpoints) {
@@ -521,12 +503,7 @@ std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints() {
                                                          {"topic", partition.topic},
                                                          {"partition", std::to_string(partition.partition)}});
       unacknowledged_[labels] = context_.clock.now();
-      KeyAndValue encoded = encode(checkpoint);
-      records.push_back({.topic = policy_.checkpoints_topic(),
-                         .timestamp_ms = context_.clock.wall_ms(),
-                         .key = {bytes, Value::Octets{std::move(encoded.key)}},
-                         .value = {bytes, Value::Octets{std::move(encoded.value)}},
-                         .topic_partition = 0});
+      records.push_back(internal_record(policy_.checkpoints_topic(), encode(checkpoint), context_.clock.wall_ms()));
     }
   }
   return records;

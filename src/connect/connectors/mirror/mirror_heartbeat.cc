@@ -28,11 +28,7 @@ class MirrorHeartbeatTask final : public SourceTask {
     const std::int64_t now_ms = context_.clock.wall_ms();
     KeyAndValue heartbeat =
         encode_heartbeat(config.text("source.cluster.alias"), config.text("target.cluster.alias"), now_ms);
-    return std::vector<SourceRecord>{{.topic = std::string(kHeartbeatsTopic),
-                                      .timestamp_ms = now_ms,
-                                      .key = {schema_of(Type::kBytes), Value::Octets{std::move(heartbeat.key)}},
-                                      .value = {schema_of(Type::kBytes), Value::Octets{std::move(heartbeat.value)}},
-                                      .topic_partition = 0}};
+    return std::vector{internal_record(std::string(kHeartbeatsTopic), std::move(heartbeat), now_ms)};
   }
 
   SourceHealth health() const override {

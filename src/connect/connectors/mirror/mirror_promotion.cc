@@ -1,7 +1,6 @@
 #include <connect/mirror_promotion.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include <base/collections.h>

@@ -47,6 +47,14 @@ bool unpack(std::string_view in, auto&... fields) { return (take_field(in, field
 
 }  // namespace
 
+SourceRecord internal_record(std::string topic, KeyAndValue content, std::int64_t timestamp_ms) {
+  return {.topic = std::move(topic),
+          .timestamp_ms = timestamp_ms,
+          .key = {schema_of(Type::kBytes), Value::Octets{std::move(content.key)}},
+          .value = {schema_of(Type::kBytes), Value::Octets{std::move(content.value)}},
+          .topic_partition = 0};
+}
+
 KeyAndValue encode(const OffsetSync& sync) {
   return {packed(sync.partition.topic, sync.partition.partition), packed(sync.run.upstream, sync.run.downstream)};
 }

@@ -11,10 +11,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
+#include <base/bytes.h>
 #include <base/ids.h>
-#include <base/uuid.h>
+#include <connect/connector.h>
 #include <connect/value.h>
 #include <mirror/copying/partition_copy.h>
 
@@ -31,10 +31,17 @@ inline constexpr std::string_view kInheritedHeader = "dohle.inherited.offsets"; 
 [[nodiscard]] std::string encode(const mirror::ForeignRange& range);
 [[nodiscard]] mirror::ForeignRange decode_foreign_range(std::string_view text);
 
+[[nodiscard]] inline std::string_view text_or_empty(const std::optional<Bytes>& bytes) {
+  return as_text(bytes.value_or(Bytes{}));
+}
+
 struct KeyAndValue {
   std::string key;
   std::string value;
 };
+
+// For a topic with one partition.
+[[nodiscard]] SourceRecord internal_record(std::string topic, KeyAndValue content, std::int64_t timestamp_ms);
 
 struct OffsetSync {
   TopicPartition partition;  // under its name on the source

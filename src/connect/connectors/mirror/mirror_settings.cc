@@ -16,9 +16,21 @@ namespace {
 
 using enum KeyType;
 
+ConfigKey flag_row(std::string_view name, bool default_value, std::string_view about) {
+  return {.name = name, .type = kBoolean, .otherwise = default_value ? "true" : "false", .about = about};
+}
+
+ConfigKey replicas_row(std::string_view name, std::string_view default_value, std::string_view about) {
+  return {.name = name, .type = kInt, .otherwise = default_value, .about = about, .min = -1};
+}
+
+ConfigKey fixed_class_row(std::string_view name, std::string_view class_name) {
+  return {name, kClass, class_name, "Only the default is supported.", {class_name}};
+}
+
 ConfigKeys policy_keys() {
   return {
-      {.name = "enabled", .type = kBoolean, .otherwise = "true", .about = "Whether the flow copies topics and groups."},
+      flag_row("enabled", true, "Whether the flow copies topics and groups."),
       {.name = "source.cluster.alias", .otherwise = "source", .about = "The name of the cluster that is read."},
       {.name = "target.cluster.alias", .otherwise = "target", .about = "The name of the cluster that is written."},
       {.name = "topics", .type = kList, .otherwise = ".*", .about = "Topics to copy: names or regular expressions."},
@@ -53,140 +65,67 @@ ConfigKeys policy_keys() {
       {.name = "replication.policy.separator",
        .otherwise = ".",
        .about = "Between the name of a cluster and that of a topic."},
-      {.name = "replication.policy.internal.topic.separator.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether MirrorMaker's own topics use that separator too."},
-      {.name = "topic.filter.class",
-       .type = kClass,
-       .otherwise = "org.apache.kafka.connect.mirror.DefaultTopicFilter",
-       .about = "Only the default is supported.",
-       .allowed = {"org.apache.kafka.connect.mirror.DefaultTopicFilter"}},
-      {.name = "group.filter.class",
-       .type = kClass,
-       .otherwise = "org.apache.kafka.connect.mirror.DefaultGroupFilter",
-       .about = "Only the default is supported.",
-       .allowed = {"org.apache.kafka.connect.mirror.DefaultGroupFilter"}},
-      {.name = "config.property.filter.class",
-       .type = kClass,
-       .otherwise = "org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter",
-       .about = "Only the default is supported.",
-       .allowed = {"org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter"}},
+      flag_row("replication.policy.internal.topic.separator.enabled", true,
+               "Whether MirrorMaker's own topics use that separator too."),
+      fixed_class_row("topic.filter.class", "org.apache.kafka.connect.mirror.DefaultTopicFilter"),
+      fixed_class_row("group.filter.class", "org.apache.kafka.connect.mirror.DefaultGroupFilter"),
+      fixed_class_row("config.property.filter.class", "org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter"),
   };
 }
 
 ConfigKeys topic_keys() {
   return {
-      {.name = "heartbeats.replication.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether heartbeats are copied even if `topics` does not match them."},
-      {.name = "heartbeats.rename.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether IdentityReplicationPolicy adds the source's alias to names that end with `heartbeats`."},
-      {.name = "duplicate.check.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether it leaves out topics whose records would be copied back to where they came from."},
-      {.name = "keep.source.retention.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether a copy's retention and cleanup policy are changed if it would keep less than its source."},
-      {.name = "migration.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether copies get the effective settings, replicas, ACLs and quotas, as with `dohle mirror`."},
-      {.name = "log.active.topics.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether it logs the topics in which records are arriving, when they change."},
-      {.name = "replication.factor",
-       .type = kInt,
-       .otherwise = "2",
-       .about = "Of copies; -1 is the target's default.",
-       .min = -1},
-      {.name = "offset-syncs.topic.replication.factor",
-       .type = kInt,
-       .otherwise = "3",
-       .about = "Of the offset syncs topic.",
-       .min = -1},
-      {.name = "checkpoints.topic.replication.factor",
-       .type = kInt,
-       .otherwise = "3",
-       .about = "Of the checkpoints topic.",
-       .min = -1},
-      {.name = "heartbeats.topic.replication.factor",
-       .type = kInt,
-       .otherwise = "3",
-       .about = "Of the heartbeats topic.",
-       .min = -1},
+      flag_row("heartbeats.replication.enabled", true,
+               "Whether heartbeats are copied even if `topics` does not match them."),
+      flag_row("heartbeats.rename.enabled", true,
+               "Whether IdentityReplicationPolicy adds the source's alias to names that end with `heartbeats`."),
+      flag_row("duplicate.check.enabled", false,
+               "Whether it leaves out topics whose records would be copied back to where they came from."),
+      flag_row("keep.source.retention.enabled", false,
+               "Whether a copy's retention and cleanup policy are changed if it would keep less than its source."),
+      flag_row("migration.enabled", false,
+               "Whether copies get the effective settings, replicas, ACLs and quotas, as with `dohle mirror`."),
+      flag_row("log.active.topics.enabled", false,
+               "Whether it logs the topics in which records are arriving, when they change."),
+      replicas_row("replication.factor", "2", "Of copies; -1 is the target's default."),
+      replicas_row("offset-syncs.topic.replication.factor", "3", "Of the offset syncs topic."),
+      replicas_row("checkpoints.topic.replication.factor", "3", "Of the checkpoints topic."),
+      replicas_row("heartbeats.topic.replication.factor", "3", "Of the heartbeats topic."),
       {.name = "offset-syncs.topic.location",
        .otherwise = "source",
        .about = "The cluster that holds the offset syncs topic.",
        .allowed = {"source", "target"}},
-      {.name = "emit.offset-syncs.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether offset syncs are written. Checkpoints need them."},
+      flag_row("emit.offset-syncs.enabled", true, "Whether offset syncs are written. Checkpoints need them."),
       {.name = "offset.lag.max",
        .type = kLong,
        .otherwise = "100",
        .about = "After so many records a sync is written at once; otherwise within a second.",
        .min = 0},
-  };
-}
-
-ConfigKeys forwarding_keys() {
-  return {
-      {.name = "batch.forwarding.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether the task writes whole batches to the target cluster itself, without the worker's converters."},
-      {.name = "offsets.preserved",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether every record keeps its offset. The target must be Dohle, and copies are read-only there."},
-      {.name = "failback.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "With offsets.preserved: whether a topic becomes a mirror of the one that was promoted from it."},
+      flag_row("batch.forwarding.enabled", false,
+               "Whether the task writes whole batches to the target cluster itself, without the worker's converters."),
+      flag_row("offsets.preserved", false,
+               "Whether every record keeps its offset. The target must be Dohle, and copies are read-only there."),
+      flag_row("failback.enabled", false,
+               "With offsets.preserved: whether a topic becomes a mirror of the one that was promoted from it."),
   };
 }
 
 ConfigKeys schedule_keys() {
   return {
-      {.name = "refresh.topics.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether it looks for new topics and partitions."},
+      flag_row("refresh.topics.enabled", true, "Whether it looks for new topics and partitions."),
       {.name = "refresh.topics.interval.seconds", .type = kLong, .otherwise = "10", .about = "How often."},
-      {.name = "refresh.groups.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether it looks for new groups."},
+      flag_row("refresh.groups.enabled", true, "Whether it looks for new groups."),
       {.name = "refresh.groups.interval.seconds", .type = kLong, .otherwise = "10", .about = "How often."},
-      {.name = "sync.topic.configs.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether it copies topic settings."},
+      flag_row("sync.topic.configs.enabled", true, "Whether it copies topic settings."),
       {.name = "sync.topic.configs.interval.seconds", .type = kLong, .otherwise = "60", .about = "How often."},
-      {.name = "sync.topic.acls.enabled", .type = kBoolean, .otherwise = "true", .about = "Whether it copies ACLs."},
+      flag_row("sync.topic.acls.enabled", true, "Whether it copies ACLs."),
       {.name = "sync.topic.acls.interval.seconds", .type = kLong, .otherwise = "60", .about = "How often."},
-      {.name = "sync.group.offsets.enabled",
-       .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether it commits translated offsets for groups without members on the target."},
+      flag_row("sync.group.offsets.enabled", false,
+               "Whether it commits translated offsets for groups without members on the target."),
       {.name = "sync.group.offsets.interval.seconds", .type = kLong, .otherwise = "60", .about = "How often."},
-      {.name = "emit.checkpoints.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether it writes checkpoints."},
+      flag_row("emit.checkpoints.enabled", true, "Whether it writes checkpoints."),
       {.name = "emit.checkpoints.interval.seconds", .type = kLong, .otherwise = "60", .about = "How often."},
-      {.name = "emit.heartbeats.enabled",
-       .type = kBoolean,
-       .otherwise = "true",
-       .about = "Whether it writes heartbeats."},
+      flag_row("emit.heartbeats.enabled", true, "Whether it writes heartbeats."),
       {.name = "emit.heartbeats.interval.seconds", .type = kLong, .otherwise = "1", .about = "How often."},
   };
 }
@@ -194,7 +133,7 @@ ConfigKeys schedule_keys() {
 }  // namespace
 
 const ConfigKeys& mirror_keys() {
-  static const ConfigKeys kKeys = joined_keys({policy_keys(), topic_keys(), forwarding_keys(), schedule_keys()});
+  static const ConfigKeys kKeys = joined_keys({policy_keys(), topic_keys(), schedule_keys()});
   return kKeys;
 }
 

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <functional>
 #include <map>
-#include <memory>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "connectors/mirror/group_offsets.h"
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_source_task.h"
 
@@ -324,7 +324,8 @@ void MirrorSourceTask::finish(PeriodicWork& work, const Result<>& outcome) {
 Task<void> MirrorSourceTask::copy_metadata() {
   if (config_sync_.schedule.is_due(now_ms())) finish(config_sync_, co_await topic_sync_->copy_configs(topics_));
   if (acl_sync_.schedule.is_due(now_ms())) finish(acl_sync_, co_await topic_sync_->copy_access(topics_));
-  if (share_sync_.schedule.is_due(now_ms())) finish(share_sync_, co_await copy_share_groups());
+  if (share_sync_.schedule.is_due(now_ms()))
+    finish(share_sync_, co_await copy_share_offsets(*source_, *target_, policy_, topics_));
 }
 
 void MirrorSourceTask::assign(const TopicSync::Topics& topics) {

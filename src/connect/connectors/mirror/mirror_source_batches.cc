@@ -7,7 +7,6 @@
 #include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
-#include <mirror/preserving/share_offsets.h>
 
 #include "api/clients.h"
 #include "connectors/mirror/mirror_source_task.h"
@@ -103,22 +102,12 @@ runtime::Task<Result<>> MirrorSourceTask::link(TopicSync::Topics& topics) {
       co_await mirror::link_topics(*source_, *target_, map_keys(topics), context_.config.flag("failback.enabled"));
   if (links) links_ = std::move(links->copied);
   std::erase_if(topics, [this](const auto& entry) {
-    const auto link = links_.find(entry.first);
-    const std::string& cluster_id = source_->cluster().metadata().cluster_id;
-    return link == links_.end() ||
-           !mirror::names_topic(link->second.mirror_source, mirror::topic_identity(cluster_id, entry.second.id));
+    const std::string identity = mirror::topic_identity(source_->cluster().metadata().cluster_id, entry.second.id);
+    return !mirror::names_topic(find_or(links_, entry.first).mirror_source, identity);
   });
   if (!links) co_return failed_to("read the settings of mirror topics", links.error());
   if (links->problems.empty()) co_return Result<>{};
   co_return fail(Errc::kWouldBlock, first_of(links->problems, "topics"));
-}
-
-runtime::Task<Result<>> MirrorSourceTask::copy_share_groups() {
-  const auto copied = co_await mirror::copy_share_offsets(
-      *source_, *target_, [this](std::string_view group) { return policy_.copies_group(group); },
-      [this](std::string_view topic) { return topics_.contains(topic); });
-  if (!copied) co_return fail(Errc::kWouldBlock, copied.error().message);
-  co_return Result<>{};
 }
 
 }  // namespace dohle::connect::mm2

@@ -44,10 +44,6 @@ void MirrorSourceTask::fill(SourceRecord& out, const client::ConsumerRecord& rec
   }
 }
 
-bool MirrorSourceTask::may_poll() const {
-  return in_flight_.size() < kMaxPollsInFlight && bytes_in_flight_ < kMaxBytesInFlight;
-}
-
 runtime::Task<Result<>> MirrorSourceTask::fetch(std::int64_t wait_ms) {
   if (taken_ < fetched_.size()) co_return Result<>{};
   auto polled = co_await copier_->fetch_records(wait_ms);
@@ -60,7 +56,7 @@ runtime::Task<Result<>> MirrorSourceTask::fetch(std::int64_t wait_ms) {
 runtime::Task<Result<std::vector<SourceRecord>>> MirrorSourceTask::read() {
   std::vector<SourceRecord> records;
   is_pipelined_ |= !in_flight_.empty();
-  if (!may_poll()) {
+  if (in_flight_.size() >= kMaxPollsInFlight || bytes_in_flight_ >= kMaxBytesInFlight) {
     // The runtime looks for acknowledgements between polls.
     co_await runtime::sleep_for(std::chrono::milliseconds(awaits_acknowledgements() ? 100 : 1));
     co_return records;

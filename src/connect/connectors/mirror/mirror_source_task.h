@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -123,7 +122,6 @@ class MirrorSourceTask final : public RewindingSource {
   void record_age(Sensor sensor, CopiedPartition& partition, std::int64_t timestamp_ms);
   void record_backlog();
   runtime::Task<Result<>> check_open_transactions(std::map<TopicPartition, std::int64_t> stalled);
-  [[nodiscard]] bool may_poll() const;
   Result<> check_read(const client::KafkaError& error);
   runtime::Task<Result<>> fetch(std::int64_t wait_ms);
   runtime::Task<Result<std::vector<SourceRecord>>> read();
@@ -158,7 +156,6 @@ class MirrorSourceTask final : public RewindingSource {
   void on_forwarded(mirror::PartitionCopy& copy, const mirror::OutgoingBatch& batch);
   [[nodiscard]] std::vector<SourceRecord> take_forwarded();
   runtime::Task<Result<>> link(TopicSync::Topics& topics);
-  runtime::Task<Result<>> copy_share_groups();
 
   TaskContext context_;
   ReplicationPolicy policy_;

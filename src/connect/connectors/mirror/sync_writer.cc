@@ -42,9 +42,4 @@ void SyncWriter::check_acknowledgements() {
     error_ = fmt::format("Writes to {} have not been acknowledged", topic_);
 }
 
-runtime::Task<void> SyncWriter::close() {
-  constexpr std::int64_t kCloseTimeoutMs = 900;
-  co_await producer_.close(kCloseTimeoutMs);
-}
-
 }  // namespace dohle::connect::mm2

@@ -1,7 +1,6 @@
 // SyncWriter: turns the target offsets of copied records into offset syncs. Used on the task's shard.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include <client/producer.h>
@@ -21,7 +20,7 @@ class SyncWriter {
   // Called every second.
   void check_acknowledgements();
   // Before destruction.
-  [[nodiscard]] runtime::Task<void> close();
+  [[nodiscard]] runtime::Task<void> close() { return producer_.close(/*timeout_ms=*/900); }
   // Why the last sync could not be written; empty if it was.
   [[nodiscard]] const std::string& error() const { return error_; }
   [[nodiscard]] const std::string& topic() const { return topic_; }

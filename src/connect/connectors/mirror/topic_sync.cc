@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <fmt/format.h>
 
@@ -27,8 +28,10 @@ Task<Result<>> create_if_missing(client::Admin& admin, mirror::NewTopic topic) {
 
 }  // namespace
 
-mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics) {
-  return {{std::move(topics), {}, [&policy](std::string_view name) { return policy.copies_topic(name); }},
+mirror::AclScope migration_scope(const ReplicationPolicy& policy, const std::vector<std::string>& topics) {
+  return {{std::set(topics.begin(), topics.end()),
+           {},
+           [&policy](std::string_view name) { return policy.copies_topic(name); }},
           {{}, {}, [&policy](std::string_view name) { return policy.copies_group(name); }},
           policy.offsets_topic()};
 }
@@ -46,10 +49,8 @@ Task<Result<>> create_internal_topic(client::Admin& admin, std::string name, std
 Task<Result<std::vector<std::string>>> list_selected_topics(client::Admin& admin, const ReplicationPolicy& policy,
                                                             std::string cluster) {
   DOHLE_CO_TRY(result_of(co_await admin.refresh_metadata(), "reach " + cluster));
-  std::vector<std::string> names;
-  for (const auto& [name, topic] : admin.cluster().metadata().topics) {
-    if (policy.copies_topic(name)) names.push_back(name);
-  }
+  std::vector<std::string> names = map_keys(admin.cluster().metadata().topics);
+  std::erase_if(names, [&policy](const std::string& name) { return !policy.copies_topic(name); });
   co_return names;
 }
 
@@ -123,8 +124,7 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
 
 Task<Result<>> TopicSync::create_or_grow(const std::string& name, std::int32_t partitions) {
   const std::string remote = policy_.remote_topic(name);
-  const client::TopicInfo* copy = target_.cluster().metadata().topic(remote);
-  std::int64_t present = copy == nullptr ? 0 : std::ssize(copy->partitions);
+  std::int64_t present = mirror::partition_count(target_, remote);
   if (present == 0) {
     DOHLE_CO_ASSIGN(const PlannedTopic plan, co_await plan_topic(name, partitions));
     DOHLE_CO_TRY(co_await create_if_missing(target_, plan.request));
@@ -162,7 +162,7 @@ Task<Result<>> TopicSync::prepare_copies(Topics& topics) {
   std::erase_if(fresh, [this](const auto& entry) { return widened_.contains(entry.second.target_id); });
   if (fresh.empty() || !config_.flag("sync.topic.configs.enabled")) co_return Result<>{};
   // A failure, such as a missing ACL, does not delay copying: copy_configs() repeats this, and reports it.
-  const auto comparisons = co_await compare_settings(fresh);
+  const auto comparisons = co_await compare_settings(map_keys(fresh));
   if (comparisons) static_cast<void>(co_await widen_copies(*comparisons));
   Result<> outcome;
   for (const auto& [name, topic] : fresh) {
@@ -176,13 +176,8 @@ Task<Result<>> TopicSync::prepare_copies(Topics& topics) {
   co_return outcome;
 }
 
-Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(const Topics& topics) {
-  std::vector<std::string> names;
-  std::vector<std::string> remote_names;
-  for (const auto& [name, topic] : topics) {
-    names.push_back(name);
-    remote_names.push_back(policy_.remote_topic(name));
-  }
+Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(std::vector<std::string> names) {
+  auto remote_names = to_vector(names, [this](const std::string& name) { return policy_.remote_topic(name); });
   const auto sources = co_await mirror::describe_settings(source_, ConfigResource::kTopic, std::move(names));
   if (!sources) co_return failed_to("read the settings of topics on " + policy_.source(), sources.error());
   const auto copies = co_await mirror::describe_settings(target_, ConfigResource::kTopic, std::move(remote_names));
@@ -236,16 +231,13 @@ Task<Result<>> TopicSync::widen_copies(const Comparisons& comparisons) {
     }
   }
   const auto altered = co_await mirror::alter_settings(target_, ConfigResource::kTopic, std::move(changes));
-  if (!altered)
-    co_return failed_to("raise the retention or the limits of topics on " + policy_.target(), altered.error());
+  DOHLE_CO_TRY(result_of(altered, "raise the retention or the limits of topics on " + policy_.target()));
   if (remaining.empty()) co_return Result<>{};
   co_return fail(Errc::kWouldBlock, first_of(remaining, "settings"));
 }
 
 Task<Result<std::vector<std::string>>> TopicSync::prevent_early_expiry(std::map<std::string, std::int64_t> leads_ms) {
-  Topics topics;
-  for (const auto& [name, lead_ms] : leads_ms) topics[name] = {};
-  DOHLE_CO_ASSIGN(const Comparisons comparisons, co_await compare_settings(topics));
+  DOHLE_CO_ASSIGN(const Comparisons comparisons, co_await compare_settings(map_keys(leads_ms)));
   std::vector<std::string> remaining;
   for (const auto& [name, comparison] : comparisons) {
     const auto early = mirror::find_early_expiry(comparison.copy.values, comparison.source.values, leads_ms.at(name));
@@ -260,7 +252,7 @@ Task<Result<std::vector<std::string>>> TopicSync::prevent_early_expiry(std::map<
 }
 
 Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
-  DOHLE_CO_ASSIGN(Comparisons comparisons, co_await compare_settings(topics));
+  DOHLE_CO_ASSIGN(Comparisons comparisons, co_await compare_settings(map_keys(topics)));
   const mirror::SettingRules rules = setting_rules();
   std::map<std::string, mirror::SettingChanges> changes;
   std::map<std::string, PropertyMap> sources;
@@ -273,7 +265,7 @@ Task<Result<>> TopicSync::copy_configs(const Topics& topics) {
   const auto altered = co_await mirror::alter_settings(target_, ConfigResource::kTopic, changes);
   if (altered) previous_source_ = std::move(sources);
   if (!changes.empty()) {
-    DOHLE_CO_ASSIGN(comparisons, co_await compare_settings(topics));
+    DOHLE_CO_ASSIGN(comparisons, co_await compare_settings(map_keys(topics)));
   }
   // Also after a failure, so that a setting that the target rejects costs no record.
   const Result<> widened = co_await widen_copies(comparisons);
@@ -308,9 +300,7 @@ mirror::Acls TopicSync::read_only_acls(const mirror::Acls& originals, const Topi
 
 Task<Result<>> TopicSync::copy_access(const Topics& topics) {
   const std::string action = is_migration_ ? "copy ACLs" : "copy ACLs (see sync.topic.acls.enabled)";
-  std::set<std::string> names;
-  for (const auto& [name, topic] : topics) names.insert(name);
-  mirror::MigrationState state{migration_scope(policy_, std::move(names))};
+  mirror::MigrationState state{migration_scope(policy_, map_keys(topics))};
   mirror::AccessChanges changes;
   if (is_migration_ || config_.flag("offsets.preserved")) {
     DOHLE_CO_TRY(result_of(co_await mirror::read_access(source_, target_, state, is_migration_), action));
@@ -331,11 +321,9 @@ Task<Result<>> TopicSync::copy_access(const Topics& topics) {
   const auto acls = co_await mirror::create_acls(target_, std::move(changes.acls));
   const auto quotas = co_await mirror::set_quotas(target_, std::move(changes.quotas));
   const auto groups = co_await mirror::alter_settings(target_, ConfigResource::kGroup, std::move(changes.groups));
-  if (!acls) co_return failed_to(action, acls.error());
-  if (!quotas || !groups)
-    co_return failed_to(quotas ? "copy the settings of groups" : "copy quotas",
-                        quotas ? groups.error() : quotas.error());
-  co_return Result<>{};
+  DOHLE_CO_TRY(result_of(acls, action));
+  DOHLE_CO_TRY(result_of(quotas, "copy quotas"));
+  co_return result_of(groups, "copy the settings of groups");
 }
 
 }  // namespace dohle::connect::mm2

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,7 +34,7 @@ namespace dohle::connect::mm2 {
 }
 
 // The filters, and these topics as the copied ones.
-[[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, std::set<std::string> topics);
+[[nodiscard]] mirror::AclScope migration_scope(const ReplicationPolicy& policy, const std::vector<std::string>& topics);
 
 class TopicSync {
  public:
@@ -80,7 +79,7 @@ class TopicSync {
   };
   using Comparisons = std::map<std::string, Comparison, std::less<>>;  // by the names of the source
   // Leaves out topics that the brokers of either cluster do not know.
-  [[nodiscard]] runtime::Task<Result<Comparisons>> compare_settings(const Topics& topics);
+  [[nodiscard]] runtime::Task<Result<Comparisons>> compare_settings(std::vector<std::string> names);
   [[nodiscard]] bool may_correct(const mirror::Shortfall& shortfall, const mirror::EffectiveSettings& copy) const;
   // Changes the copies that would reject or delete records which their sources keep. The error names a copy that would
   // still delete records.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/record_reader.h>
 
@@ -76,14 +77,10 @@ Task<Result<>> plan_topics(TopicSync& sync, mirror::MigrationState& state, std::
 
 }  // namespace
 
-Task<Result<mirror::MigrationState>> MigrationReport::read(std::set<std::string> topics) const {
-  const std::vector names(topics.begin(), topics.end());
-  mirror::MigrationState state{migration_scope(policy, std::move(topics))};
-  client::Answer<> outcome = co_await mirror::read_topics(source, names, state.source);
-  if (outcome) outcome = co_await mirror::read_topics(target, names, state.target);
-  if (outcome) outcome = co_await mirror::read_access(source, target, state, true);
-  if (!outcome) co_return failed_to("read the settings, ACLs and groups", outcome.error());
-  co_await mirror::read_brokers(source, target, state);
+Task<Result<mirror::MigrationState>> MigrationReport::read(std::vector<std::string> topics) const {
+  mirror::MigrationState state{migration_scope(policy, topics)};
+  const auto outcome = co_await mirror::read_dependencies(source, target, state);
+  DOHLE_CO_TRY(result_of(outcome, "read the settings, ACLs and groups"));
   co_return state;
 }
 
@@ -119,20 +116,19 @@ Task<Result<MigrationPlan>> MigrationReport::plan() const {
       plan.bytes = plan.bytes && size != sizes.end() ? std::optional(*plan.bytes + size->second) : std::nullopt;
     }
   }
-  const std::vector names(plan.remaining.topics.begin(), plan.remaining.topics.end());
   const GroupListing listing = co_await list_selected_groups(source, policy, "the source");
   const GroupOffsets groups = co_await read_group_offsets(source, listing.groups, false);
   plan.remaining.groups = std::ssize(listing.groups);
   plan.remaining.unknowns = listing.problems;
   if (!groups.errors.empty())
     plan.remaining.unknowns.push_back(describe_group_errors("read the offsets", "the source", groups.errors));
-  if (const auto pattern = policy.unmatched_topic_pattern(names))
+  if (const auto pattern = policy.unmatched_topic_pattern(map_keys(topics)))
     plan.remaining.unknowns.push_back(*pattern + " matches no topic of the source");
   for (const auto& [name, kind] : listing.groups) {
     if (kind == GroupKind::kShare && !options.requires_equal_offsets)
       plan.remaining.differences.push_back(fmt::format("The share group {} is copied only with --keep-offsets", name));
   }
-  DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await read(plan.remaining.topics));
+  DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await read(map_keys(topics)));
   for (const auto& [name, topic] : topics) {
     if (!options.requires_equal_offsets)
       state.source.marker_leads_ms[name] = co_await mirror::sample_marker_lead(source, name, topic.partitions);

@@ -1,8 +1,6 @@
 // The differences of a migration that are not in records or group offsets, for the verifier and for --plan.
 #pragma once
 
-#include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,7 +21,7 @@ struct MigrationReport {
   const VerifierOptions& options;
 
   // Reads both clusters.
-  [[nodiscard]] runtime::Task<Result<mirror::MigrationState>> read(std::set<std::string> topics) const;
+  [[nodiscard]] runtime::Task<Result<mirror::MigrationState>> read(std::vector<std::string> topics) const;
   // Adds the differences to `out`, and the accepted ones as notes. `groups` are the selected ones of the source.
   void add_differences(const mirror::MigrationState& state, const GroupOffsets& groups, Verification& out) const;
   [[nodiscard]] runtime::Task<Result<MigrationPlan>> plan() const;

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include <base/collections.h>
 #include <client/producer.h>
 #include <connect/json_text.h>
 #include <connect/mirror_verifier.h>
@@ -41,7 +42,7 @@ runtime::Task<client::Answer<>> write_state(client::Cluster& cluster, StateRecor
 
 // The key is [connector, source partition].
 void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
-  const std::string_view key_text = as_text(record.key.value_or(Bytes{}));
+  const std::string_view key_text = text_or_empty(record.key);
   const auto key = parse_json(key_text);
   const auto* parts = key ? key->as<Value::List>() : nullptr;
   if (parts == nullptr || parts->size() != 2) return;
@@ -54,7 +55,7 @@ void MirrorHistory::take_offset(const client::ConsumerRecord& record) {
   }
   const auto partition = json_integer(source, "partition");
   if (!partition || source.find("cluster") == nullptr) return;
-  const auto offset = parse_json(as_text(record.value.value_or(Bytes{})));
+  const auto offset = parse_json(text_or_empty(record.value));
   positions_[{std::string(source.text_at("topic")), static_cast<std::int32_t>(*partition)}] =
       offset ? decode_source_position(*offset) : SourcePosition{};
 }
@@ -64,15 +65,12 @@ runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
   DOHLE_CO_TRY(co_await follower_.read_new(target_, mirror::partitions_of(target_.cluster(), {policy_.offsets_topic()}),
                                            take_position));
   // A MirrorMaker that keeps the names of topics may have any alias.
-  std::vector<std::string> topics;
-  for (const auto& [name, topic] : target_.cluster().metadata().topics) {
-    if (name.ends_with(".checkpoints.internal")) topics.push_back(name);
-  }
+  std::vector<std::string> topics = map_keys(target_.cluster().metadata().topics);
+  std::erase_if(topics, [](const std::string& name) { return !name.ends_with(".checkpoints.internal"); });
   if (target_.cluster().metadata().topic(policy_.checkpoints_topic()) != nullptr)
     topics = {policy_.checkpoints_topic()};
   const auto take_checkpoint = [this](const client::ConsumerRecord& record) {
-    const auto checkpoint =
-        decode_checkpoint(as_text(record.key.value_or(Bytes{})), as_text(record.value.value_or(Bytes{})));
+    const auto checkpoint = decode_checkpoint(text_or_empty(record.key), text_or_empty(record.value));
     if (checkpoint) copied_groups_.emplace(checkpoint->group, checkpoint->partition);
   };
   co_return co_await follower_.read_new(target_, mirror::partitions_of(target_.cluster(), topics), take_checkpoint);
@@ -81,9 +79,9 @@ runtime::Task<client::Answer<>> MirrorHistory::catch_up() {
 runtime::Task<client::Answer<std::map<std::string, mirror::ComparisonCheckpoint>>> MirrorHistory::read_verified() {
   std::map<std::string, mirror::ComparisonCheckpoint> checkpoints;
   const auto take = [&checkpoints](const client::ConsumerRecord& record) {
-    const std::string key(as_text(record.key.value_or(Bytes{})));
+    const std::string key(text_or_empty(record.key));
     checkpoints.erase(key);
-    if (const auto checkpoint = mirror::ComparisonCheckpoint::decode(as_text(record.value.value_or(Bytes{}))))
+    if (const auto checkpoint = mirror::ComparisonCheckpoint::decode(text_or_empty(record.value)))
       checkpoints[key] = *checkpoint;
   };
   DOHLE_CO_TRY(
@@ -117,18 +115,13 @@ runtime::Task<Result<std::vector<std::string>>> acknowledge_mirror_warnings(clie
   const Config config(mm2::mirror_keys(), flow);
   DOHLE_CO_ASSIGN(const mm2::ReplicationPolicy policy, mm2::ReplicationPolicy::from(config));
   mm2::MirrorHistory history(target, policy);
-  client::Answer<> outcome = co_await target.refresh_metadata();
-  if (outcome) outcome = co_await history.catch_up();
-  if (!outcome) co_return mm2::failed_to("read the mirror's warnings", outcome.error());
+  DOHLE_CO_TRY(mm2::result_of(co_await target.refresh_metadata(), "read the mirror's warnings"));
+  DOHLE_CO_TRY(mm2::result_of(co_await history.catch_up(), "read the mirror's warnings"));
   mm2::StateRecords tombstones;
-  std::vector<std::string> texts;
-  for (const auto& [warning, location] : history.warnings()) {
-    tombstones.emplace_back(location, "");
-    texts.push_back(warning.text);
-  }
-  outcome = co_await mm2::write_state(target.cluster(), std::move(tombstones));
+  for (const auto& [warning, location] : history.warnings()) tombstones.emplace_back(location, "");
+  const auto outcome = co_await mm2::write_state(target.cluster(), std::move(tombstones));
   if (!outcome) co_return mm2::failed_to("acknowledge the mirror's warnings", outcome.error());
-  co_return texts;
+  co_return to_vector(map_keys(history.warnings()), &mm2::StoredWarning::text);
 }
 
 }  // namespace dohle::connect

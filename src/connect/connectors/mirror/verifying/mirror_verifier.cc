@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <optional>
 #include <set>
 #include <utility>
 
@@ -53,8 +52,7 @@ class ClusterVerifier final : public MirrorVerifier {
       : options_(std::move(options)),
         policy_(std::move(policy)),
         source_cluster_(shard, std::move(source)),
-        target_cluster_(shard, std::move(target)),
-        clock_(shard.clock()) {}
+        target_cluster_(shard, std::move(target)) {}
 
   Task<Verification> verify() override;
   [[nodiscard]] MigrationReport report() { return {source_admin_, target_admin_, policy_, options_}; }
@@ -99,7 +97,7 @@ class ClusterVerifier final : public MirrorVerifier {
   ReplicationPolicy policy_;
   client::Cluster source_cluster_;
   client::Cluster target_cluster_;
-  runtime::Clock& clock_;
+  runtime::Clock& clock_ = source_cluster_.shard().clock();
   client::Admin source_admin_{source_cluster_};
   client::Admin target_admin_{target_cluster_};
   std::map<TopicPartition, mirror::PartitionComparison> comparisons_;
@@ -166,7 +164,6 @@ Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& stat
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
   std::erase_if(topics,
                 [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
-  if (topics.empty()) co_return Result<>{};
   auto settings = co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics);
   if (!settings)
     co_return failed_to(fmt::format("read the settings of topics on {}", side_of(admin)), settings.error());
@@ -265,8 +262,7 @@ Task<void> ClusterVerifier::prepare_comparisons() {
   if (options_.ignores_expired_records) co_return;
   for (const auto& [name, group] : source_.groups) {
     for (const auto& [key, commit] : group.offsets) {
-      std::int64_t& first = first_unread_.try_emplace(key, INT64_MAX).first->second;
-      first = std::min(first, commit.first);
+      first_unread_[key] = std::min(find_or(first_unread_, key, INT64_MAX), commit.first);
     }
   }
 }
@@ -292,7 +288,7 @@ Task<client::Answer<std::vector<std::string>>> ClusterVerifier::compare_partitio
     if (log.retention_ms >= 0) limits.cutoff_ms = clock_.wall_ms() - log.retention_ms;
     if (log.retention_bytes >= 0 && !log.is_compacted && sizes_.contains(key))
       limits.excess_bytes = sizes_.at(key) - log.retention_bytes;
-    const std::int64_t first_unread = first_unread_.contains(key) ? first_unread_.at(key) : INT64_MAX;
+    const std::int64_t first_unread = find_or(first_unread_, key, INT64_MAX);
     auto differences = co_await comparisons_.at(key).compare(log, target_.logs.at(copy_of(key)), limits, first_unread);
     if (differences || differences.error().code != protocol::ErrorCode::kOffsetOutOfRange || attempt == kMaxAttempts)
       co_return differences;
@@ -367,14 +363,13 @@ Task<client::Answer<>> ClusterVerifier::compare_position(const std::string& grou
     result_.differences.push_back(fmt::format("group {}, {}: {}", group, partition_name(key), text));
   };
   auto [committed, epoch] = original.offsets.at(key);
-  const auto copy = target_.groups.find(group);
-  if (copy == target_.groups.end() || copy->second.kind != original.kind ||
-      !copy->second.offsets.contains(copy_of(key))) {
+  const GroupState* copy = find_or_null(target_.groups, group);
+  if (copy == nullptr || copy->kind != original.kind || !copy->offsets.contains(copy_of(key))) {
     if (target_.unknowns.empty())
       report(fmt::format("it has offset {} on the source, and none on the target", committed));
     co_return client::Answer<>{};
   }
-  const std::int64_t position = copy->second.offsets.at(copy_of(key)).first;
+  const std::int64_t position = copy->offsets.at(copy_of(key)).first;
   if (epoch >= 0 && epoch != source_.logs.at(key).leader_epoch) {
     std::map<TopicPartition, std::int32_t> epochs{{key, epoch}};
     const auto ends = co_await mirror::find_epoch_ends(source_admin_, std::move(epochs));
@@ -413,14 +408,13 @@ void ClusterVerifier::find_extra_offsets() {
   std::map<TopicPartition, TopicPartition> origins;
   for (const auto& [key, log] : source_.logs) origins[copy_of(key)] = key;
   for (const auto& [name, group] : target_.groups) {
-    const auto original = source_.groups.find(name);
-    const bool is_on_source = original != source_.groups.end();
+    const GroupState* original = find_or_null(source_.groups, name);
     for (const auto& [copy, commit] : group.offsets) {
-      if (!origins.contains(copy) || (is_on_source && original->second.offsets.contains(origins.at(copy)))) continue;
+      if (!origins.contains(copy) || (original != nullptr && original->offsets.contains(origins.at(copy)))) continue;
       const bool was_copied = group.kind == GroupKind::kShare ? options_.requires_equal_offsets
                                                               : history_.copied_groups().contains({name, copy});
       const mirror::LogState& log = source_.logs.at(origins.at(copy));
-      const bool may_skip = is_on_source && log.start < log.end && target_.logs.contains(copy) &&
+      const bool may_skip = original != nullptr && log.start < log.end && target_.logs.contains(copy) &&
                             commit.first > target_.logs.at(copy).start;
       if (!was_copied && !may_skip) continue;
       result_.differences.push_back(fmt::format(
@@ -506,9 +500,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   DOHLE_CO_TRY(result_of(co_await target_admin_.refresh_metadata(), "reach the target"));
   if (!is_migration_) note_omitted_topics();
   result_.topics.insert(topics.begin(), topics.end());
-  std::vector<std::string> copies;
-  copies.reserve(topics.size());
-  for (const std::string& name : topics) copies.push_back(policy_.remote_topic(name));
+  auto copies = to_vector(topics, [this](const std::string& name) { return policy_.remote_topic(name); });
   co_await read_groups(target_admin_, target_);
   co_await read_groups(source_admin_, source_);
   DOHLE_CO_TRY(co_await read_logs(target_admin_, copies, target_));
@@ -531,7 +523,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   DOHLE_CO_TRY(co_await look_for_changes_on_source());
   if (!is_migration_) co_return Result<>{};
   const MigrationReport migration = report();
-  DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await migration.read(result_.topics));
+  DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await migration.read(topics));
   state.source.marker_leads_ms = marker_leads_ms();
   migration.add_differences(state, source_.all_offsets, result_);
   co_return Result<>{};

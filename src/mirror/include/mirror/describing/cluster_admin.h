@@ -22,6 +22,12 @@ namespace dohle::mirror {
   return is_internal_topic(name) || name == kClusterMetadataTopic || name == "__remote_log_metadata";
 }
 
+// According to the metadata that `admin` has; 0 for an unknown topic.
+[[nodiscard]] inline std::int32_t partition_count(client::Admin& admin, std::string_view name) {
+  const client::TopicInfo* topic = admin.cluster().metadata().topic(name);
+  return topic == nullptr ? 0 : static_cast<std::int32_t>(topic->partitions.size());
+}
+
 enum class ConfigResource : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
 // kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
 enum class SettingOrigin : std::uint8_t { kOwn, kCluster, kFile, kDefault };

@@ -4,7 +4,6 @@
 // The generation grows with each change of direction, and so shows which of two topics was promoted last.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
