@@ -3,9 +3,9 @@
 
 #include <cstddef>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/result.h>
 #include <runtime/start_all.h>
 
@@ -29,10 +29,7 @@ inline constexpr std::size_t kConcurrentGroups = 32;
 template <typename Work>
 [[nodiscard]] runtime::Task<Result<>> for_each_group(std::vector<std::string> names, Work work) {
   for (const auto& batch : in_batches(names, kConcurrentGroups)) {
-    std::vector<runtime::Task<Result<>>> tasks;
-    tasks.reserve(batch.size());
-    for (const std::string& name : batch) tasks.push_back(work(name));
-    for (const Result<>& done : co_await runtime::start_all(std::move(tasks))) DOHLE_CO_TRY(done);
+    for (const Result<>& done : co_await runtime::start_all(to_vector(batch, work))) DOHLE_CO_TRY(done);
   }
   co_return Result<>{};
 }

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_request.h>
@@ -106,9 +107,7 @@ class RangeReader {
     const std::int64_t throttle = meter_.bytes_per_second() > 0 ? meter_.bytes_per_second() : INT64_MAX;
     const std::int64_t share = std::min(kFetchBudgetBytes, throttle) / std::max<std::int64_t>(std::ssize(groups), 1);
     fetch_bytes_ = static_cast<std::int32_t>(std::clamp(share, kMinFetchBytes, kMaxFetchBytes));
-    std::vector<Task<runtime::Unit>> readers;
-    readers.reserve(groups.size());
-    for (auto& [leader, indexes] : groups) readers.push_back(read_leader(leader, std::move(indexes)));
+    auto readers = to_vector(groups, [this](const auto& group) { return read_leader(group.first, group.second); });
     co_await runtime::start_all(std::move(readers));
     co_return outcome_;
   }

@@ -30,7 +30,8 @@ void limit_groups_to_logs(BackupRun& run) {
 Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, std::set<std::string>& watched) {
   Summary& summary = run.manifest.summary;
   DOHLE_CO_ASSIGN(LogRanges ranges, co_await copier.catch_up());
-  DOHLE_CO_ASSIGN(summary.doubts, co_await read_groups(run));
+  summary.doubts.clear();
+  DOHLE_CO_TRY(co_await read_groups(run));
   summary.lacks.clear();
   LogRanges schemas;
   LogRanges others;

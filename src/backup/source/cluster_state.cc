@@ -1,6 +1,5 @@
 #include "source/cluster_state.h"
 
-#include <map>
 #include <set>
 #include <utility>
 
@@ -18,18 +17,16 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
-Task<Result<>> read_group(BackupRun& run, std::string name, bool is_share_group, std::vector<std::string>& doubts) {
+Task<Result<>> read_group(BackupRun& run, std::string name, bool is_share_group) {
   const auto offsets = mirror::offsets_in(co_await mirror::list_group_offsets(run.admin, name, is_share_group));
   if (!offsets) {
     Error error = error_of(offsets.error(), "read the offsets of the group " + name);
     if (error.code == kClusterChanged) co_return fail(std::move(error));
-    add_sentence(doubts, error.message);
+    add_sentence(run.manifest.summary.doubts, error.message);
     co_return Result<>{};
   }
-  Group group{is_share_group};
-  for (const auto& [partition, committed] : *offsets) {
-    if (run.log_of(partition) != nullptr) group.offsets[partition] = {committed.offset, committed.metadata};
-  }
+  Group group{.is_share_group = is_share_group, .offsets = *offsets};
+  std::erase_if(group.offsets, [&run](const auto& entry) { return run.log_of(entry.first) == nullptr; });
   if (!group.offsets.empty()) run.manifest.groups[name] = std::move(group);
   co_return Result<>{};
 }
@@ -58,10 +55,8 @@ Task<Result<>> read_group_settings(BackupRun& run) {
 }
 
 std::vector<std::string> excluded_topics(const BackupRun& run) {
-  std::vector<std::string> names;
-  for (const auto& [name, info] : run.cluster.metadata().topics) {
-    if (!mirror::is_broker_topic(name) && !run.copies_topic(name)) names.push_back(name);
-  }
+  std::vector<std::string> names = map_keys(run.cluster.metadata().topics);
+  std::erase_if(names, [&run](const auto& name) { return mirror::is_broker_topic(name) || run.copies_topic(name); });
   return names;
 }
 
@@ -106,17 +101,15 @@ Result<> check_selection(const BackupRun& run) {
   return fail(Errc::kNotFound, "--topics and --exclude-topics select none of the topics that the backup may describe");
 }
 
-Task<Result<std::vector<std::string>>> read_groups(BackupRun& run) {
+Task<Result<>> read_groups(BackupRun& run) {
   mirror::GroupList listed = co_await mirror::list_groups(run.admin);
   if (!listed.errors.empty()) co_return fail(error_of(listed.errors.begin()->second, "list the groups"));
   std::erase_if(listed.groups, [&run](const auto& entry) { return !run.options.names.copies_group(entry.first); });
   run.manifest.groups.clear();
-  std::vector<std::string> doubts;
   const auto read = [&](const std::string& name) {
-    return read_group(run, name, listed.groups.at(name).is_share_group, doubts);
+    return read_group(run, name, listed.groups.at(name).is_share_group);
   };
-  DOHLE_CO_TRY(co_await for_each_group(map_keys(listed.groups), read));
-  co_return doubts;
+  co_return co_await for_each_group(map_keys(listed.groups), read);
 }
 
 Task<Result<>> read_access(BackupRun& run) {

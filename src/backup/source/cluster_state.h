@@ -1,9 +1,6 @@
 // Reads what a restore point holds beside topics.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "source/backup_run.h"
 
 namespace dohle::backup {
@@ -12,8 +9,8 @@ namespace dohle::backup {
 // others in a prune. The cluster must have the metadata of all topics.
 [[nodiscard]] Result<> check_selection(const BackupRun& run);
 
-// Replaces the manifest's groups by those that have offsets in its topics. Returns doubts.
-[[nodiscard]] runtime::Task<Result<std::vector<std::string>>> read_groups(BackupRun& run);
+// Replaces the manifest's groups by those that have offsets in its topics. Adds to the summary's doubts.
+[[nodiscard]] runtime::Task<Result<>> read_groups(BackupRun& run);
 
 // Adds the ACLs, the quotas and the settings of the manifest's groups, and says what the restore point lacks or cannot
 // see.

@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
+
 namespace dohle::backup {
 namespace {
 
 std::uint64_t bit_of_round(std::size_t round) { return std::uint64_t{1} << round; }
-
-template <typename Map>
-typename Map::mapped_type value_or_zero(const Map& map, const typename Map::key_type& key) {
-  const auto found = map.find(key);
-  return found == map.end() ? 0 : found->second;
-}
 
 }  // namespace
 
@@ -64,7 +60,7 @@ void CutFinder::apply(const OffsetCommit& commit) {
 // in between. Then each of its transactions has all its markers before that moment, or none.
 void CutFinder::move_boundary(std::int64_t producer, std::size_t after_round) {
   Producer& state = producers_[producer];
-  const std::uint64_t boundaries = value_or_zero(rounds_.idle, producer) & ~state.busy;
+  const std::uint64_t boundaries = find_or(rounds_.idle, producer) & ~state.busy;
   for (std::size_t round = after_round + 1; round < rounds_.ends.size(); ++round) {
     if ((boundaries & bit_of_round(round)) == 0) continue;
     state.boundary = std::max(state.boundary, round);
@@ -82,9 +78,9 @@ bool CutFinder::is_covered(const Part& part) const {
 
 bool CutFinder::is_required(const Part& part) const {
   // The dependencies of the first round's parts had their markers before the second.
-  if (part.round <= 1 || part.first < value_or_zero(consumed_, part.partition)) return true;
+  if (part.round <= 1 || part.first < find_or(consumed_, part.partition)) return true;
   // Only where it costs no boundary: producers that share a partition would push theirs beyond the last round.
-  if (part.has_own_epoch && part.marker < value_or_zero(written_, part.partition)) return true;
+  if (part.has_own_epoch && part.marker < find_or(written_, part.partition)) return true;
   return std::ranges::any_of(part.commits, [this](const OffsetCommit& commit) {
     const auto latest = cut_.offsets.find(commit.key);
     return latest != cut_.offsets.end() && latest->second.position > commit.position;
@@ -111,7 +107,7 @@ Cut CutFinder::finish() {
   for (const Part& part : parts_) {
     // Unless it was idle before the first round, the transaction may have committed parts that precede the windows.
     const bool may_be_older =
-        (value_or_zero(rounds_.idle, part.producer) & 1U) == 0 && part.first < rounds_.ends.front()[part.partition];
+        (find_or(rounds_.idle, part.producer) & 1U) == 0 && part.first < rounds_.ends.front()[part.partition];
     if (producers_[part.producer].needs_boundary || may_be_older) move_boundary(part.producer, 0);
   }
   for (bool has_grown = true; std::exchange(has_grown, false);) {

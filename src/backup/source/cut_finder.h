@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include <backup/stored/format.h>
+#include <client/admin.h>
 
 namespace dohle::backup {
 
@@ -34,8 +34,8 @@ using GroupPartition = std::pair<std::string, std::size_t>;
 
 struct OffsetCommit {
   GroupPartition key;
-  GroupOffset value;          // an offset of -1 deletes it
-  std::int64_t position = 0;  // in __consumer_offsets
+  client::CommittedOffset value;  // an offset of -1 deletes it
+  std::int64_t position = 0;      // in __consumer_offsets
 };
 
 // Records of one producer that a restore must skip.

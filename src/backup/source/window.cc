@@ -153,7 +153,7 @@ class WindowTaker {
     if (record.value) {
       DOHLE_ASSIGN(const auto value, protocol::decode_group_value(protocol::OffsetCommitKey::kType, *record.value));
       const auto& committed = std::get<protocol::OffsetCommitValue>(value);
-      commit.value = {committed.offset, committed.metadata.str()};
+      commit.value = {committed.offset, -1, committed.metadata.str()};
     }
     finder.add_commit(range, batch.is_transactional() ? std::optional(batch.producer_id().value()) : std::nullopt,
                       std::move(commit));

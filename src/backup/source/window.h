@@ -2,7 +2,6 @@
 // last round, and has a CutFinder decide what of that counts.
 #pragma once
 
-#include <cstddef>
 #include <set>
 #include <string>
 #include <vector>

@@ -1,6 +1,5 @@
 #include <backup/stored/archive.h>
 
-#include <algorithm>
 #include <chrono>
 #include <type_traits>
 

@@ -32,18 +32,21 @@ void select_chunks(Pack& pack, WantedOffsets& wanted) {
   }
 }
 
-Task<Result<>> visit_downloads(PackDownloads& downloads, std::size_t keep, const PackVisitor& visit) {
+Task<Result<>> visit_downloads(PackDownloads& downloads, std::size_t keep, Meter& meter, const PackVisitor& visit) {
   while (downloads.size() > keep) {
     auto oldest = std::move(downloads.front());
     downloads.pop_front();
-    const auto loaded = co_await oldest;
-    if (!loaded.front()) co_return fail(loaded.front().error());
-    DOHLE_CO_TRY(co_await visit(*loaded.front()));
+    auto results = co_await oldest;
+    DOHLE_CO_ASSIGN(const LoadedPack loaded, std::move(results.front()));
+    if (visit) DOHLE_CO_TRY(co_await visit(loaded));
+    std::int64_t offsets = 0;
+    for (const Chunk& chunk : loaded.pack.chunks) offsets += chunk.to - chunk.from;
+    co_await meter.add(std::ssize(loaded.bytes), offsets);
   }
   co_return Result<>{};
 }
 
-Task<Result<>> download_packs(Archive& archive, const Manifest& manifest, WantedOffsets& wanted,
+Task<Result<>> download_packs(Archive& archive, const Manifest& manifest, WantedOffsets& wanted, Meter& meter,
                               const PackVisitor& visit, PackDownloads& downloads) {
   for (const std::string& key : manifest.all_indexes()) {
     if (wanted.empty()) break;
@@ -54,10 +57,10 @@ Task<Result<>> download_packs(Archive& archive, const Manifest& manifest, Wanted
       std::vector<Task<Result<LoadedPack>>> download;
       download.push_back(load_pack(archive, std::move(pack)));
       downloads.push_back(runtime::start_all(std::move(download)));
-      DOHLE_CO_TRY(co_await visit_downloads(downloads, kMaxPackDownloads, visit));
+      DOHLE_CO_TRY(co_await visit_downloads(downloads, kMaxPackDownloads, meter, visit));
     }
   }
-  co_return co_await visit_downloads(downloads, 0, visit);
+  co_return co_await visit_downloads(downloads, 0, meter, visit);
 }
 
 }  // namespace
@@ -67,10 +70,14 @@ Bytes LoadedPack::bytes_of(const Chunk& chunk) const {
                                  static_cast<std::size_t>(chunk.size));
 }
 
-Task<Result<>> read_packs(Archive& archive, const Manifest& manifest, WantedOffsets wanted, PackVisitor visit) {
+Task<Result<>> read_packs(Archive& archive, const Manifest& manifest, WantedOffsets wanted, Meter& meter,
+                          std::string_view phase, PackVisitor visit) {
   std::erase_if(wanted, [](const auto& entry) { return entry.second.start >= entry.second.end; });
+  std::int64_t offsets = 0;
+  for (const auto& [log, range] : wanted) offsets += range.end - range.start;
+  meter.begin(phase, offsets);
   PackDownloads downloads;
-  const Result<> read = co_await download_packs(archive, manifest, wanted, visit, downloads);
+  const Result<> read = co_await download_packs(archive, manifest, wanted, meter, visit, downloads);
   for (auto& download : downloads) co_await download;
   DOHLE_CO_TRY(read);
   for (const auto& [name, topic] : manifest.topics) {

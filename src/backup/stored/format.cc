@@ -4,11 +4,11 @@
 #include <array>
 #include <bit>
 #include <concepts>
-#include <optional>
 #include <tuple>
 #include <type_traits>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/crc32c.h>
 #include <base/log_text.h>
 #include <base/reader.h>
@@ -36,7 +36,7 @@ auto fields_of(Is<client::AbortedTransaction> auto& x) { return std::tie(x.produ
 auto fields_of(Is<Chunk> auto& x) { return std::tie(x.log, x.from, x.to, x.position, x.size, x.crc32c, x.hidden); }
 auto fields_of(Is<Pack> auto& x) { return std::tie(x.key, x.chunks); }
 auto fields_of(Is<Topic> auto& x) { return std::tie(x.id, x.replicas, x.settings, x.logs); }
-auto fields_of(Is<GroupOffset> auto& x) { return std::tie(x.offset, x.metadata); }
+auto fields_of(Is<client::CommittedOffset> auto& x) { return std::tie(x.offset, x.metadata); }
 auto fields_of(Is<Group> auto& x) { return std::tie(x.is_share_group, x.settings, x.offsets); }
 auto fields_of(Is<Log> auto& x) {
   return std::tie(x.id, x.start, x.stable, x.end, x.leader_epoch, x.caught_up_ms, x.bytes, x.first_copy_bytes,
@@ -180,18 +180,13 @@ std::vector<std::string> Manifest::all_indexes() const {
 
 void add_log_starts(const Manifest& manifest, LogStarts& starts) {
   for (const auto& [name, topic] : manifest.topics) {
-    for (const Log& log : topic.logs) {
-      std::int64_t& start = starts.try_emplace(log.id, log.start).first->second;
-      start = std::min(start, log.start);
-    }
+    for (const Log& log : topic.logs) starts[log.id] = std::min(find_or(starts, log.id, log.start), log.start);
   }
 }
 
 bool is_needed(const Pack& pack, const LogStarts& starts) {
-  return std::ranges::any_of(pack.chunks, [&starts](const Chunk& chunk) {
-    const auto start = starts.find(chunk.log);
-    return start != starts.end() && chunk.to > start->second;
-  });
+  return std::ranges::any_of(
+      pack.chunks, [&starts](const Chunk& chunk) { return chunk.to > find_or(starts, chunk.log, INT64_MAX); });
 }
 
 void add_sentence(std::vector<std::string>& sentences, std::string_view sentence) {

@@ -18,7 +18,7 @@ Manifest sample_manifest() {
                     .indexes = {"data/a.index"},
                     .tail = "data/b.index"};
   manifest.topics["t"] = {{1, 2}, 3, {{"segment.ms", "5"}}, {{.id = 7, .start = 1, .stable = 2, .end = 3}}};
-  manifest.groups["그룹"].offsets[{"t", 0}] = {2, std::string("\xff\0", 2)};
+  manifest.groups["그룹"].offsets[{"t", 0}] = {2, -1, std::string("\xff\0", 2)};
   manifest.acls.insert({security::AclResource::kTopic, "t", security::AclPattern::kLiteral, "User:a", "*"});
   manifest.quotas[{{{"user", std::nullopt}, {"client-id", "x"}}, "request_percentage"}] = 0.5;
   return manifest;

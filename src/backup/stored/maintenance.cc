@@ -16,13 +16,6 @@ namespace {
 
 using runtime::Task;
 
-Task<Result<>> count_pack(const LoadedPack& loaded, Meter& meter) {
-  std::int64_t offsets = 0;
-  for (const Chunk& chunk : loaded.pack.chunks) offsets += chunk.to - chunk.from;
-  co_await meter.add(std::ssize(loaded.bytes), offsets);
-  co_return Result<>{};
-}
-
 // What the manifests of an archive need.
 struct References {
   std::set<std::string> manifests;
@@ -116,16 +109,10 @@ Task<Result<std::optional<std::int64_t>>> newest_consistent_ms(Archive& archive)
 
 Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& meter) {
   WantedOffsets wanted;
-  std::int64_t offsets = 0;
   for (const auto& [name, topic] : manifest.topics) {
-    for (const Log& log : topic.logs) {
-      wanted[log.id] = {log.start, log.end};
-      offsets += log.end - log.start;
-    }
+    for (const Log& log : topic.logs) wanted[log.id] = {log.start, log.end};
   }
-  meter.begin("Verifying", offsets);
-  co_return co_await read_packs(archive, manifest, std::move(wanted),
-                                [&meter](const LoadedPack& loaded) { return count_pack(loaded, meter); });
+  return read_packs(archive, manifest, std::move(wanted), meter, "Verifying");
 }
 
 Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, std::int64_t keep_ms) {

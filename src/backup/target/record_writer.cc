@@ -140,32 +140,24 @@ class RecordWriter {
   }
 
   Task<Result<>> write_pack(mirror::BatchForwarder& forwarder, const LoadedPack& loaded) {
-    std::int64_t offsets = 0;
-    for (const Chunk& chunk : loaded.pack.chunks) {
-      DOHLE_CO_TRY(write_chunk(forwarder, chunk, loaded.bytes_of(chunk)));
-      offsets += chunk.to - chunk.from;
-    }
+    for (const Chunk& chunk : loaded.pack.chunks) DOHLE_CO_TRY(write_chunk(forwarder, chunk, loaded.bytes_of(chunk)));
     DOHLE_CO_TRY(co_await await_backlog(forwarder, false));
-    co_await meter_.add(std::ssize(loaded.bytes), offsets);
     co_return dropped_.has_value() || dropped_.error().code == kClusterChanged ? Result<>{} : dropped_;
   }
 
   WantedOffsets start_partitions(mirror::BatchForwarder& forwarder, const LogRanges& ranges) {
     WantedOffsets wanted;
-    std::int64_t offsets = 0;
     for (std::size_t index = 0; index < ranges.size(); ++index) {
       Partition& partition = partitions_[index];
       const LogRange& range = ranges[index];
       const Log& log = *partition.log;
       partition.target_end = std::max(range.to, log.start);
       wanted[log.id] = {std::min(partition.digested, partition.target_end), log.end};
-      offsets += log.end - wanted[log.id].start;
       forwarder.start(partition.key, {partition.key, {}, *partition.link},
                       mirror::BatchPacker::keeping_offsets(range.to, range.from == range.to && range.to < log.start));
       if (range.to < log.start)
         forwarder.add({.partition = partition.key, .from = log.start, .to = {log.start}, .batches = {}});
     }
-    meter_.begin("Writing", offsets);
     return wanted;
   }
 
@@ -182,7 +174,8 @@ class RecordWriter {
     };
     mirror::BatchForwarder forwarder(cluster_, {.max_request_size = std::size_t{4} << 20U}, {stored, dropped});
     const auto visit = [&](const LoadedPack& loaded) { return write_pack(forwarder, loaded); };
-    Result<> written = co_await read_packs(archive_, manifest_, start_partitions(forwarder, ranges), visit);
+    Result<> written =
+        co_await read_packs(archive_, manifest_, start_partitions(forwarder, ranges), meter_, "Writing", visit);
     if (written) written = co_await await_backlog(forwarder, true);
     co_await forwarder.close();
     co_return written ? dropped_ : written;

@@ -7,7 +7,6 @@
 
 #include <base/collections.h>
 #include <base/log_text.h>
-#include <mirror/log_bounds.h>
 #include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/mirror_produce.h>
@@ -25,10 +24,7 @@ using runtime::Task;
 
 // Succeeds only if they are read back.
 Task<client::Answer<>> write_group_offsets(client::Admin& admin, std::string name, const Group& group) {
-  // Without leader epochs: those of the source mean nothing on the target.
-  client::Offsets commits;
-  for (const auto& [partition, commit] : group.offsets) commits[partition] = {commit.offset, -1, commit.metadata};
-  DOHLE_CO_TRY(co_await mirror::alter_group_offsets(admin, name, group.is_share_group, std::move(commits)));
+  DOHLE_CO_TRY(co_await mirror::alter_group_offsets(admin, name, group.is_share_group, group.offsets));
   DOHLE_CO_ASSIGN(auto stored,
                   mirror::offsets_in(co_await mirror::list_group_offsets(admin, name, group.is_share_group)));
   for (const auto& [partition, wanted] : group.offsets) {
@@ -138,7 +134,7 @@ class Restorer {
       if (links.at(name).mirror_source != plan_.at(name).link)
         co_return client::failure(ErrorCode::kTopicAlreadyExists, conflict_text(name, links.at(name)));
       // Only now is it certain that the topic is this restore's own.
-      const std::int64_t partitions = std::ssize(mirror::partitions_of(cluster_, {name}));
+      const std::int64_t partitions = mirror::partition_count(admin_, name);
       DOHLE_CO_TRY(co_await mirror::add_partitions(admin_, name, partitions, std::ssize(plan_.at(name).stored->logs)));
       const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
       SettingSteps planned = plan_settings(point_.manifest, plan_.at(name), options_, present.at(name), now_ms);
@@ -221,10 +217,8 @@ class Restorer {
     }
     std::set<security::Acl> acls;
     for (security::Acl acl : point_.manifest.acls) {
-      const auto renamed = options_.new_names.find(acl.name);
-      if (renamed != options_.new_names.end() && acl.resource == security::AclResource::kTopic &&
-          acl.pattern == security::AclPattern::kLiteral) {
-        acl.name = renamed->second;
+      if (acl.resource == security::AclResource::kTopic && acl.pattern == security::AclPattern::kLiteral) {
+        acl.name = find_or(options_.new_names, acl.name, acl.name);
       }
       acls.insert(std::move(acl));
     }

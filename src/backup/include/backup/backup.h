@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include <backup/stored/archive.h>
 #include <backup/stored/meter.h>

@@ -60,15 +60,10 @@ struct Topic {
   std::vector<Log> logs = {};
 };
 
-struct GroupOffset {
-  std::int64_t offset = -1;
-  std::string metadata = {};
-};
-
 struct Group {
   bool is_share_group = false;
   PropertyMap settings = {};
-  std::map<TopicPartition, GroupOffset> offsets = {};
+  client::Offsets offsets = {};  // stored without leader epochs: those of the source mean nothing on a target
 };
 
 struct Summary {
