@@ -94,10 +94,9 @@ Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& na
   }
   DOHLE_TRY(require(options, {names.cluster}));
   DOHLE_ASSIGN(PropertyMap file, file_properties(options, fmt::format("{}-config", names.cluster)));
-  auto settings = resolve_variables(std::move(file));
-  if (!settings) return complain(settings.error());
-  (*settings)["bootstrap.servers"] = options.text(names.cluster, "");
-  return with_cluster(*settings, [&](Session session) {
+  DOHLE_ASSIGN(PropertyMap settings, resolve_variables(std::move(file)));
+  settings["bootstrap.servers"] = options.text(names.cluster, "");
+  return with_cluster(settings, [&](Session session) {
     return run_on_archive(session.shards, &session.cluster, options, names, work);
   });
 }

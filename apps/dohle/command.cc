@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
+#include <runtime/live/system.h>
 #include <security/jaas.h>
 
-#include "dohle/environment.h"
 #include "tools/tools.h"
 
 namespace dohle::app {
@@ -45,17 +45,8 @@ constexpr std::array kNodeCommands{
     Command{kStorage, "storage", "kafka-storage", "format log directories, and describe them", run_storage},
 };
 
-std::string_view file_name(std::string_view path) {
-  const auto slash = path.find_last_of('/');
-  return slash == std::string_view::npos ? path : path.substr(slash + 1);
-}
-
-std::string_view without_suffix(std::string_view name, std::string_view suffix) {
-  return name.ends_with(suffix) ? name.substr(0, name.size() - suffix.size()) : name;
-}
-
 const Command* find_command(std::span<const Command> commands, std::string_view name) {
-  name = without_suffix(name, ".sh");
+  if (name.ends_with(".sh")) name = name.substr(0, name.rfind('.'));
   const auto at = std::ranges::find_if(commands, [&](const Command& c) { return c.name == name || c.kafka == name; });
   return at == commands.end() ? nullptr : &*at;
 }
@@ -88,11 +79,25 @@ int print_usage(const char* usage, const Arguments& arguments) {
   return asks_for_help(arguments) ? 0 : kExitFailure;
 }
 
+Result<std::string> read_text_file(const std::string& path) {
+  auto text = runtime::read_file(*runtime::make_system_files(), path);
+  if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
+  return text;
+}
+
+Result<std::string> take_option_value(const Arguments& arguments, std::size_t& at) {
+  const std::string& option = arguments[at];
+  if (option.contains('=')) return option.substr(option.find('=') + 1);
+  if (at + 1 == arguments.size()) return fail(Errc::kInvalidConfig, option + " needs a value");
+  return arguments[++at];
+}
+
 int run_command_line(int argc, char** argv, std::span<const Command> platform_commands) {
   std::vector commands(kNodeCommands.begin(), kNodeCommands.end());
   commands.insert(commands.end(), platform_commands.begin(), platform_commands.end());
-  security::export_kerberos_config(security::parse_system_properties(jvm_options()));
-  if (const Command* alias = find_command(commands, file_name(argv[0]))) {
+  security::export_kerberos_config(security::parse_system_properties(security::process_jvm_options()));
+  const std::string_view path = argv[0];
+  if (const Command* alias = find_command(commands, path.substr(path.rfind('/') + 1))) {
     return alias->run(Arguments(argv + 1, argv + argc));
   }
   const std::string_view first = argc > 1 ? argv[1] : "";

@@ -48,6 +48,11 @@ inline constexpr int kExitFailure = 1;
 int report_failure(const Error& error);
 int print_usage(const char* usage, const Arguments& arguments);
 
+// The error names the file.
+[[nodiscard]] Result<std::string> read_text_file(const std::string& path);
+// The value of the option at `at`, from `--name=value` or `--name value`. Leaves `at` at the last argument that it read.
+[[nodiscard]] Result<std::string> take_option_value(const Arguments& arguments, std::size_t& at);
+
 // The log of a server process, from LOG_LEVEL and LOG_FORMAT.
 void configure_log_from_environment();
 // `name` below TMPDIR, or below /tmp.

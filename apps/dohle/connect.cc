@@ -10,7 +10,6 @@
 #include <base/settings_file.h>
 #include <base/trim.h>
 #include <connect/worker.h>
-#include <runtime/live/system.h>
 #include <security/jaas.h>
 
 #include "dohle/environment.h"
@@ -47,10 +46,8 @@ Result<PropertyMap> resolve_built_in_variables(PropertyMap settings) {
 }  // namespace
 
 Result<PropertyMap> read_properties(const std::string& path) {
-  const auto files = runtime::make_system_files();
-  const auto text = runtime::read_file(*files, path);
-  if (!text) return fail(text.error().code, "cannot read " + path + ": " + text.error().message);
-  auto properties = parse_settings_file(*text);
+  DOHLE_ASSIGN(const std::string text, read_text_file(path));
+  auto properties = parse_settings_file(text);
   if (!properties) return fail(properties.error().code, path + ": " + properties.error().message);
   return with_trimmed_values(std::move(*properties));
 }

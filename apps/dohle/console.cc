@@ -1,18 +1,17 @@
 // dohle console: the web console, alone or beside a broker.
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdio>
 #include <string>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/settings_file.h>
 #include <base/trim.h>
 #include <broker/config/properties.h>
 #include <client/audit_topic.h>
 #include <console/server.h>
 #include <fmt/format.h>
-#include <runtime/live/system.h>
 
 #include "dohle/command.h"
 #include "dohle/environment.h"
@@ -46,10 +45,9 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kConsoleO
 
 // In a file of Kafka's clients, logins and the passwords of stores are Latin-1, as they are for the tools.
 Result<> add_settings_file(const std::string& path, bool is_client_file, PropertyMap& settings) {
-  const auto text = runtime::read_file(*runtime::make_system_files(), path);
-  if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
+  DOHLE_ASSIGN(const std::string text, read_text_file(path));
   std::vector<std::string> replaced;
-  const auto parsed = parse_settings_file(*text, &replaced);
+  const auto parsed = parse_settings_file(text, &replaced);
   if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", path, parsed.error().message));
   for (const std::string& key : replaced) {
     if (!('.' + key).contains(".mask.")) continue;
@@ -57,7 +55,7 @@ Result<> add_settings_file(const std::string& path, bool is_client_file, Propert
   }
   for (const auto& [key, value] : *parsed) settings[key] = value;
   if (!is_client_file) return {};
-  for (const auto& [key, value] : parse_java_properties(*text).value_or(PropertyMap())) {
+  for (const auto& [key, value] : parse_java_properties(text).value_or(PropertyMap())) {
     if (key.starts_with("sasl.") || key.starts_with("ssl.")) settings[key] = value;
   }
   return {};
@@ -70,21 +68,18 @@ Result<PropertyMap> read_console_settings(const Arguments& arguments) {
   for (std::size_t at = 0; at < arguments.size(); ++at) {
     const std::string& argument = arguments[at];
     const std::string name = argument.substr(0, argument.find('='));
-    const auto* const option =
-        std::ranges::find_if(kConsoleOptions, [&](const auto& one) { return one.first == name; });
     if (!argument.starts_with("--")) {
       DOHLE_TRY(add_settings_file(argument, false, settings));
     } else if (argument == "--read-only") {
       is_read_only = true;
-    } else if (option == kConsoleOptions.end() && name != "--command-config") {
-      return fail(Errc::kInvalidConfig, "there is no option " + name + "; `dohle console --help` lists them");
-    } else if (name == argument && at + 1 == arguments.size()) {
-      return fail(Errc::kInvalidConfig, name + " needs a value");
-    } else if (const std::string value = name == argument ? arguments[++at] : argument.substr(name.size() + 1);
-               option == kConsoleOptions.end()) {
-      DOHLE_TRY(add_settings_file(value, true, settings));
-    } else {
+    } else if (name == "--command-config") {
+      DOHLE_ASSIGN(const std::string path, take_option_value(arguments, at));
+      DOHLE_TRY(add_settings_file(path, true, settings));
+    } else if (const auto* option = find_by(kConsoleOptions, [](const auto& one) { return one.first; }, name)) {
+      DOHLE_ASSIGN(const std::string value, take_option_value(arguments, at));
       overrides.push_back(std::string(option->second) + value);
+    } else {
+      return fail(Errc::kInvalidConfig, "there is no option " + name + "; `dohle console --help` lists them");
     }
   }
   settings = with_variables(std::move(settings), "CONSOLE_");

@@ -42,15 +42,10 @@ Result<> configure(runtime::FileSystem& files, const std::string& defaults, cons
   input.config_dirs = {mounted.substr(0, mounted.rfind('/')), properties.substr(0, properties.rfind('/'))};
   input.secret = runtime::make_system_random()->uuid().to_string();
   input.warn = [](const std::string& text) { fmt::print("Warning: {}.\n", text); };
-  const auto read = [&](const std::string& path) -> Result<std::string> {
-    auto text = runtime::read_file(files, path);
-    if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", path, text.error().message));
-    return text;
-  };
-  input.read_file = read;
-  DOHLE_ASSIGN(input.defaults, read(defaults));
+  input.read_file = read_text_file;
+  DOHLE_ASSIGN(input.defaults, read_text_file(defaults));
   if (files.exists(mounted)) {
-    DOHLE_ASSIGN(input.mounted, read(mounted));
+    DOHLE_ASSIGN(input.mounted, read_text_file(mounted));
   }
   DOHLE_ASSIGN(const std::string text, container_properties(input));
   if (auto written = runtime::write_file_atomically(files, properties, text); !written) {

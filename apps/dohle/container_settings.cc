@@ -4,7 +4,6 @@
 #include <array>
 #include <cctype>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include <base/ascii.h>
@@ -81,13 +80,12 @@ TextMap settings_of(const ContainerInput& input) {
 
 // Where to listen for those who come by an advertised address: at its port, on every address of the container.
 std::string listeners_behind(std::string_view advertised) {
-  std::vector<std::string> out;
-  for (std::string& item : broker::config::split_list(advertised)) {
+  std::vector<std::string> out = broker::config::split_list(advertised);
+  for (std::string& item : out) {
     const auto host = item.find("://");
     const auto port = item.rfind(':');
     // Any other form is refused where the settings are read.
     if (host != std::string::npos && port > host) item.erase(host + 3, port - host - 3);
-    out.push_back(std::move(item));
   }
   return fmt::format("{}", fmt::join(out, ","));
 }
@@ -285,9 +283,7 @@ std::string kraft_instructions(const TextMap& environment, const TextMap& settin
 
 TextMap settings_from_variables(const TextMap& environment, std::string_view prefix) {
   TextMap out;
-  for (const auto& [variable, value] : environment) {
-    if (!variable.starts_with(prefix)) continue;
-    const auto name = std::string_view(variable).substr(prefix.size());
+  for (const auto& [name, value] : settings_under(environment, prefix)) {
     if (is_setting(name, value)) out.insert_or_assign(key_of(name), value);
   }
   return out;

@@ -3,9 +3,11 @@
 #include <cstdio>
 #include <functional>
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 
+#include <absl/cleanup/cleanup.h>
 #include <base/log.h>
 #include <broker/config/properties.h>
 #include <broker/config/server_config.h>
@@ -49,11 +51,9 @@ struct DevOptions {
   std::string shards = "1";
   std::string metrics_port;  // empty without --metrics
   std::vector<std::string> overrides;
-  bool with_connect = false;
-  bool with_registry = false;
-  bool with_console = false;
-  bool with_rest = false;
+  std::set<std::string> servers;  // the options that start other servers, such as --connect
 
+  [[nodiscard]] bool has(const char* server) const { return servers.contains(server); }
   // Where the HTTP servers listen.
   [[nodiscard]] std::string http_host() const { return host.empty() ? "127.0.0.1" : host; }
   // Where a client on this machine connects.
@@ -81,50 +81,25 @@ Result<DevOptions> parse(const Arguments& arguments) {
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string& argument = arguments[i];
     const std::string name = argument.substr(0, argument.find('='));
-    const auto value = [&]() -> Result<std::string> {
-      if (name != argument) return argument.substr(name.size() + 1);
-      if (i + 1 == arguments.size()) return fail(Errc::kInvalidConfig, name + " needs a value");
-      return arguments[++i];
-    };
-    if (argument == "--connect") {
-      out.with_connect = true;
-    } else if (argument == "--registry") {
-      out.with_registry = true;
-    } else if (argument == "--console") {
-      out.with_console = true;
-    } else if (argument == "--rest") {
-      out.with_rest = true;
+    if (argument == "--connect" || argument == "--registry" || argument == "--console" || argument == "--rest") {
+      out.servers.insert(argument);
     } else if (name == "--host") {
-      DOHLE_ASSIGN(const std::string text, value());
+      DOHLE_ASSIGN(const std::string text, take_option_value(arguments, i));
       DOHLE_ASSIGN(out.host, parse_host(text));
     } else if (name == "--port") {
-      DOHLE_ASSIGN(out.port, value());
+      DOHLE_ASSIGN(out.port, take_option_value(arguments, i));
     } else if (name == "--shards") {
-      DOHLE_ASSIGN(out.shards, value());
+      DOHLE_ASSIGN(out.shards, take_option_value(arguments, i));
     } else if (name == "--metrics") {
-      DOHLE_ASSIGN(out.metrics_port, value());
+      DOHLE_ASSIGN(out.metrics_port, take_option_value(arguments, i));
     } else if (name == "--override") {
-      DOHLE_ASSIGN(out.overrides.emplace_back(), value());
+      DOHLE_ASSIGN(out.overrides.emplace_back(), take_option_value(arguments, i));
     } else {
       return fail(Errc::kInvalidConfig, "there is no option " + argument + "; `dohle dev --help` lists them");
     }
   }
   return out;
 }
-
-// A directory of its own below the system's temporary one; removed with everything in it.
-class TemporaryDirectory {
- public:
-  TemporaryDirectory(runtime::FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
-  ~TemporaryDirectory() { static_cast<void>(files_.remove_all(path_)); }
-  TemporaryDirectory(const TemporaryDirectory&) = delete;
-  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  runtime::FileSystem& files_;
-  std::string path_;
-};
 
 Result<broker::config::ServerConfig> make_config(const DevOptions& options, const std::string& directory,
                                                  const std::string& registry_url) {
@@ -234,8 +209,8 @@ class DevServers {
 
   runtime::Task<int> console(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
     PropertyMap settings{{"bootstrap.servers", brokers(node)}, {"listeners", listener(shards, kConsolePort)}};
-    if (options_.with_connect) settings["connect.url"] = url(port(shards, kConnectPort));
-    if (options_.with_registry) settings["schema.registry.url"] = url(port(shards, kRegistryPort));
+    if (options_.has("--connect")) settings["connect.url"] = url(port(shards, kConnectPort));
+    if (options_.has("--registry")) settings["schema.registry.url"] = url(port(shards, kRegistryPort));
     if (const auto metrics = node.metrics_port(); metrics != 0) {
       settings["metrics.url.1"] = host_and_port(options_.client_host(), metrics);
     }
@@ -243,9 +218,8 @@ class DevServers {
   }
 
   runtime::Task<int> rest(runtime::Shards& shards, const broker::Node& node, runtime::StopSource& stopped) {
-    const PropertyMap settings{{"bootstrap.servers", brokers(node)},
-                               {"listeners", listener(shards, kRestPort)},
-                               {"schema.registry.url", options_.with_registry ? url(port(shards, kRegistryPort)) : ""}};
+    PropertyMap settings{{"bootstrap.servers", brokers(node)}, {"listeners", listener(shards, kRestPort)}};
+    settings["schema.registry.url"] = options_.has("--registry") ? url(port(shards, kRegistryPort)) : "";
     const auto on_ready = [this](std::uint16_t bound) { print_url("REST proxy", bound); };
     return serve_rest_proxy(shards, {with_variables(settings, "KAFKA_REST_"), on_ready}, stopped);
   }
@@ -280,9 +254,10 @@ int run_dev(const Arguments& arguments) {
 
   const auto files = runtime::make_system_files();
   const auto random = runtime::make_system_random();
-  const TemporaryDirectory directory(*files, temporary_path("dohle-dev-" + random->uuid().to_string()));
-  DevServers servers(*options, directory.path());
-  auto config = make_config(*options, directory.path(), options->with_registry ? servers.choose_registry_url() : "");
+  const std::string directory = temporary_path("dohle-dev-" + random->uuid().to_string());
+  const absl::Cleanup remove_directory = [&] { static_cast<void>(files->remove_all(directory)); };
+  DevServers servers(*options, directory);
+  auto config = make_config(*options, directory, options->has("--registry") ? servers.choose_registry_url() : "");
   if (!config) return report_failure(config.error());
   if (auto formatted = format(*files, *random, *config); !formatted) return report_failure(formatted.error());
   const bool warns = std::ranges::any_of(config->listeners(), is_exposed);
@@ -297,10 +272,10 @@ int run_dev(const Arguments& arguments) {
                  "pass --host 127.0.0.1\n",
                  options->host.empty() ? "all interfaces" : options->host.c_str());
   };
-  if (options->with_connect) process.beside.emplace_back(std::bind_front(&DevServers::connect, &servers));
-  if (options->with_registry) process.beside.emplace_back(std::bind_front(&DevServers::registry, &servers));
-  if (options->with_console) process.beside.emplace_back(std::bind_front(&DevServers::console, &servers));
-  if (options->with_rest) process.beside.emplace_back(std::bind_front(&DevServers::rest, &servers));
+  if (options->has("--connect")) process.beside.emplace_back(std::bind_front(&DevServers::connect, &servers));
+  if (options->has("--registry")) process.beside.emplace_back(std::bind_front(&DevServers::registry, &servers));
+  if (options->has("--console")) process.beside.emplace_back(std::bind_front(&DevServers::console, &servers));
+  if (options->has("--rest")) process.beside.emplace_back(std::bind_front(&DevServers::rest, &servers));
   return run_server_process(std::move(process));
 }
 

@@ -1,9 +1,10 @@
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <string_view>
 
+#include <base/ascii.h>
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 #include <security/options.h>
@@ -34,8 +35,8 @@ std::string_view variable(const char* name) {
 Result<> read_count(const char* name, std::uint64_t& into) {
   const std::string_view text = variable(name);
   if (text.empty()) return {};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), into);
-  if (error == std::errc{} && end == text.data() + text.size() && into > 0) return {};
+  into = dohle::parse_number<std::uint64_t>(text).value_or(0);
+  if (into > 0) return {};
   return fail(Errc::kInvalidConfig, fmt::format("{} is '{}'; expected a number of at least 1", name, text));
 }
 
@@ -80,16 +81,10 @@ Result<std::unique_ptr<runtime::OutputFile>> log_file_from_environment() {
   return runtime::OutputFile::open(std::move(options));
 }
 
-std::string jvm_options() { return security::process_jvm_options(); }
-
 std::vector<std::string> variables_without_effect() {
-  struct Variable {
-    const char* name;
-    std::string_view instead;
-  };
   static constexpr std::string_view kNoJava = "there is no JVM to tune";
   static constexpr std::string_view kMetrics = "set metrics.listener for metrics";
-  static constexpr Variable kVariables[] = {
+  static constexpr std::pair<const char*, std::string_view> kVariables[] = {
       {"KAFKA_HEAP_OPTS", "memory.limit sets the node's memory limit"},
       {"KAFKA_JVM_PERFORMANCE_OPTS", kNoJava},
       {"KAFKA_GC_LOG_OPTS", kNoJava},
@@ -118,18 +113,10 @@ std::string temporary_path(std::string_view name) {
 
 // LOG_LEVEL=info,storage=debug and LOG_FORMAT=json.
 void configure_log_from_environment() {
-  std::string_view levels = variable("LOG_LEVEL");
-  const auto next = [&levels] {
-    const auto comma = levels.find(',');
-    const auto item = levels.substr(0, comma);
-    levels = comma == std::string_view::npos ? std::string_view() : levels.substr(comma + 1);
-    return item;
-  };
-  const bool general_first = levels.find('=') == std::string_view::npos || levels.find(',') < levels.find('=');
+  const std::vector<std::string> levels = split_at_commas(variable("LOG_LEVEL"));
   const auto format = variable("LOG_FORMAT") == "json" ? log::Format::kJson : log::Format::kText;
-  log::configure(general_first ? level_of(next()) : log::Level::kInfo, format);
-  while (!levels.empty()) {
-    const auto item = next();
+  log::configure(level_of(levels.front()), format);
+  for (const std::string_view item : levels) {
     const auto equals = item.find('=');
     if (equals != std::string_view::npos) log::set_level(item.substr(0, equals), level_of(item.substr(equals + 1)));
   }

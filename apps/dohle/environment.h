@@ -21,9 +21,6 @@ namespace dohle::app {
 // A sentence for each variable of Kafka's scripts that is set and does nothing here.
 [[nodiscard]] std::vector<std::string> variables_without_effect();
 
-// KAFKA_OPTS and the other variables with JVM options, whose system properties include security options.
-[[nodiscard]] std::string jvm_options();
-
 // Report the progress of a start to bin/dohle-start.sh, which waits for a daemon. They do nothing in other processes.
 // The settings are valid, the directories are locked and the ports are free; the server may now wait for other nodes.
 void report_bound();

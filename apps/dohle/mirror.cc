@@ -6,14 +6,14 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/property_lists.h>
 #include <client/admin.h>
 #include <client/cluster.h>
-#include <connect/connector.h>
+#include <connect/config.h>
 #include <connect/mirror_maker.h>
 #include <connect/mirror_promotion.h>
-#include <connect/plugins.h>
 #include <fmt/format.h>
 #include <mirror/migrating/differences.h>
 #include <runtime/live/allocator.h>
@@ -21,7 +21,6 @@
 #include "dohle/connect.h"
 #include "dohle/environment.h"
 #include "dohle/mirror_progress.h"
-#include "dohle/server_process.h"
 #include "tools/cli/config_providers.h"
 #include "tools/cli/tool.h"
 
@@ -69,8 +68,7 @@ Checked<Value> call_cluster(const PropertyMap& settings, const auto& start) {
   Result<Value> outcome;
   DOHLE_TRY(with_cluster(
       settings, [&](Session session) { return keep_outcome(start(admin.emplace(session.cluster)), &outcome); }));
-  if (!outcome) return complain(outcome.error());
-  return std::move(*outcome);
+  return outcome;
 }
 
 runtime::Task<Result<client::ClusterMetadata>> read_metadata(client::Admin& admin, std::string option) {
@@ -149,26 +147,20 @@ bool is_transport_setting(std::string_view key) {
 // The settings of --from-config or --to-config, as those of a cluster in a MirrorMaker file.
 Checked<PropertyMap> cluster_options(const ParsedOptions& options, const std::string& side) {
   DOHLE_ASSIGN(PropertyMap file, file_properties(options, side + "-config"));
-  auto resolved = resolve_variables(std::move(file));
-  if (!resolved) return complain(resolved.error());
-  PropertyMap settings = std::move(*resolved);
-  std::erase_if(settings, [](const auto& entry) {
-    return entry.first == "bootstrap.servers" || entry.first.starts_with("config.providers");
-  });
+  DOHLE_ASSIGN(PropertyMap settings, resolve_variables(std::move(file)));
   std::erase_if(settings, [&side](const auto& entry) {
+    if (entry.first == "bootstrap.servers" || entry.first.starts_with("config.providers")) return true;
     if (is_transport_setting(entry.first)) return false;
     fmt::print(stderr, "{} in --{}-config has no effect: all committed records are copied as is.\n", entry.first, side);
     return true;
   });
   settings["bootstrap.servers"] = options.text(side, "");
-  const auto give_to = [&settings](const std::string& client, const std::string& key) {
-    if (auto plain = settings.extract(key)) settings.try_emplace(client + key, std::move(plain.mapped()));
-  };
   if (side == "from") {
     settings["consumer.isolation.level"] = "read_committed";
   } else {
-    for (const char* key : {"max.request.size", "compression.type", "batch.size", "linger.ms", "buffer.memory"})
-      give_to("producer.", key);
+    for (const char* key : {"max.request.size", "compression.type", "batch.size", "linger.ms", "buffer.memory"}) {
+      if (auto plain = settings.extract(key)) settings.try_emplace("producer." + plain.key(), plain.mapped());
+    }
     // So that the limit is the topic's.
     settings.try_emplace("producer.max.request.size", "16777216");
   }
@@ -242,33 +234,32 @@ connect::MirrorTopicSelection selection_of(const ParsedOptions& options) {
 
 // A topic that fails does not stop the others.
 runtime::Task<int> promote_selected(client::Admin& admin, connect::MirrorTopicSelection selection, std::int64_t gap) {
-  int status = 0;
-  const auto report = [&status](const std::string& message) { status = exit_with(message); };
   const auto topics = co_await connect::list_mirror_topics(admin, selection);
-  if (!topics || (topics->mirrored.empty() && topics->promoted.empty())) {
-    report(topics ? "No mirror topic matches. Only copies made with --keep-offsets are promoted."
-                  : topics.error().message);
-    co_return status;
+  if (!topics) co_return exit_with(topics.error().message);
+  if (topics->mirrored.empty() && topics->promoted.empty()) {
+    co_return exit_with("No mirror topic matches. Only copies made with --keep-offsets are promoted.");
   }
+  int status = 0;
   std::vector<std::string> promoted = topics->promoted;
   for (const std::string& topic : promoted) fmt::print("The topic {} was already promoted.\n", topic);
   for (const std::string& topic : topics->mirrored) {
     if (selection.verified && !selection.verified->contains(topic)) {
-      report(
+      status = exit_with(
           fmt::format("The topic {} was not promoted, because the source no longer has it. Delete the copy, or "
                       "promote it without verification by --fail-over.",
                       topic));
       continue;
     }
     if (const auto done = co_await connect::promote_mirror_topic(admin, topic, gap); !done) {
-      report(done.error().message);
+      status = exit_with(done.error().message);
       continue;
     }
     promoted.push_back(topic);
     fmt::print("Promoted the topic {}{}.\n", topic,
                gap > 0 ? fmt::format(", without verification and after a gap of {} offsets", gap) : "");
   }
-  if (const auto seen = co_await connect::await_promotion(admin, promoted); !seen) report(seen.error().message);
+  if (const auto seen = co_await connect::await_promotion(admin, promoted); !seen)
+    status = exit_with(seen.error().message);
   if (status == 0) fmt::print("Producers can write to these topics now.\n");
   co_return status;
 }
@@ -399,8 +390,7 @@ void keep_secrets_in_memory(connect::WorkerOptions& worker) {
     }
   }
   worker.look_up = [secrets](const std::string& /*key*/, const std::string& reference) -> Result<std::string> {
-    const auto found = secrets.find(reference);
-    return found == secrets.end() ? reference : found->second;
+    return find_or(secrets, reference, reference);
   };
 }
 
@@ -430,22 +420,18 @@ int run_migration(const ParsedOptions& options, const PropertyMap& file, connect
 }  // namespace
 
 int run_connect_mirror_maker(const Arguments& arguments) {
-  const bool is_help = asks_for_help(arguments);
   const auto flag = std::ranges::find(arguments, "--clusters");
   // As in Java, the file may also follow the aliases.
   const bool is_last = flag == arguments.begin() && arguments.size() > 2;
-  if (is_help || (flag - arguments.begin() != 1 && !is_last)) {
-    std::fputs(kMirrorMakerUsage, is_help ? stdout : stderr);
-    return is_help ? 0 : kExitFailure;
+  if (asks_for_help(arguments) || (flag - arguments.begin() != 1 && !is_last)) {
+    return print_usage(kMirrorMakerUsage, arguments);
   }
   configure_log_from_environment();
   std::vector<std::string> targets(flag == arguments.end() ? flag : flag + 1, arguments.end() - (is_last ? 1 : 0));
   std::erase(targets, "--");
   const auto file = read_properties(is_last ? arguments.back() : arguments.front());
   auto workers = file ? mirror_workers(*file, targets) : fail(file.error());
-  if (workers) return run_mirror_workers(std::move(*workers));
-  std::fprintf(stderr, "dohle: %s\n", workers.error().message.c_str());
-  return kExitFailure;
+  return workers ? run_mirror_workers(std::move(*workers)) : report_failure(workers.error());
 }
 
 int run_mirror(const Arguments& arguments) {
@@ -484,21 +470,19 @@ int run_mirror(const Arguments& arguments) {
         "The replication factor of the copies. (default: the source's, or the target's if higher)"},
        {"tasks", Takes::kText, "number", "How many threads copy; 1 by default."}}};
   return run_dohle_tool(parser, arguments, [](const ParsedOptions& options) -> Checked<int> {
-    const auto is_given = [&options](const char* mode) { return options.has(mode); };
-    if (std::ranges::count_if(std::array{"plan", "verify", "promote", "fail-over", "acknowledge"}, is_given) > 1)
+    if (options.count({"plan", "verify", "promote", "fail-over", "acknowledge"}) > 1)
       return complain("Only one of --plan, --verify, --promote, --fail-over and --acknowledge can be given.");
     if (options.has("offset-gap")) DOHLE_TRY(require(options, {"fail-over"}));
     if (options.has("fail-over")) return fail_over(options);
     DOHLE_TRY(require(options, {"from", "to"}));
     if (options.has("source-alias") && !options.has("acknowledge")) DOHLE_TRY(require(options, {"verify"}));
     DOHLE_ASSIGN(const PropertyMap file, file_of_options(options));
-    auto workers = mirror_workers(file, {});
-    if (!workers) return complain(workers.error());
-    if (options.has("acknowledge")) return acknowledge(verifier_options(options, workers->front()).flow);
-    if (options.has("plan")) return plan(verifier_options(options, workers->front()));
-    if (options.has("verify")) return verify(verifier_options(options, workers->front()));
-    if (options.has("promote")) return promote(options, workers->front());
-    return run_migration(options, file, std::move(workers->front()));
+    DOHLE_ASSIGN(auto workers, mirror_workers(file, {}));
+    if (options.has("acknowledge")) return acknowledge(verifier_options(options, workers.front()).flow);
+    if (options.has("plan")) return plan(verifier_options(options, workers.front()));
+    if (options.has("verify")) return verify(verifier_options(options, workers.front()));
+    if (options.has("promote")) return promote(options, workers.front());
+    return run_migration(options, file, std::move(workers.front()));
   });
 }
 

@@ -90,9 +90,8 @@ class SchemaDeserializer final : public RecordDeserializer {
 };
 
 Checked<PrintedPart> printed_part(Properties& properties, bool is_key) {
-  const auto strategy = subject_strategy(properties, is_key);
-  if (!strategy) return complain(strategy.error());
-  PrintedPart out{.is_key = is_key, .has_schema = !is_key, .strategy = *strategy};
+  PrintedPart out{.is_key = is_key, .has_schema = !is_key};
+  DOHLE_ASSIGN(out.strategy, subject_strategy(properties, is_key));
   DOHLE_CHECK(read_keys(properties, {config_key(is_key ? "print.key" : "print.value", out.has_schema)}, kLenient));
   const auto named = properties.find(is_key ? "key.deserializer" : "value.deserializer");
   if (named == properties.end()) return out;

@@ -249,9 +249,7 @@ int run_schema_console_producer(const Arguments& arguments, std::string_view typ
                                                    "id.compatibility.strict",
                                                    "latest.compatibility.strict",
                                                    "json.fail.invalid.schema"}));
-    auto serializer = SchemaSerializer::make(properties, type);
-    if (!serializer) return complain(serializer.error());
-    return std::move(*serializer);
+    return SchemaSerializer::make(properties, type);
   };
   return run_console_producer_with(
       arguments,

@@ -65,10 +65,8 @@ Result<> apply_overrides(PropertyMap& settings, std::span<const std::string> arg
 }
 
 Result<broker::config::ServerConfig> read_server_config(const Arguments& arguments) {
-  const auto files = runtime::make_system_files();
-  auto text = runtime::read_file(*files, arguments.front());
-  if (!text) return fail(text.error().code, "cannot read " + arguments.front() + ": " + text.error().message);
-  auto properties = broker::config::parse_properties(*text);
+  DOHLE_ASSIGN(const std::string text, read_text_file(arguments.front()));
+  auto properties = broker::config::parse_properties(text);
   if (!properties) return fail(properties.error().code, arguments.front() + ": " + properties.error().message);
   DOHLE_TRY(apply_overrides(*properties, std::span(arguments).subspan(1)));
   auto resolved = resolve_variables(std::move(*properties));

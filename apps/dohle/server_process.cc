@@ -9,13 +9,13 @@
 
 #include <base/log.h>
 #include <client/audit_topic.h>
-#include <runtime/future.h>
 #include <runtime/live/allocator.h>
 #include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
+#include <security/jaas.h>
 #include <storage/log_manager.h>
 
 #include "cli/config_providers.h"
@@ -52,7 +52,7 @@ class Ending {
   }
   void with(int code) {
     exit_code = exit_code.value_or(code);
-    if (promise) promise->try_set(code);
+    ended.set();
   }
   static void tell_given_up() { log::info("broker", "The node was stopped during startup."); }
   // Of a start that has nothing to stop cleanly: the logs are read again by the next one.
@@ -63,7 +63,7 @@ class Ending {
 
   runtime::StopSource asked;
   std::optional<int> exit_code;
-  std::optional<runtime::Promise<int>> promise;  // whoever waits for the end of a node that serves
+  runtime::Event ended;  // set together with `exit_code`
   bool serving = false;
   bool recovering = false;
 };
@@ -110,7 +110,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   runtime::retain_free_memory(std::chrono::seconds(1));
   look_after(shards.at(0).executor(), options.memory_bytes, process.log_file.get());
   runtime::start_expiry_warnings(shards.at(0));
-  options.jvm_options = jvm_options();
+  options.jvm_options = security::process_jvm_options();
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;
   options.make_record_validator = record_validator_factory;
@@ -146,9 +146,6 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   }
   if (!node) co_return report_failure(node.error());
   ending->serving = true;
-  ending->promise.emplace();
-  auto end = ending->promise->future();
-  if (ending->exit_code) ending->promise->set(*ending->exit_code);
   if (process.on_ready) process.on_ready(**node);
   report_ready();
   runtime::StopSource end_beside;
@@ -156,11 +153,11 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   for (const auto& program : process.beside) {
     runtime::spawn(run_beside(program(shards, **node, end_beside), ending, beside.enter()));
   }
-  const int exit_code = co_await end;
+  co_await ending->ended.wait();
   end_beside.stop();
   co_await beside.wait_empty();
   co_await (*node)->stop();
-  co_return exit_code;
+  co_return *ending->exit_code;
 }
 
 }  // namespace
@@ -175,9 +172,7 @@ int run_server_process(ServerProcess process) {
   options.on_signal = [&ending, &home](int) { ending.ask(*home); };
   runtime::LiveShards shards(std::move(options));
   home = &shards.at(0).executor();
-  return shards.run([&shards, &ending, process = std::move(process)]() mutable {
-    return serve(shards, std::move(process), &ending);
-  });
+  return shards.run([&] { return serve(shards, std::move(process), &ending); });
 }
 
 }  // namespace dohle::app

@@ -61,7 +61,7 @@ Result<PropertyMap> read_service_settings(const Arguments& arguments, std::strin
 
 int run_service_command(Service service, const Arguments& arguments, std::string_view prefix) {
   configure_log_from_environment();
-  security::export_kerberos_config(security::parse_system_properties(jvm_options()));
+  security::export_kerberos_config(security::parse_system_properties(security::process_jvm_options()));
   const auto settings = read_service_settings(arguments, prefix);
   return settings ? run_service(service, *settings, std::chrono::seconds(8)) : report_failure(settings.error());
 }
