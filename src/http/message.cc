@@ -1,12 +1,79 @@
 #include <http/message.h>
 
 #include <algorithm>
+#include <array>
+#include <chrono>
+#include <string_view>
 
+#include <base/collections.h>
 #include <base/percent.h>
+#include <fmt/format.h>
 
 #include "text.h"
 
 namespace dohle::http {
+namespace {
+
+struct Reason {
+  int status;
+  std::string_view phrase;
+};
+constexpr auto kReasons = std::to_array<Reason>({
+    {200, "OK"},
+    {201, "Created"},
+    {202, "Accepted"},
+    {204, "No Content"},
+    {207, "Multi-Status"},
+    {400, "Bad Request"},
+    {401, "Unauthorized"},
+    {403, "Forbidden"},
+    {404, "Not Found"},
+    {405, "Method Not Allowed"},
+    {406, "Not Acceptable"},
+    {408, "Request Timeout"},
+    {409, "Conflict"},
+    {413, "Content Too Large"},
+    {415, "Unsupported Media Type"},
+    {422, "Unprocessable Content"},
+    {429, "Too Many Requests"},
+    {431, "Request Header Fields Too Large"},
+    {500, "Internal Server Error"},
+    {501, "Not Implemented"},
+    {503, "Service Unavailable"},
+    {505, "HTTP Version Not Supported"},
+});
+
+// As in "Sun, 06 Nov 1994 08:49:37 GMT".
+std::string date_text(std::int64_t wall_ms) {
+  using namespace std::chrono;
+  constexpr std::array<std::string_view, 7> kDays{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+  constexpr std::array<std::string_view, 12> kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                                     "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  const sys_time<seconds> time(seconds(wall_ms / 1000));
+  const auto day = floor<days>(time);
+  const year_month_day date(day);
+  const hh_mm_ss clock(time - day);
+  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", kDays[weekday(day).c_encoding()],
+                     static_cast<unsigned>(date.day()), kMonths[static_cast<unsigned>(date.month()) - 1],
+                     static_cast<int>(date.year()), clock.hours().count(), clock.minutes().count(),
+                     clock.seconds().count());
+}
+
+}  // namespace
+
+std::string response_head(const Response& response, bool keep_alive, std::int64_t wall_ms, BodyFraming framing) {
+  std::size_t length = 0;
+  for (const auto& part : response.body) length += part.size();
+  const Reason* reason = find_by(kReasons, &Reason::status, response.status);
+  std::string out = fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n", response.status,
+                                reason == nullptr ? "" : reason->phrase, date_text(wall_ms), response.content_type);
+  if (framing == BodyFraming::kLength) out += fmt::format("Content-Length: {}\r\n", length);
+  if (framing == BodyFraming::kChunked) out += "Transfer-Encoding: chunked\r\n";
+  out += keep_alive ? "Connection: keep-alive\r\n" : "Connection: close\r\n";
+  for (const auto& [name, value] : response.headers) out += fmt::format("{}: {}\r\n", name, value);
+  return out + "\r\n";
+}
+
 const std::string* Request::find_header(std::string_view name) const {
   const auto at = std::ranges::find_if(headers, [name](const Header& one) { return is_same_name(one.name, name); });
   return at == headers.end() ? nullptr : &at->value;
@@ -27,57 +94,6 @@ Response Response::text(int status, std::string_view sentence) {
   Response out{.status = status};
   out.body.push_back(Slice::copy_of(as_bytes(std::string(sentence) + "\n")));
   return out;
-}
-
-std::string_view reason_of(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 201:
-      return "Created";
-    case 202:
-      return "Accepted";
-    case 204:
-      return "No Content";
-    case 207:
-      return "Multi-Status";
-    case 400:
-      return "Bad Request";
-    case 401:
-      return "Unauthorized";
-    case 403:
-      return "Forbidden";
-    case 404:
-      return "Not Found";
-    case 405:
-      return "Method Not Allowed";
-    case 406:
-      return "Not Acceptable";
-    case 408:
-      return "Request Timeout";
-    case 409:
-      return "Conflict";
-    case 413:
-      return "Content Too Large";
-    case 415:
-      return "Unsupported Media Type";
-    case 422:
-      return "Unprocessable Content";
-    case 429:
-      return "Too Many Requests";
-    case 431:
-      return "Request Header Fields Too Large";
-    case 500:
-      return "Internal Server Error";
-    case 501:
-      return "Not Implemented";
-    case 503:
-      return "Service Unavailable";
-    case 505:
-      return "HTTP Version Not Supported";
-    default:
-      return "";
-  }
 }
 
 }  // namespace dohle::http

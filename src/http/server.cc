@@ -8,8 +8,6 @@
 #include <http/stream.h>
 #include <tls/tls_connection.h>
 
-#include "response_head.h"
-
 namespace dohle::http {
 
 using runtime::Task;
@@ -59,7 +57,6 @@ class Server::Peer {
   [[nodiscard]] runtime::Connection& connection() { return *connection_; }
 
   RequestParser parser;
-  Stream* stream = nullptr;  // while a request is handled
   std::optional<runtime::MonotonicTime> waiting_since;  // for a complete request
   std::uint64_t request_bytes = 0;
   std::string subject;     // of its certificate
@@ -146,7 +143,7 @@ bool Server::is_over_memory_limit(const Peer& peer) const {
          request_bytes_ > kMaxBufferedBodies * (options_.limits.body_bytes + kSmallRequestBytes);
 }
 
-Task<Response> Server::respond(Peer& peer, Request& request) {
+Task<Response> Server::respond(Peer& peer, Request& request, Stream& stream) {
   const auto& guard = options_.guard;
   const auto& basic = options_.security.basic;
   AccessObserver* observer = options_.security.observer.get();
@@ -169,7 +166,7 @@ Task<Response> Server::respond(Peer& peer, Request& request) {
     response = routes_.refuse(401, "Unauthorized");
     response.headers.push_back(basic->challenge());
   } else if (needs_handler) {
-    response = co_await routes_.answer(request, peer.stream);
+    response = co_await routes_.answer(request, &stream);
   }
   if (observer != nullptr && (login.is_admitted || !login.user)) observer->on_response(request, response.status);
   if (!guard) co_return response;
@@ -238,9 +235,7 @@ Task<bool> Server::answer_one(Peer& peer) {
     peer.parser = RequestParser(options_.limits);  // frees the partial body
   } else {
     request = peer.parser.take_request();
-    peer.stream = &stream;
-    response = co_await respond(peer, request);
-    peer.stream = nullptr;
+    response = co_await respond(peer, request, stream);
     std::string().swap(request.body);
   }
   peer.release_request();

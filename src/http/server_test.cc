@@ -6,7 +6,6 @@
 #include <runtime/memory/memory_shards.h>
 
 #include "raw_client.h"
-#include "response_head.h"
 
 namespace dohle::http {
 namespace {

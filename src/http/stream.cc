@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "response_head.h"
-
 namespace dohle::http {
 
 using runtime::Task;

@@ -1,8 +1,8 @@
 #include <http/url.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "text.h"
@@ -46,11 +46,9 @@ Result<> read_host_and_port(std::string_view text, UrlForm form, Url& url) {
   url.host = host;
   url.port = default_port(url.is_https);
   if (!has_port) return is_listener ? fail(Errc::kInvalidConfig, "the URL has no port") : Result<>();
-  const std::string_view port = text.substr(colon + 1);
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), url.port);
-  if (error != std::errc() || end != port.data() + port.size()) {
-    return fail(Errc::kInvalidConfig, "the URL's port is not a number from 0 to 65535");
-  }
+  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
+  if (!port) return fail(Errc::kInvalidConfig, "the URL's port is not a number from 0 to 65535");
+  url.port = *port;
   return {};
 }
 

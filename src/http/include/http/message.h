@@ -1,6 +1,7 @@
 // What HTTP/1.1 carries, as handlers see it.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -47,6 +48,10 @@ struct Response {
   [[nodiscard]] static Response text(int status, std::string_view sentence);
 };
 
-[[nodiscard]] std::string_view reason_of(int status);
+enum class BodyFraming : std::uint8_t { kLength, kChunked, kUntilClose };
+
+// The status line and headers. `wall_ms`: what the Date header says.
+[[nodiscard]] std::string response_head(const Response& response, bool keep_alive, std::int64_t wall_ms,
+                                        BodyFraming framing = BodyFraming::kLength);
 
 }  // namespace dohle::http

@@ -97,7 +97,7 @@ class Server {
   [[nodiscard]] runtime::Task<void> serve(std::unique_ptr<runtime::Connection> connection, runtime::Gate::Pass pass);
   [[nodiscard]] runtime::Task<bool> shake_hands(Peer& peer, tls::TlsConnection& connection);
   [[nodiscard]] runtime::Task<bool> answer_one(Peer& peer);
-  [[nodiscard]] runtime::Task<Response> respond(Peer& peer, Request& request);
+  [[nodiscard]] runtime::Task<Response> respond(Peer& peer, Request& request, Stream& stream);
   [[nodiscard]] bool evict_idle_connection();
   [[nodiscard]] bool is_over_memory_limit(const Peer& peer) const;
 
