@@ -16,7 +16,7 @@ namespace {
 using security::ResourceUse;
 
 // A client cannot tell which settings of a broker's plug-ins are secret, so only harmless kinds are shown.
-bool is_harmless_broker_config(const std::string& name, const std::string& value) {
+bool is_harmless_broker_config(std::string_view name, std::string_view value) {
   constexpr std::array kSecretWords{"pass", "secret", "key", "token", "credential"};
   constexpr std::array kPublicPrefixes{"advertised.", "compression.", "cordoned.", "listeners", "log.", "max."};
   if (std::ranges::any_of(kSecretWords, [&](const char* word) { return ascii_lower(name).contains(word); }))
@@ -28,11 +28,12 @@ bool is_harmless_broker_config(const std::string& name, const std::string& value
 // A rejected value may be a secret under the wrong name.
 Json audited_configs(const Call& call, bool is_accepted) {
   Json configs = Json::array();
-  for (const auto& [name, is_deletion, value] : config_changes(call)) {
-    Json change = Json::object({{"name", name}, {"operation", is_deletion ? "DELETE" : "SET"}});
+  for (const auto& [name, value, operation] : config_changes(call)) {
+    Json change =
+        Json::object({{"name", name}, {"operation", operation == ConfigEditType::kDelete ? "DELETE" : "SET"}});
     if (value) {
       const bool is_public = config_scope(call) == ConfigScope::kTopic || is_harmless_broker_config(name, *value);
-      change.add("value", is_accepted && is_public ? *value : "[hidden]");
+      change.add("value", is_accepted && is_public ? value->get() : "[hidden]");
     }
     configs.add(std::move(change));
   }

@@ -1,7 +1,6 @@
 // What the handlers of routes work with.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -11,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <http/stream.h>
 #include <rest/proxy_config.h>
 #include <security/audit_log.h>
@@ -85,7 +85,7 @@ struct Call {
   std::int32_t broker = -1;
 
   // Of the path; empty if the route has none of that name.
-  [[nodiscard]] std::string parameter(const std::string& name) const;
+  [[nodiscard]] std::string parameter(const std::string& name) const { return find_or(request.parameters, name); }
   [[nodiscard]] client::Admin& admin() const { return identity->admin(); }
   // For a route with a name for each format. Fails unless that name is served.
   [[nodiscard]] Outcome<> check_format(Format format) const;
@@ -104,7 +104,7 @@ struct Route {
   std::string_view method;
   std::string path;
   // For the allowlist and blocklist. After a final dot or dash comes the name of a format. Empty for monitoring.
-  std::string_view name;
+  std::string name;
   std::string_view summary;
   std::function<Handled(Call&)> handler;
   int status = 200;

@@ -1,8 +1,10 @@
 #include "api/cluster_queries.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/topic_name.h>
 #include <fmt/format.h>
 
@@ -14,17 +16,18 @@ ConfigScope config_scope(const Call& call) {
   return call.route.path.contains("/topics") ? ConfigScope::kTopic : ConfigScope::kBroker;
 }
 
-std::vector<ConfigChange> config_changes(const Call& call) {
-  if (call.route.path.ends_with("/{name}")) {
-    return {{call.parameter("name"), call.route.method == "DELETE", scalar_text(member_of(call.body, "value"))}};
-  }
-  std::vector<ConfigChange> changes;
-  for (const Json& item : member_of(call.body, call.route.path.ends_with(":alter") ? "data" : "configs").items()) {
-    const bool is_deletion = ascii_upper(item.text_of("operation")) == "DELETE";
-    changes.push_back(
-        {item.text_of("name"), is_deletion, is_deletion ? std::nullopt : scalar_text(member_of(item, "value"))});
-  }
-  return changes;
+std::vector<protocol::ConfigUpdate> config_changes(const Call& call) {
+  const auto change = [](std::string_view name, std::string_view operation, const Json& item) {
+    if (ascii_upper(operation) == "DELETE") return protocol::ConfigUpdate{name};
+    return protocol::ConfigUpdate{name, scalar_text(member_of(item, "value")), ConfigEditType::kSet};
+  };
+  const Route& route = call.route;
+  if (route.path.ends_with("/{name}")) return {change(call.request.parameters.at("name"), route.method, call.body)};
+  const Json& list = member_of(call.body, route.path.ends_with(":alter") ? "data" : "configs");
+  return to_vector(list.items(), [&change](const Json& item) {
+    const Json& name = member_of(item, "name");
+    return change(name.is_string() ? name.as_string() : std::string_view(), item.text_of("operation"), item);
+  });
 }
 
 Task<Outcome<client::Reply<protocol::MetadataResponse>>> describe_topics(const Call& call, int missing_topic_code) {
@@ -37,7 +40,7 @@ Task<Outcome<client::Reply<protocol::MetadataResponse>>> describe_topics(const C
   if (names) {
     if (topics.empty() || topics.front().error_code == number(protocol::ErrorCode::kUnknownTopicOrPartition))
       co_return missing;
-    DOHLE_CO_TRY(check_kafka_code(topics.front().error_code));
+    DOHLE_CO_TRY(outcome_of(topics.front().error_code));
   }
   std::erase_if(topics, [](const auto& topic) { return topic.error_code != 0; });
   std::ranges::sort(topics, {}, &protocol::MetadataResponse::MetadataResponseTopic::name);
@@ -53,21 +56,18 @@ Task<Outcome<client::Reply<protocol::MetadataResponse>>> describe_topics(const C
   co_return reply;
 }
 
-Task<Outcome<std::vector<client::Reply<protocol::DescribeConfigsResponse>>>> describe_configs(
-    const Call& call, ConfigScope scope, std::vector<std::string> names) {
-  protocol::DescribeConfigsRequest request;
-  request.include_synonyms = true;
-  for (std::string& name : names) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = std::to_underlying(scope);
-    resource.resource_name = std::move(name);
-    resource.configuration_keys.reset();
-  }
-  DOHLE_CO_ASSIGN(auto replies, co_await call.admin().describe_configs(std::move(request)));
+Task<Outcome<>> visit_configs(const Call& call, std::vector<std::string> names,
+                              std::function<void(std::string_view resource, const DescribedConfig&)> visit) {
+  protocol::DescribeConfigsRequest request{.include_synonyms = true};
+  for (const std::string& name : names) add_resource(request, config_scope(call), name);
+  DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().describe_configs(std::move(request)));
   for (const auto& reply : replies) {
-    for (const auto& result : reply->results) DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+    for (const auto& result : reply->results) {
+      DOHLE_CO_TRY(outcome_of(result));
+      for (const auto& config : result.configs) visit(result.resource_name, config);
+    }
   }
-  co_return replies;
+  co_return Outcome<>();
 }
 
 Task<Outcome<Json>> partition_offsets(const Call& call, std::string first, std::string end) {

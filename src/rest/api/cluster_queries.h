@@ -2,32 +2,29 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <base/ascii.h>
-#include <protocol/messages/describe_configs_response.h>
-#include <protocol/messages/metadata_response.h>
+#include <client/requests.h>
+#include <protocol/admin_requests.h>
 #include <security/acl.h>
 
 #include "api/call.h"
 
 namespace dohle::rest {
 
-// Kafka's types of config resources.
-enum class ConfigScope : std::int8_t { kTopic = 2, kBroker = 4 };
-
-struct ConfigChange {
-  std::string name;
-  bool is_deletion = false;
-  std::optional<std::string> value;
-};
+using client::outcome_of;
+using protocol::ConfigEditType;
+using protocol::ConfigScope;
+using DescribedConfig = protocol::DescribeConfigsResponse::DescribeConfigsResourceResult;
 
 // Of the resource in the call's path.
 [[nodiscard]] ConfigScope config_scope(const Call& call);
-// Those of a request that creates a topic, or that changes one config or several.
-[[nodiscard]] std::vector<ConfigChange> config_changes(const Call& call);
+// Those of a request that creates a topic, or that changes one config or several. The keys view the call.
+[[nodiscard]] std::vector<protocol::ConfigUpdate> config_changes(const Call& call);
 
 // The wire value of an ACL's enumerator that a member names; that of ANY if it is missing, and 0 if it is unknown.
 template <typename Enum>
@@ -43,9 +40,10 @@ template <typename Enum>
 // `missing_topic_code` or kPartitionNotFound.
 [[nodiscard]] runtime::Task<Outcome<client::Reply<protocol::MetadataResponse>>> describe_topics(const Call& call,
                                                                                                 int missing_topic_code);
-// With synonyms. Fails if any resource does.
-[[nodiscard]] runtime::Task<Outcome<std::vector<client::Reply<protocol::DescribeConfigsResponse>>>> describe_configs(
-    const Call& call, ConfigScope scope, std::vector<std::string> names);
+// Visits each config, with its synonyms, of the named resources of the call's scope. Fails if any resource does.
+[[nodiscard]] runtime::Task<Outcome<>> visit_configs(
+    const Call& call, std::vector<std::string> names,
+    std::function<void(std::string_view resource, const DescribedConfig&)> visit);
 // The first offset and the end offset of the call's partition, under these names.
 [[nodiscard]] runtime::Task<Outcome<Json>> partition_offsets(const Call& call, std::string first, std::string end);
 // Null for nothing.

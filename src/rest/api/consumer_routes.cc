@@ -59,8 +59,7 @@ Handled subscribe_consumer(Call& call, ConsumerInstance& instance) {
 }
 
 Handled get_subscription(Call& /*call*/, ConsumerInstance& instance) {
-  const std::vector<std::string> topics = instance.subscription();
-  co_return Json::object({{"topics", Json::array({topics.begin(), topics.end()})}});
+  co_return Json::object({{"topics", Json::array_of(instance.subscription())}});
 }
 
 // The body's `partitions`, which must exist.
@@ -79,9 +78,7 @@ Handled assign_consumer(Call& call, ConsumerInstance& instance) {
 }
 
 Handled get_assignment(Call& /*call*/, ConsumerInstance& instance) {
-  Json partitions = Json::array();
-  for (const TopicPartition& partition : instance.assignment()) partitions.add(partition_json(partition));
-  co_return Json::object({{"partitions", std::move(partitions)}});
+  co_return Json::object({{"partitions", Json::array_of(instance.assignment(), partition_json)}});
 }
 
 // Seeks to `offsets` and to the first records at `timestamps`; to the end where there is none.

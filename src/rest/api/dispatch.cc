@@ -1,11 +1,14 @@
 #include "api/dispatch.h"
 
 #include <algorithm>
+#include <array>
+#include <functional>
 #include <iterator>
 #include <set>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
@@ -28,18 +31,15 @@ struct Binding {
 };
 
 std::string name_for_format(const Route& route, Format format) {
-  if (!route.has_formats()) return std::string(route.name);
-  if (format == Format::kJsonSchema) return std::string(route.name) + "json-schema";
+  if (!route.has_formats()) return route.name;
+  if (format == Format::kJsonSchema) return route.name + "json-schema";
   return std::string(route.name).append(format_name(format == Format::kString ? Format::kBinary : format));
 }
 
 std::vector<std::string> names_of(const Route& route) {
-  if (!route.has_formats()) return {std::string(route.name)};
-  std::vector<std::string> names;
-  for (const Format format : {Format::kBinary, Format::kJson, Format::kAvro, Format::kJsonSchema, Format::kProtobuf}) {
-    names.push_back(name_for_format(route, format));
-  }
-  return names;
+  if (!route.has_formats()) return {route.name};
+  constexpr std::array kFormats{Format::kBinary, Format::kJson, Format::kAvro, Format::kJsonSchema, Format::kProtobuf};
+  return to_vector(kFormats, [&route](Format format) { return name_for_format(route, format); });
 }
 
 std::unexpected<ApiError> route_is_disabled(const Route& route) {
@@ -178,11 +178,6 @@ Proxy::Proxy(runtime::Shard& own_shard, ProxyConfig own_config)
 // Names come from Kafka, which does not validate all of them.
 Payload::Payload(const Json& json) : text(replace_invalid_utf8(json.dump())) {}
 
-std::string Call::parameter(const std::string& name) const {
-  const auto found = request.parameters.find(name);
-  return found == request.parameters.end() ? "" : found->second;
-}
-
 Outcome<> Call::check_format(Format format) const {
   if (proxy.access.is_served(name_for_format(route, format))) return {};
   return route_is_disabled(route);
@@ -211,10 +206,7 @@ http::Routes make_routes(Proxy& proxy, const http::Url& url, security::AuditLog*
   };
   for (const Route& route : route_table()) {
     Binding binding{proxy, route, url, audit_log, parse_shape(route.query), parse_shape(route.body)};
-    routes.add_with_stream(std::string(route.method), route.path,
-                           [binding = std::move(binding)](const http::Request& request, http::Stream& stream) {
-                             return dispatch(binding, request, stream);
-                           });
+    routes.add_with_stream(std::string(route.method), route.path, std::bind_front(dispatch, std::move(binding)));
   }
   return routes;
 }

@@ -43,13 +43,11 @@ Handled list_v2_topics(Call& call) {
 
 Handled get_v2_topic(Call& call) {
   DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kTopicNotFound));
-  DOHLE_CO_ASSIGN(const auto replies, co_await describe_configs(call, ConfigScope::kTopic, {call.topic}));
   Json configs = Json::object();
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      for (const auto& config : result.configs) configs.add(config.name.str(), nullable_text(config.value));
-    }
-  }
+  const auto add = [&configs](std::string_view /*topic*/, const DescribedConfig& config) {
+    configs.add(config.name.str(), nullable_text(config.value));
+  };
+  DOHLE_CO_TRY(co_await visit_configs(call, {call.topic}, add));
   co_return Json::object(
       {{"name", call.topic}, {"configs", std::move(configs)}, {"partitions", v2_partitions(*metadata)}});
 }

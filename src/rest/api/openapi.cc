@@ -58,8 +58,7 @@ Json openapi_operation(const Route& route) {
                                  {"tags", Json::array({tag})},
                                  {"parameters", openapi_parameters(route)},
                                  {"responses", std::move(responses)}});
-  if (!route.name.empty())
-    operation.add("x-route-name", std::string(route.name) + (route.has_formats() ? "{format}" : ""));
+  if (!route.name.empty()) operation.add("x-route-name", route.name + (route.has_formats() ? "{format}" : ""));
   if (!route.body.empty() && route.method != "GET") {
     Json content = openapi_content(media_types_of(route, true), openapi_schema(parse_shape(route.body), true));
     operation.add("requestBody",

@@ -185,12 +185,8 @@ Handled acknowledge_records(Call& call, ShareInstance& instance) {
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     if (outcomes[i]) continue;
     const auto& [partition, offset, type] = acknowledgements[i];
-    failures.add(outcomes[i]
-                     .error()
-                     .to_json()
-                     .add("topic", partition.topic)
-                     .add("partition", partition.partition)
-                     .add("offset", offset));
+    Json failure = outcomes[i].error().to_json();
+    failures.add(failure.add("topic", partition.topic).add("partition", partition.partition).add("offset", offset));
   }
   const ApiError& error = first_failure->error();
   co_return Payload(error.status(), error.to_json().add("failures", std::move(failures)).dump());

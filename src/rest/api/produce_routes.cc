@@ -1,13 +1,12 @@
 // Produce: v2, and the streams and batches of v3.
-#include <algorithm>
 #include <array>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/compile.h>
 #include <fmt/format.h>
 
@@ -144,17 +143,12 @@ Task<Outcome<>> prepare_v3_record(const Call& call, std::string_view json, Outgo
 Task<std::vector<Outcome<Json>>> produce_v3_records(const Call& call, const std::vector<std::string_view>& texts) {
   std::vector<OutgoingRecord> records(texts.size());
   std::vector<Json> fields(texts.size(), Json::object());
-  std::optional<ApiError> registry_outage;  // the other records do not wait for the registry again
+  Outcome<> prepared;
   for (std::size_t i = 0; i < texts.size(); ++i) {
-    Outcome<> prepared;
-    if (registry_outage) {
-      prepared = std::unexpected(*registry_outage);
-    } else {
-      prepared = co_await prepare_v3_record(call, texts[i], records[i], fields[i]);
-    }
-    if (prepared) continue;
-    if (prepared.error().code == kRetriable) registry_outage = prepared.error();
-    records[i].result = std::unexpected(prepared.error());
+    // In an outage of the registry, the other records do not wait for it again.
+    const bool is_outage = !prepared && prepared.error().code == kRetriable;
+    if (!is_outage) prepared = co_await prepare_v3_record(call, texts[i], records[i], fields[i]);
+    if (!prepared) records[i].result = std::unexpected(prepared.error());
   }
   co_await send_and_count(call, records);
   std::vector<Outcome<Json>> reports;
@@ -225,8 +219,7 @@ Handled produce_v3_stream(Call& call) {
 
 Handled produce_v3_batch(Call& call) {
   DOHLE_CO_ASSIGN(const auto entries, parse_v3_batch(call.request.body, call.proxy.config.max_batch_entries));
-  std::vector<std::string_view> texts;
-  std::ranges::transform(entries, std::back_inserter(texts), &BatchEntry::json);
+  const std::vector<std::string_view> texts = to_vector(entries, &BatchEntry::json);
   Json successes = Json::array();
   Json failures = Json::array();
   for (std::size_t i = 0; Outcome<Json> & report : co_await produce_v3_records(call, texts)) {

@@ -1,5 +1,4 @@
 // v3: ACLs.
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -51,7 +50,7 @@ Items list_acls(const Call& call) {
   protocol::DescribeAclsRequest request;
   DOHLE_CO_TRY(fill_acl_filter(request, call.query));
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  DOHLE_CO_TRY(check_kafka_code(reply->error_code, reply->error_message));
+  DOHLE_CO_TRY(outcome_of(*reply));
   std::vector<Json> items;
   for (const auto& resource : reply->resources) {
     for (const auto& entry : resource.acls) items.push_back(acl_item(resource, entry));
@@ -61,14 +60,12 @@ Items list_acls(const Call& call) {
 
 const Resource& acl_resource() {
   static const Resource acl{
-      "KafkaAcl",
+      "KafkaAcl", list_acls,
       "/acls?resource_type={resource_type}&resource_name={resource_name}&pattern_type={pattern_type}"
       "&principal={principal}&host={host}&operation={operation}&permission={permission}",
       "",
       R"("resource_type": "string", "resource_name": "string", "pattern_type": "string", "principal": "string",
-      "host": "string", "operation": "string", "permission": "string")",
-      {},
-      list_acls};
+      "host": "string", "operation": "string", "permission": "string")"};
   return acl;
 }
 
@@ -94,7 +91,7 @@ Handled create_acls(Call& call) {
     if (auto problem = checked.problem()) co_return reject(kBadRequest, std::move(*problem));
   }
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  for (const auto& result : reply->results) DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+  for (const auto& result : reply->results) DOHLE_CO_TRY(outcome_of(result));
   co_return Payload();
 }
 
@@ -104,9 +101,9 @@ Handled delete_acls(Call& call) {
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
   Json deleted = Json::array();
   for (const auto& result : reply->filter_results) {
-    DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+    DOHLE_CO_TRY(outcome_of(result));
     for (const auto& acl : result.matching_acls) {
-      DOHLE_CO_TRY(check_kafka_code(acl.error_code, acl.error_message));
+      DOHLE_CO_TRY(outcome_of(acl));
       deleted.add(resource_json(call, acl_resource(), acl_item(acl, acl)));
     }
   }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include "api/cluster_queries.h"
@@ -37,12 +38,9 @@ Items list_brokers(const Call& call) {
 
 Items list_partitions(const Call& call) {
   DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kUnknownTopicOrPartition));
-  std::vector<Json> items;
-  for (const auto& partition : metadata->topics.front().partitions) {
-    items.push_back(
-        partition_item(call.topic, partition.partition_index).add("_leader", node_or_null(partition.leader_id)));
-  }
-  co_return items;
+  co_return to_vector(metadata->topics.front().partitions, [&call](const auto& partition) -> Json {
+    return partition_item(call.topic, partition.partition_index).add("_leader", node_or_null(partition.leader_id));
+  });
 }
 
 Items list_partition_offsets(const Call& call) {
@@ -84,6 +82,7 @@ Items list_reassignments(const Call& call) {
 
 RouteTable cluster_and_broker_routes() {
   static const Resource cluster{"KafkaCluster",
+                                list_clusters,
                                 "",
                                 "",
                                 "",
@@ -93,15 +92,14 @@ RouteTable cluster_and_broker_routes() {
                                  {"broker_configs", "/broker-configs"},
                                  {"consumer_groups", "/consumer-groups"},
                                  {"topics", "/topics"},
-                                 {"partition_reassignments", "/topics/-/partitions/-/reassignment"}},
-                                list_clusters};
+                                 {"partition_reassignments", "/topics/-/partitions/-/reassignment"}}};
   static const Resource broker{
       "KafkaBroker",
+      list_brokers,
       "/brokers/{broker_id}",
       "/broker={broker_id}",
       R"("broker_id": "int32", "host": "string", "port": "int32", "rack?": "string")",
-      {{"configs", "/brokers/{broker_id}/configs"}, {"partition_replicas", "/brokers/{broker_id}/partition-replicas"}},
-      list_brokers};
+      {{"configs", "/brokers/{broker_id}/configs"}, {"partition_replicas", "/brokers/{broker_id}/partition-replicas"}}};
   Route clusters = list_route("", "api.v3.clusters.list", "List the cluster", cluster);
   clusters.path = "/v3/clusters";
   return {std::move(clusters), item_route("", "api.v3.clusters.get", "Get the cluster", cluster),
@@ -114,31 +112,29 @@ RouteTable cluster_and_broker_routes() {
 RouteTable v3_cluster_routes() {
   const std::string ids = R"("topic_name": "string", "partition_id": "int32")";
   static const Resource partition{"KafkaPartition",
+                                  list_partitions,
                                   "/topics/{topic_name}/partitions/{partition_id}",
                                   "/topic={topic_name}/partition={partition_id}",
                                   ids,
                                   {{"leader", "/topics/{topic_name}/partitions/{partition_id}/replicas/{_leader}"},
                                    {"replicas", "/topics/{topic_name}/partitions/{partition_id}/replicas"},
-                                   {"reassignment", "/topics/{topic_name}/partitions/{partition_id}/reassignment"}},
-                                  list_partitions};
-  static const Resource offsets{"KafkaPartitionWithOffsets",
+                                   {"reassignment", "/topics/{topic_name}/partitions/{partition_id}/reassignment"}}};
+  static const Resource offsets{"KafkaPartitionWithOffsets", list_partition_offsets,
                                 "/topics/{topic_name}/partitions/{partition_id}/offset",
                                 "/topic={topic_name}/partition={partition_id}/offset",
-                                ids + R"(, "earliest_offset": "int64", "latest_offset": "int64")",
-                                {},
-                                list_partition_offsets};
+                                ids + R"(, "earliest_offset": "int64", "latest_offset": "int64")"};
   static const Resource replica{"KafkaReplica",
+                                list_replicas,
                                 "/topics/{topic_name}/partitions/{partition_id}/replicas/{broker_id}",
                                 "/topic={topic_name}/partition={partition_id}/replica={broker_id}",
                                 ids + R"(, "broker_id": "int32", "is_leader": "boolean", "is_in_sync": "boolean")",
-                                {{"broker", "/brokers/{broker_id}"}},
-                                list_replicas};
+                                {{"broker", "/brokers/{broker_id}"}}};
   static const Resource reassignment{"KafkaReassignment",
+                                     list_reassignments,
                                      "/topics/{topic_name}/partitions/{partition_id}/reassignment",
                                      "/topic={topic_name}/partition={partition_id}/reassignment",
                                      ids + R"(, "adding_replicas": ["int32"], "removing_replicas": ["int32"])",
-                                     {{"replicas", "/topics/{topic_name}/partitions/{partition_id}/replicas"}},
-                                     list_reassignments};
+                                     {{"replicas", "/topics/{topic_name}/partitions/{partition_id}/replicas"}}};
   const std::string at = "/topics/{topic}/partitions/{partition}";
   RouteTable routes = cluster_and_broker_routes();
   routes.insert(

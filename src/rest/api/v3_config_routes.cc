@@ -43,7 +43,7 @@ runtime::Task<Outcome<std::vector<std::string>>> config_resources(const Call& ca
   co_return names;
 }
 
-Json config_item(const protocol::DescribeConfigsResponse::DescribeConfigsResourceResult& config) {
+Json config_item(const DescribedConfig& config) {
   Json synonyms = Json::array();
   for (const auto& synonym : config.synonyms) {
     synonyms.add(Json::object({{"name", synonym.name.get()},
@@ -62,54 +62,42 @@ Json config_item(const protocol::DescribeConfigsResponse::DescribeConfigsResourc
 
 Items list_configs(const Call& call) {
   DOHLE_CO_ASSIGN(std::vector<std::string> names, co_await config_resources(call));
-  DOHLE_CO_ASSIGN(const auto replies, co_await describe_configs(call, config_scope(call), std::move(names)));
   std::vector<Json> items;
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      Json::Member owner{"topic_name", result.resource_name.get()};
-      if (config_scope(call) == ConfigScope::kBroker) {
-        const auto broker = parse_number<std::int32_t>(result.resource_name.get());
-        owner = broker ? Json::Member{"broker_id", *broker} : Json::Member{"config_type", "BROKER"};
-      }
-      for (const auto& config : result.configs) items.emplace_back(config_item(config)).add(owner.name, owner.value);
+  const auto add = [&](std::string_view resource, const DescribedConfig& config) {
+    Json::Member owner{"topic_name", resource};
+    if (config_scope(call) == ConfigScope::kBroker) {
+      const auto broker = parse_number<std::int32_t>(resource);
+      owner = broker ? Json::Member{"broker_id", *broker} : Json::Member{"config_type", "BROKER"};
     }
-  }
+    items.emplace_back(config_item(config)).add(std::move(owner.name), std::move(owner.value));
+  };
+  DOHLE_CO_TRY(co_await visit_configs(call, std::move(names), add));
   co_return items;
 }
 
 // One config with PUT or DELETE, or several with POST.
 Handled alter_configs(Call& call) {
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kDelete = 1;
   DOHLE_CO_ASSIGN(const std::vector<std::string> names, co_await config_resources(call));
   protocol::IncrementalAlterConfigsRequest request;
   request.validate_only = member_of(call.body, "validate_only").as_bool();
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = std::to_underlying(config_scope(call));
-  resource.resource_name = names.front();
-  for (ConfigChange& change : config_changes(call)) {
-    auto& config = resource.configs.emplace_back();
-    config.name = std::move(change.name);
-    config.config_operation = change.is_deletion ? kDelete : kSet;
-    config.value = std::move(change.value);
-  }
+  add_updates(request, config_scope(call), names.front(), config_changes(call));
   DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().incremental_alter_configs(std::move(request)));
   for (const auto& reply : replies) {
-    for (const auto& result : reply->responses) DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+    for (const auto& result : reply->responses) DOHLE_CO_TRY(outcome_of(result));
   }
   co_return Payload();
 }
 
-// `names` are those of list, get, update, delete and alter.
 void add_config_routes(RouteTable& routes, const std::string& path, const Resource& resource,
-                       const std::array<std::string_view, 5>& names) {
+                       const std::string& family) {
+  const std::string one = path + "/{name}";
   routes.insert(
       routes.end(),
-      {list_route(path, names[0], "List configs", resource),
-       item_route(path + "/{name}", names[1], "Get a config", resource),
-       change_route("PUT", path + "/{name}", names[2], "Set a config", alter_configs, 204, R"({"value?": "scalar"})"),
-       change_route("DELETE", path + "/{name}", names[3], "Reset a config to its default", alter_configs, 204),
-       change_route("POST", path + ":alter", names[4], "Set or reset several configs", alter_configs, 204,
+      {list_route(path, family + ".list", "List configs", resource),
+       item_route(one, family + ".get", "Get a config", resource),
+       change_route("PUT", one, family + ".update", "Set a config", alter_configs, 204, R"({"value?": "scalar"})"),
+       change_route("DELETE", one, family + ".delete", "Reset a config to its default", alter_configs, 204),
+       change_route("POST", path + ":alter", family + ".alter", "Set or reset several configs", alter_configs, 204,
                     R"({"data": [{"name": "string", "value?": "scalar", "operation?": "SET|DELETE"}],
                    "validate_only?": "boolean"})")});
 }
@@ -120,36 +108,18 @@ RouteTable v3_config_routes() {
   const std::string members = R"("name": "string", "value?": "string", "is_default": "boolean",
       "is_read_only": "boolean", "is_sensitive": "boolean", "source": "string",
       "synonyms": [{"name": "string", "value?": "string", "source": "string"}], )";
-  static const Resource topic{"KafkaTopicConfig",
-                              "/topics/{topic_name}/configs/{name}",
-                              "/topic={topic_name}/config={name}",
-                              members + R"("topic_name": "string")",
-                              {},
-                              list_configs};
-  static const Resource broker{"KafkaBrokerConfig",
-                               "/brokers/{broker_id}/configs/{name}",
-                               "/broker={broker_id}/config={name}",
-                               members + R"("broker_id": "int32")",
-                               {},
-                               list_configs};
-  static const Resource cluster{"KafkaClusterConfig",
-                                "/broker-configs/{name}",
-                                "/broker-config={name}",
-                                members + R"("config_type": "string")",
-                                {},
-                                list_configs};
+  static const Resource topic{"KafkaTopicConfig", list_configs, "/topics/{topic_name}/configs/{name}",
+                              "/topic={topic_name}/config={name}", members + R"("topic_name": "string")"};
+  static const Resource broker{"KafkaBrokerConfig", list_configs, "/brokers/{broker_id}/configs/{name}",
+                               "/broker={broker_id}/config={name}", members + R"("broker_id": "int32")"};
+  static const Resource cluster{"KafkaClusterConfig", list_configs, "/broker-configs/{name}", "/broker-config={name}",
+                                members + R"("config_type": "string")"};
   RouteTable routes{
       list_route("/topics/-/configs", "api.v3.topic-configs.list", "List all topics' configs", topic),
       list_route("/brokers/-/configs", "api.v3.brokers-configs.list", "List all brokers' configs", broker)};
-  add_config_routes(routes, "/topics/{topic}/configs", topic,
-                    {"api.v3.topic-configs.list", "api.v3.topic-configs.get", "api.v3.topic-configs.update",
-                     "api.v3.topic-configs.delete", "api.v3.topic-configs.alter"});
-  add_config_routes(routes, "/brokers/{broker}/configs", broker,
-                    {"api.v3.broker-configs.list", "api.v3.broker-configs.get", "api.v3.broker-configs.update",
-                     "api.v3.broker-configs.delete", "api.v3.broker-configs.alter"});
-  add_config_routes(routes, "/broker-configs", cluster,
-                    {"api.v3.cluster-configs.list", "api.v3.cluster-configs.get", "api.v3.cluster-configs.update",
-                     "api.v3.cluster-configs.delete", "api.v3.cluster-configs.alter"});
+  add_config_routes(routes, "/topics/{topic}/configs", topic, "api.v3.topic-configs");
+  add_config_routes(routes, "/brokers/{broker}/configs", broker, "api.v3.broker-configs");
+  add_config_routes(routes, "/broker-configs", cluster, "api.v3.cluster-configs");
   return routes;
 }
 

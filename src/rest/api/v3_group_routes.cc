@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
@@ -64,13 +65,12 @@ Task<Outcome<client::Reply<typename Request::Response>>> ask_coordinator(const C
   };
   DOHLE_CO_ASSIGN(auto reply, co_await call.admin().call_coordinator(client::CoordinatorType::kGroup, id,
                                                                      std::move(request), error_of));
-  DOHLE_CO_TRY(check_kafka_code(error_of(*reply)));
+  DOHLE_CO_TRY(outcome_of(error_of(*reply)));
   co_return reply;
 }
 
 Task<Outcome<DescribedGroup>> describe_classic_group(const Call& call, const std::string& id) {
-  protocol::DescribeGroupsRequest request;
-  request.groups = {id};
+  protocol::DescribeGroupsRequest request{.groups = {id}};
   DOHLE_CO_ASSIGN(const auto reply, co_await ask_coordinator(call, id, std::move(request)));
   const auto& group = reply->groups.front();
   const bool is_simple = group.protocol_type.empty();
@@ -88,8 +88,7 @@ Task<Outcome<DescribedGroup>> describe_classic_group(const Call& call, const std
 }
 
 Task<Outcome<DescribedGroup>> describe_group(const Call& call, std::string id) {
-  protocol::ConsumerGroupDescribeRequest request;
-  request.group_ids = {id};
+  protocol::ConsumerGroupDescribeRequest request{.group_ids = {id}};
   const auto reply = co_await ask_coordinator(call, id, std::move(request));
   // The group is not of this protocol, or the brokers do not support it.
   if (!reply && (reply.error().code == kGroupNotFound || reply.error().code == kRejectedByKafka)) {
@@ -141,10 +140,7 @@ Items list_groups(const Call& call) {
 
 Items list_consumers(const Call& call) {
   DOHLE_CO_ASSIGN(const DescribedGroup group, co_await describe_group(call, call.parameter("group")));
-  std::vector<Json> items;
-  items.reserve(group.members.size());
-  for (const GroupMember& member : group.members) items.push_back(member.item);
-  co_return items;
+  co_return to_vector(group.members, &GroupMember::item);
 }
 
 Items list_assignments(const Call& call) {
@@ -152,15 +148,12 @@ Items list_assignments(const Call& call) {
   DOHLE_CO_ASSIGN(const DescribedGroup group, co_await describe_group(call, id));
   for (const GroupMember& member : group.members) {
     if (member.item.text_of("consumer_id") != call.parameter("consumer")) continue;
-    std::vector<Json> items;
-    items.reserve(member.partitions.size());
-    for (const auto& [topic, partition] : member.partitions) {
-      items.push_back(Json::object({{"consumer_group_id", id},
-                                    {"consumer_id", call.parameter("consumer")},
-                                    {"topic_name", topic},
-                                    {"partition_id", partition}}));
-    }
-    co_return items;
+    co_return to_vector(member.partitions, [&](const TopicPartition& partition) {
+      return Json::object({{"consumer_group_id", id},
+                           {"consumer_id", call.parameter("consumer")},
+                           {"topic_name", partition.topic},
+                           {"partition_id", partition.partition}});
+    });
   }
   co_return reject(kNotFound, "The group has no such consumer");
 }
@@ -209,24 +202,21 @@ Items list_lag_summary(const Call& call) {
 
 RouteTable lag_routes() {
   static const Resource lag{
-      "KafkaConsumerLag",
-      "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}",
+      "KafkaConsumerLag", list_lags, "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}",
       "/consumer-group={consumer_group_id}/lag={topic_name}/partition={partition_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "instance_id?": "string", "client_id": "string",
       "topic_name": "string", "partition_id": "int32", "current_offset": "int64", "log_end_offset": "int64",
-      "lag": "int64")",
-      {},
-      list_lags};
+      "lag": "int64")"};
   static const Resource summary{
       "KafkaConsumerGroupLagSummary",
+      list_lag_summary,
       "/consumer-groups/{consumer_group_id}/lag-summary",
       "/consumer-group={consumer_group_id}/lag-summary",
       R"("consumer_group_id": "string", "max_lag": "int64", "total_lag": "int64", "max_lag_consumer_id": "string",
       "max_lag_instance_id?": "string", "max_lag_client_id": "string", "max_lag_topic_name": "string",
       "max_lag_partition_id": "int32")",
       {{"max_lag_consumer", "/consumer-groups/{consumer_group_id}/consumers/{max_lag_consumer_id}"},
-       {"max_lag_partition", "/topics/{max_lag_topic_name}/partitions/{max_lag_partition_id}"}},
-      list_lag_summary};
+       {"max_lag_partition", "/topics/{max_lag_topic_name}/partitions/{max_lag_partition_id}"}}};
   const std::string at = "/consumer-groups/{group}";
   return {list_route(at + "/lags", "api.v3.consumer-lags.list", "List a group's lag by partition", lag),
           item_route(at + "/lags/{topic}/partitions/{partition}", "api.v3.consumer-lags.get", "Get a lag", lag),
@@ -239,29 +229,29 @@ RouteTable lag_routes() {
 RouteTable v3_group_routes() {
   static const Resource group{
       "KafkaConsumerGroup",
+      list_groups,
       "/consumer-groups/{consumer_group_id}",
       "/consumer-group={consumer_group_id}",
       R"("consumer_group_id": "string", "partition_assignor": "string", "state": "string", "type": "string",
       "is_simple": "boolean", "is_mixed_consumer_group": "boolean")",
       {{"coordinator", "/brokers/{_coordinator}"},
        {"consumers", "/consumer-groups/{consumer_group_id}/consumers"},
-       {"lag_summary", "/consumer-groups/{consumer_group_id}/lag-summary"}},
-      list_groups};
+       {"lag_summary", "/consumer-groups/{consumer_group_id}/lag-summary"}}};
   static const Resource consumer{
       "KafkaConsumer",
+      list_consumers,
       "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}",
       "/consumer-group={consumer_group_id}/consumer={consumer_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "instance_id?": "string", "client_id": "string")",
-      {{"assignments", "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments"}},
-      list_consumers};
+      {{"assignments", "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments"}}};
   static const Resource assignment{
       "KafkaConsumerAssignment",
+      list_assignments,
       "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments/{topic_name}/partitions/{partition_id}",
       "/consumer-group={consumer_group_id}/consumer={consumer_id}/assignment={topic_name}/partition={partition_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "topic_name": "string", "partition_id": "int32")",
       {{"partition", "/topics/{topic_name}/partitions/{partition_id}"},
-       {"lag", "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}"}},
-      list_assignments};
+       {"lag", "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}"}}};
   const std::string at = "/consumer-groups/{group}/consumers/{consumer}";
   RouteTable routes = lag_routes();
   routes.insert(

@@ -57,7 +57,7 @@ Route read_route(std::string_view path, std::string_view name, std::string_view 
   if (is_list)
     shape = R"({"kind": "string", "metadata": {"self": "string", "next?": "string"}, "data": [)" + shape + "]}";
   const auto handler = [&resource, is_list](const Call& call) { return read_resource(call, resource, is_list); };
-  return {"GET", std::string(kClusterPath).append(path), name, summary, handler, 200, std::move(shape), "", query};
+  return {"GET", kClusterPath + std::string(path), std::string(name), summary, handler, 200, shape, "", query};
 }
 
 }  // namespace
@@ -103,8 +103,8 @@ Route item_route(std::string_view path, std::string_view name, std::string_view 
 
 Route change_route(std::string_view method, std::string_view path, std::string_view name, std::string_view summary,
                    Handled (*handler)(Call&), int status, std::string body, std::string response) {
-  return {method,         std::string(kClusterPath).append(path), name, summary, handler, status, std::move(response),
-          std::move(body)};
+  const std::string full_path = kClusterPath + std::string(path);
+  return {method, full_path, std::string(name), summary, handler, status, std::move(response), std::move(body)};
 }
 
 }  // namespace dohle::rest

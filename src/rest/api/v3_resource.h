@@ -11,7 +11,7 @@
 
 namespace dohle::rest {
 
-inline constexpr std::string_view kClusterPath = "/v3/clusters/{cluster}";
+inline constexpr const char* kClusterPath = "/v3/clusters/{cluster}";
 
 // Objects with a resource's own members. Those whose names begin with an underscore appear only in links.
 using Items = runtime::Task<Outcome<std::vector<Json>>>;
@@ -19,13 +19,13 @@ using Items = runtime::Task<Outcome<std::vector<Json>>>;
 // In a pattern, {member} stands for that member of an item. Paths are below the cluster's.
 struct Resource {
   std::string_view kind;
+  // May return more than the call's path selects.
+  Items (*list)(const Call& call);
   std::string_view path;           // a pattern
   std::string_view resource_name;  // a pattern for the end of its CRN
   std::string members;             // of its shape
   // Names and patterns. A link is left out if a member in its pattern is null.
   std::vector<std::pair<std::string_view, std::string_view>> links;
-  // May return more than the call's path selects.
-  Items (*list)(const Call& call);
 };
 
 [[nodiscard]] Json resource_json(const Call& call, const Resource& resource, const Json& item);

@@ -1,5 +1,4 @@
 // v3: topics.
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -49,14 +48,14 @@ Items list_topics(const Call& call) {
 const Resource& topic_resource() {
   static const Resource topic{
       "KafkaTopic",
+      list_topics,
       "/topics/{topic_name}",
       "/topic={topic_name}",
       R"("topic_name": "string", "is_internal": "boolean", "replication_factor": "int32", "partitions_count": "int32",
       "authorized_operations": ["string"])",
       {{"partitions", "/topics/{topic_name}/partitions"},
        {"configs", "/topics/{topic_name}/configs"},
-       {"partition_reassignments", "/topics/{topic_name}/partitions/-/reassignment"}},
-      list_topics};
+       {"partition_reassignments", "/topics/{topic_name}/partitions/-/reassignment"}}};
   return topic;
 }
 
@@ -69,7 +68,7 @@ runtime::Task<Outcome<client::Reply<typename Request::Response>>> change_topic(
   DOHLE_CO_ASSIGN(auto reply, co_await call.admin().call(std::move(request)));
   if ((reply.body.*results).empty()) co_return reject(kKafkaError, "The broker's response has no topic");
   const Result& result = (reply.body.*results).front();
-  DOHLE_CO_TRY(check_kafka_code(result.error_code, result.error_message));
+  DOHLE_CO_TRY(outcome_of(result));
   co_return reply;
 }
 
@@ -100,11 +99,7 @@ Handled create_topic(Call& call) {
     for (const Json& broker : member_of(given, "broker_ids").items())
       assignment.broker_ids.push_back(static_cast<std::int32_t>(broker.as_integer()));
   }
-  for (ConfigChange& change : config_changes(call)) {
-    auto& config = topic.configs.emplace_back();
-    config.name = std::move(change.name);
-    config.value = std::move(change.value);
-  }
+  for (const auto& change : config_changes(call)) topic.configs.push_back({.name = change.key, .value = change.value});
   const int status = request.validate_only ? 200 : 201;
   DOHLE_CO_ASSIGN(const auto reply,
                   co_await change_topic(call, std::move(request), &protocol::CreateTopicsResponse::topics));
@@ -115,11 +110,9 @@ Handled create_topic(Call& call) {
 
 Handled add_partitions(Call& call) {
   DOHLE_CO_ASSIGN(const std::vector<Json> before, co_await list_topics(call));
+  const auto count = static_cast<std::int32_t>(call.body.integer_of("partitions_count", 0));
   protocol::CreatePartitionsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = call.topic;
-  const std::int32_t count = topic.count = static_cast<std::int32_t>(call.body.integer_of("partitions_count", 0));
-  topic.assignments.reset();
+  request.topics.push_back({.name = call.topic, .count = count, .assignments = std::nullopt});
   DOHLE_CO_TRY(co_await change_topic(call, std::move(request), &protocol::CreatePartitionsResponse::results));
   const Json& old = before.front();
   const Json item = topic_item(call.topic, member_of(old, "is_internal").as_bool(),
@@ -128,9 +121,7 @@ Handled add_partitions(Call& call) {
 }
 
 Handled delete_topic(Call& call) {
-  protocol::DeleteTopicsRequest request;
-  request.topics.emplace_back().name = call.topic;
-  request.topic_names = {call.topic};
+  protocol::DeleteTopicsRequest request{.topics = {{.name = call.topic}}, .topic_names = {call.topic}};
   DOHLE_CO_TRY(co_await change_topic(call, std::move(request), &protocol::DeleteTopicsResponse::responses));
   call.identity->forget_topic(call.topic);
   co_return Payload();

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/topic_name.h>
 #include <fmt/format.h>
@@ -185,12 +186,8 @@ Outcome<> ConsumerInstance::check_assigned(const TopicPartition& partition) cons
 }
 
 Outcome<> ConsumerInstance::seek(const std::map<TopicPartition, std::int64_t>& offsets) {
-  std::vector<TopicPartition> moved;
-  for (const auto& [partition, offset] : offsets) {
-    DOHLE_TRY(check_assigned(partition));
-    moved.push_back(partition);
-  }
-  forget(moved);
+  for (const auto& [partition, offset] : offsets) DOHLE_TRY(check_assigned(partition));
+  forget(map_keys(offsets));
   for (const auto& [partition, offset] : offsets) consumer_.seek(partition, offset);
   return {};
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
@@ -25,10 +26,7 @@ constexpr std::size_t kMaxIdleClients = 64;
 constexpr std::size_t kMaxKnownOwners = 10'000;
 
 http::ClientRequest request_to_peer(const http::Url& peer, std::string target, const http::Request& original) {
-  http::ClientRequest request;
-  request.server = peer;
-  request.target = std::move(target);
-  request.timeout = kProbeTimeout;
+  http::ClientRequest request{.server = peer, .target = std::move(target), .timeout = kProbeTimeout};
   request.headers.push_back({kForwardedHeader, "true"});
   for (const char* name : {"Authorization", "Accept", "Content-Type"}) {
     if (const std::string* value = original.find_header(name)) request.headers.push_back({name, *value});
@@ -85,10 +83,8 @@ Task<Result<http::ClientResponse>> Peers::send(http::ClientRequest request, std:
 
 Task<Outcome<std::optional<http::Url>>> Peers::find_owner(const http::Request& request, std::string instance_path) {
   if (request.find_header(kForwardedHeader) != nullptr) co_return std::nullopt;
-  std::vector<Task<Result<http::ClientResponse>>> probes;
-  probes.reserve(config_.peers.size());
-  for (const http::Url& peer : config_.peers) probes.push_back(send(request_to_peer(peer, instance_path, request), {}));
-  const auto responses = co_await runtime::start_all(std::move(probes));
+  const auto probe = [&](const http::Url& peer) { return send(request_to_peer(peer, instance_path, request), {}); };
+  const auto responses = co_await runtime::start_all(to_vector(config_.peers, probe));
   Outcome<std::optional<http::Url>> owner;
   for (std::size_t i = 0; i < responses.size(); ++i) {
     const auto& response = responses[i];

@@ -1,7 +1,6 @@
 // Sends the records of one request, and waits for their acknowledgements.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -39,9 +39,4 @@ Json ApiError::to_json() const {
   return Json::object({{"error_code", code}, {"message", replace_invalid_utf8(message)}});
 }
 
-Outcome<> check_kafka_code(std::int16_t code, const std::optional<Text>& message) {
-  if (code == 0) return {};
-  return client::failure(code, message ? message->str() : "");
-}
-
 }  // namespace dohle::rest

@@ -1,14 +1,11 @@
 // The errors of the API, with the codes of Confluent's REST Proxy.
 #pragma once
 
-#include <cstdint>
 #include <expected>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include <base/json.h>
-#include <base/text.h>
 #include <client/kafka_error.h>
 
 namespace dohle::rest {
@@ -60,8 +57,5 @@ using Outcome = std::expected<T, ApiError>;
 [[nodiscard]] inline std::unexpected<ApiError> reject(int code, std::string message) {
   return std::unexpected(ApiError(code, std::move(message)));
 }
-
-// For an error code and message in a broker's response.
-[[nodiscard]] Outcome<> check_kafka_code(std::int16_t code, const std::optional<Text>& message = {});
 
 }  // namespace dohle::rest

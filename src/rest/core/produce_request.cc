@@ -1,6 +1,5 @@
 #include "core/produce_request.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
