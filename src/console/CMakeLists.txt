@@ -21,7 +21,7 @@ add_custom_command(
   DEPENDS ${work}/installed ${web}/build.mjs ${web}/openapi.yaml ${web}/tsconfig.json ${web_sources}
   WORKING_DIRECTORY ${work} COMMENT "Building the console's front end" VERBATIM)
 
-dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol placement security client rebalance formats serde registry LIBS fmt::fmt PkgConfig::RE2 OpenSSL::Crypto
+dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol placement security client rebalance formats serde registry LIBS fmt::fmt PkgConfig::RE2
              SOURCES ${work}/web_assets.cc)
 if(DOHLE_TESTS)
   target_link_libraries(api_requests_fuzz PRIVATE dohle_client_testing)

@@ -10,8 +10,7 @@
 #include <base/text_encoding.h>
 #include <console/config.h>
 
-#include "api/connector_secrets.h"
-#include "api/masks.h"
+#include "api/secrets.h"
 #include "api/sessions.h"
 #include "core/oidc_rules.h"
 #include "monitor/connector_status.h"

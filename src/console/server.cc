@@ -1,8 +1,11 @@
 #include <console/server.h>
 
+#include <string>
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+#include <fmt/format.h>
 #include <http/password_file.h>
 #include <runtime/start_all.h>
 #include <security/rest_audit.h>
@@ -10,7 +13,7 @@
 
 #include "api/api.h"
 #include "api/sessions.h"
-#include "pages.h"
+#include "web_assets.h"
 
 namespace dohle::console {
 namespace {
@@ -18,6 +21,53 @@ namespace {
 runtime::Task<runtime::Unit> to_unit(runtime::Task<void> task) {
   co_await std::move(task);
   co_return runtime::Unit{};
+}
+
+constexpr std::string_view kPolicy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'self'; "
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+const WebAsset* find_asset(std::string_view name) {
+  const auto assets = web_assets();
+  return find_by(assets, &WebAsset::name, name);
+}
+
+http::Response page_response(const ConsoleConfig& config) {
+  constexpr std::string_view kBase = R"(<base href="/")";
+  std::string page(as_text(find_asset("index.html")->bytes));
+  page.replace(page.find(kBase), kBase.size(), fmt::format(R"(<base href="{}")", config.base_path));
+  return {.content_type = "text/html; charset=utf-8",
+          .headers = {{"Cache-Control", "no-cache"}},
+          .body = {Slice::copy_of(as_bytes(page))}};
+}
+
+// The name of an asset changes with its contents.
+http::Response asset_response(const WebAsset& asset, const http::Request& request) {
+  const std::string* encodings = request.find_header("Accept-Encoding");
+  const bool is_gzipped = encodings != nullptr && encodings->contains("gzip");
+  http::Response response{.content_type = std::string(asset.content_type),
+                          .headers = {{"Cache-Control", "max-age=31536000, immutable"}, {"Vary", "Accept-Encoding"}},
+                          .body = {Slice::unowned(is_gzipped ? asset.gzipped : asset.bytes)}};
+  if (is_gzipped) response.headers.push_back({"Content-Encoding", "gzip"});
+  return response;
+}
+
+runtime::Task<http::Response> serve_page(const ConsoleConfig& config, const http::Request& request) {
+  constexpr std::string_view kAssets = "/assets/";
+  if (auto rejection = reject_foreign(config, request)) co_return std::move(*rejection);
+  const bool is_asset = request.path.starts_with(kAssets);
+  if (request.path == "/api/v1/openapi.yaml") {
+    co_return http::Response{.content_type = "application/yaml",
+                             .body = {Slice::unowned(find_asset("openapi.yaml")->bytes)}};
+  }
+  const WebAsset* asset = is_asset ? find_asset(std::string_view(request.path).substr(kAssets.size())) : nullptr;
+  if (request.path.starts_with("/api/") || (is_asset && asset == nullptr))
+    co_return error_response(404, "NOT_FOUND", "There is no such path.");
+  http::Response response = is_asset ? asset_response(*asset, request) : page_response(config);
+  response.headers.push_back({"Content-Security-Policy", std::string(kPolicy)});
+  response.headers.push_back({"X-Content-Type-Options", "nosniff"});
+  response.headers.push_back({"Referrer-Policy", "same-origin"});
+  co_return response;
 }
 
 }  // namespace
@@ -38,35 +88,35 @@ runtime::Task<Result<>> serve(runtime::Shards& shards, ConsoleConfig config, run
   routes.refuse = [](int status, std::string_view why) { return error_response(status, "INVALID_REQUEST", why); };
   Api api(routes, config, sessions, audit_log);
   for (const auto add : {add_cluster_routes, add_config_routes, add_group_routes, add_proxy_routes, add_record_routes,
-                         add_security_routes, add_topic_routes}) {
+                         add_rights_routes, add_security_routes, add_topic_routes}) {
     add(api);
   }
-  add_rights_routes(api);
   add_balancer_routes(api, *planner);
   add_reassignment_routes(api, *planner);
-  add_page_routes(routes, config);
+  // The page is served under every other path, and finds the screen from the URL.
+  for (const char* path : {"/", "/{section}", "/{section}/{name}", "/{section}/{name}/{tab}"}) {
+    routes.add("GET", path, [&config](const http::Request& request) { return serve_page(config, request); });
+  }
   http::ServerOptions options = config.server;
   options.guard.reset();  // each route applies it
   options.security.observer = security::rest_audit(audit_log);
   http::Server server(shard, std::move(routes), std::move(options));
 
-  Result<> outcome = sessions.start();
-  const Result<std::uint16_t> port =
-      outcome ? server.listen(config.listener.endpoint(), config.listener.is_https) : fail(outcome.error());
+  const Result<> started = sessions.start();
+  const auto port =
+      started ? server.listen(config.listener.endpoint(), config.listener.is_https) : fail(started.error());
   if (port) {
     on_ready(*port);
     runtime::Event stopped;
     stop.on_stop([&stopped] { stopped.set(); });
     co_await stopped.wait();
-  } else {
-    outcome = fail(port.error());
   }
   // Together: closing the connections to the clusters ends the requests that the server waits for.
   std::vector<runtime::Task<runtime::Unit>> closing;
   closing.push_back(to_unit(server.stop()));
   closing.push_back(to_unit(sessions.close()));
   co_await runtime::start_all(std::move(closing));
-  co_return outcome;
+  co_return port ? Result<>() : fail(port.error());
 }
 
 }  // namespace dohle::console

@@ -2,17 +2,18 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <security/rest_audit.h>
 
 #include "api/json_fields.h"
 #include "api/request_uses.h"
 #include "api/service_topics.h"
-#include "monitor/visible_snapshot.h"
-#include "records/field_text.h"
 
 namespace dohle::console {
 
@@ -83,7 +84,10 @@ std::expected<Json, http::Response> read_body(const http::Request& request, cons
   return std::unexpected(error_response(400, "INVALID_REQUEST", checked.error().message));
 }
 
-http::Response unknown_cluster() { return error_response(404, "UNKNOWN_CLUSTER", "There is no such cluster."); }
+// guarded() rejects the requests for which this is null.
+const ClusterConfig* cluster_of(const ConsoleConfig& config, const http::Request& request) {
+  return find_by(config.clusters, &ClusterConfig::name, request.parameters.at("cluster"));
+}
 
 void audit(std::string_view user, const http::Request& request, std::string_view details, int status) {
   log::info("audit", "user={} {} {} status={}{}{}", Json(user.empty() ? "anonymous" : user).dump(), request.method,
@@ -97,6 +101,8 @@ Task<http::Response> guarded(const ConsoleConfig& config, const http::Handler& h
       security::record_rest_request(*audit_log, request, {security::AuditCategory::kDenial, 403});
     co_return std::move(*rejection);
   }
+  if (request.parameters.contains("cluster") && cluster_of(config, request) == nullptr)
+    co_return error_response(404, "UNKNOWN_CLUSTER", "There is no such cluster.");
   co_return co_await handler(request);
 }
 
@@ -108,10 +114,9 @@ Reply handle_by_role(const Handler& handler, Call& call, Effect effect) {
         call.administers(topic) ? TopicOwner::kApplication : co_await find_topic_owner(call.monitor, std::move(topic));
     if (owner == TopicOwner::kService) co_return service_topic_denial();
     if (owner == TopicOwner::kUnknown) {
-      constexpr std::string_view kMessage =
-          "This needs the role administrator: the topic is compacted and has no readable record, so Connect or the "
-          "Schema Registry may keep their state there.";
-      co_return Body(object({{"error", "ROLE_REQUIRED"}, {"message", kMessage}}).dump(), 403);
+      co_return error_body(403, "ROLE_REQUIRED",
+                           "This needs the role administrator: the topic is compacted and has no readable record, so "
+                           "Connect or the Schema Registry may keep their state there.");
     }
   }
   co_return co_await handler(call);
@@ -125,20 +130,23 @@ Task<client::Answer<std::shared_ptr<const Snapshot>>> Call::snapshot() const {
 }
 
 Body service_topic_denial() {
-  constexpr std::string_view kMessage =
-      "This needs the role administrator: the brokers, Connect or the Schema Registry keep their state or their audit "
-      "log there.";
-  return Body(object({{"error", "ROLE_REQUIRED"}, {"message", kMessage}}).dump(), 403);
+  return error_body(403, "ROLE_REQUIRED",
+                    "This needs the role administrator: the brokers, Connect or the Schema Registry keep their state "
+                    "or their audit log there.");
 }
 
 // A message may quote the path of the request, which can have any bytes.
-http::Response error_response(int status, std::string_view code, std::string_view message) {
-  return json_response(Body(object({{"error", code}, {"message", valid_utf8(message)}}).dump(), status));
+Body error_body(int status, std::string_view code, std::string_view message) {
+  return Body(object({{"error", code}, {"message", replace_invalid_utf8(message)}}).dump(), status);
 }
 
-client::Answer<> first_failure(Call& call, const client::PerPartition<void>& results) {
+http::Response error_response(int status, std::string_view code, std::string_view message) {
+  return json_response(error_body(status, code, message));
+}
+
+client::Answer<Body> partitions_response(Call& call, const client::PerPartition<void>& results) {
   const auto failed = std::ranges::find_if(results, [](const auto& entry) { return !entry.second; });
-  if (failed == results.end()) return {};
+  if (failed == results.end()) return Json::object();
   std::string changed;
   for (const auto& [partition, result] : results) {
     if (result) changed += fmt::format("{}{}-{}", changed.empty() ? "" : ", ", partition.topic, partition.partition);
@@ -160,14 +168,13 @@ std::optional<http::Response> reject_foreign(const ConsoleConfig& config, const 
 
 Api::Api(http::Routes& routes, const ConsoleConfig& config, Sessions& sessions, security::AuditLog* audit_log)
     : routes_(&routes), config_(&config), sessions_(&sessions), audit_log_(audit_log) {
-  route("GET", "", [this](const http::Request& request) { return list_clusters(request); });
-  route("POST", "/{cluster}/login", [this](const http::Request& request) { return log_in(request); });
-  route("POST", "/{cluster}/logout", [this](const http::Request& request) { return log_out(request); });
+  route("GET", "", std::bind_front(&Api::list_clusters, this));
+  route("POST", "/{cluster}/login", std::bind_front(&Api::log_in, this));
+  route("POST", "/{cluster}/logout", std::bind_front(&Api::log_out, this));
   if (sessions.oidc() == nullptr) return;
   // Browsers navigate to these. The second is reached from the provider's origin, and is protected by its state.
-  routes.add("GET", "/api/v1/oidc/login", [this](const http::Request& request) { return begin_oidc_login(request); });
-  routes.add("GET", "/api/v1/oidc/callback",
-             [this](const http::Request& request) { return finish_oidc_login(request); });
+  routes.add("GET", "/api/v1/oidc/login", std::bind_front(&Api::begin_oidc_login, this));
+  routes.add("GET", "/api/v1/oidc/callback", std::bind_front(&Api::finish_oidc_login, this));
 }
 
 void Api::route(const std::string& method, const std::string& path, http::Handler handler) {
@@ -210,15 +217,9 @@ void Api::record_call(const Call& call, Effect effect, std::string_view user, co
   record(call.request, effect, user, response.status, uses, is_partial);
 }
 
-const ClusterConfig* Api::cluster_of(const http::Request& request) const {
-  const auto found = std::ranges::find(config_->clusters, request.parameters.at("cluster"), &ClusterConfig::name);
-  return found == config_->clusters.end() ? nullptr : &*found;
-}
-
 Task<http::Response> Api::serve(const http::Request& request, Effect effect, const Handler& handler,
                                 const Json& shape) {
-  const ClusterConfig* cluster = cluster_of(request);
-  if (cluster == nullptr) co_return unknown_cluster();
+  const ClusterConfig* cluster = cluster_of(*config_, request);
   const auto access = co_await sessions_->access(*cluster, request, effect);
   if (!access) {
     const int status = status_of(access.error());
@@ -273,8 +274,7 @@ Task<http::Response> Api::list_clusters(const http::Request& request) {
 
 Task<http::Response> Api::log_in(const http::Request& request) {
   constexpr std::size_t kMaxCredentialBytes = 1'024;
-  const ClusterConfig* cluster = cluster_of(request);
-  if (cluster == nullptr) co_return unknown_cluster();
+  const ClusterConfig* cluster = cluster_of(*config_, request);
   auto body = read_body(request, object({{"user", ""}, {"password", ""}}));
   if (!body) co_return std::move(body.error());
   const std::string user = body->text_of("user");
@@ -296,10 +296,8 @@ Task<http::Response> Api::log_in(const http::Request& request) {
 }
 
 Task<http::Response> Api::log_out(const http::Request& request) {
-  const ClusterConfig* cluster = cluster_of(request);
-  if (cluster == nullptr) co_return unknown_cluster();
   http::Response response = json_response(Json::object());
-  response.headers.push_back(sessions_->log_out(*cluster, request));
+  response.headers.push_back(sessions_->log_out(*cluster_of(*config_, request), request));
   co_return response;
 }
 

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <base/json.h>
 #include <http/server.h>
@@ -37,6 +36,7 @@ struct Call {
 
   [[nodiscard]] const std::string& parameter(const std::string& name) const { return request.parameters.at(name); }
   [[nodiscard]] client::Admin& admin() const { return monitor.admin(); }
+  [[nodiscard]] int controller_timeout_ms() const { return scaled_timeout_ms(monitor.cluster().config(), 7'000); }
   // The part of Monitor::snapshot() that the user may see.
   [[nodiscard]] runtime::Task<client::Answer<std::shared_ptr<const Snapshot>>> snapshot() const;
   // Whether the user may change the topic even if it is one of service_topics.h.
@@ -74,7 +74,6 @@ class Api {
   [[nodiscard]] runtime::Task<http::Response> finish_oidc_login(const http::Request& request);
   [[nodiscard]] http::Response oidc_failure(const http::Request& request, std::string_view user, std::string_view code,
                                             std::string_view message) const;
-  [[nodiscard]] const ClusterConfig* cluster_of(const http::Request& request) const;
   void record(const http::Request& request, Effect effect, std::string_view user, int status,
               const security::ResourceUses& uses, bool is_partial = false) const;
   void record_call(const Call& call, Effect effect, std::string_view user, const http::Response& response) const;
@@ -105,11 +104,12 @@ void add_reassignment_routes(Api& api, runtime::IoThread& planner);
 [[nodiscard]] runtime::Task<client::Answer<>> check_service_rights(Call& call, Effect effect);
 // Fails unless the user may see the subject or, if `id` is positive, one of the subjects that have that schema.
 [[nodiscard]] runtime::Task<client::Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subject);
-// The first failure of a change to several partitions. Its message also lists those that were changed.
-[[nodiscard]] client::Answer<> first_failure(Call& call, const client::PerPartition<void>& results);
+// The response to a change of several partitions: {}, or the first failure, which also lists those that were changed.
+[[nodiscard]] client::Answer<Body> partitions_response(Call& call, const client::PerPartition<void>& results);
 // The 403 for a user below administrator who changes a topic of service_topics.h.
 [[nodiscard]] Body service_topic_denial();
 // {"error": code, "message": ...}
+[[nodiscard]] Body error_body(int status, std::string_view code, std::string_view message);
 [[nodiscard]] http::Response error_response(int status, std::string_view code, std::string_view message);
 // A 403 if the request's Host or Origin is foreign.
 [[nodiscard]] std::optional<http::Response> reject_foreign(const ConsoleConfig& config, const http::Request& request);

@@ -1,7 +1,6 @@
 // The balancer: its status, and the commands to apply, pause, resume and cancel.
 #include <map>
 #include <string>
-#include <utility>
 
 #include <rebalance/balancer_client.h>
 #include <rebalance/local_balancer.h>

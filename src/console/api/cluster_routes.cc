@@ -5,12 +5,11 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "api/api.h"
-#include "api/connector_secrets.h"
 #include "api/json_fields.h"
+#include "api/secrets.h"
 #include "monitor/problems.h"
 
 namespace dohle::console {
@@ -39,17 +38,13 @@ std::map<std::int32_t, BrokerLoad> broker_loads(const Snapshot& snapshot) {
   return loads;
 }
 
-Json log_dirs_json(const BrokerState& broker) {
-  Json directories = Json::array();
-  for (const LogDirState& directory : broker.log_dirs) {
-    directories.add(object({{"path", directory.path},
-                            {"offline", directory.is_offline},
-                            {"totalBytes", known(directory.total_bytes)},
-                            {"usableBytes", known(directory.usable_bytes)},
-                            {"logBytes", directory.log_bytes},
-                            {"replicas", directory.replicas}}));
-  }
-  return directories;
+Json log_dir_json(const LogDirState& directory) {
+  return object({{"path", directory.path},
+                 {"offline", directory.is_offline},
+                 {"totalBytes", known(directory.total_bytes)},
+                 {"usableBytes", known(directory.usable_bytes)},
+                 {"logBytes", directory.log_bytes},
+                 {"replicas", directory.replicas}});
 }
 
 Json brokers_json(const Snapshot& snapshot, const History& history) {
@@ -67,21 +62,19 @@ Json brokers_json(const Snapshot& snapshot, const History& history) {
   Json brokers = Json::array();
   for (const auto& [id, broker] : snapshot.brokers) {
     const BrokerLoad& load = loads.at(id);
-    brokers.add(object(
-        {{"id", id},
-         {"address", broker.host.empty()
-                         ? Json()
-                         : Json(runtime::Endpoint{broker.host, static_cast<std::uint16_t>(broker.port)}.to_string())},
-         {"rack", nullable(broker.rack)},
-         {"alive", broker.is_alive},
-         {"isController", snapshot.quorum && snapshot.quorum->leader == id},
-         {"replicas", lower_bound_json(load.replicas, has_all_topics)},
-         {"leaders", lower_bound_json(load.leaders, has_all_topics)},
-         {"outOfSync", load.out_of_sync},
-         {"replicaSkew", has_all_topics ? skew(load.replicas, total.replicas) : Json()},
-         {"leaderSkew", has_all_topics ? skew(load.leaders, total.leaders) : Json()},
-         {"logDirs", log_dirs_json(broker)},
-         {"rates", rates_json(history.broker(id))}}));
+    const runtime::Endpoint address{broker.host, static_cast<std::uint16_t>(broker.port)};
+    brokers.add(object({{"id", id},
+                        {"address", broker.host.empty() ? Json() : Json(address.to_string())},
+                        {"rack", nullable(broker.rack)},
+                        {"alive", broker.is_alive},
+                        {"isController", snapshot.quorum && snapshot.quorum->leader == id},
+                        {"replicas", lower_bound_json(load.replicas, has_all_topics)},
+                        {"leaders", lower_bound_json(load.leaders, has_all_topics)},
+                        {"outOfSync", load.out_of_sync},
+                        {"replicaSkew", has_all_topics ? skew(load.replicas, total.replicas) : Json()},
+                        {"leaderSkew", has_all_topics ? skew(load.leaders, total.leaders) : Json()},
+                        {"logDirs", Json::array_of(broker.log_dirs, log_dir_json)},
+                        {"rates", rates_json(history.broker(id))}}));
   }
   return brokers;
 }
@@ -142,8 +135,8 @@ Reply get_overview(Call& call) {
                          {"cause", problem.cause.empty() ? Json() : Json(problem.cause)},
                          {"critical", problem.is_critical},
                          {"count", problem.count},
-                         {"names", array_of(problem.names)},
-                         {"details", with_hidden_secrets(array_of(problem.details))}}));
+                         {"names", Json::array_of(problem.names)},
+                         {"details", with_hidden_secrets(Json::array_of(problem.details))}}));
   }
   std::int64_t partitions = 0;
   for (const auto& [name, topic] : snapshot->topics) partitions += std::ssize(topic.partitions);

@@ -1,14 +1,16 @@
 // The settings of topics, brokers and groups.
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "api/masks.h"
-#include "core/config_changes.h"
+#include "api/secrets.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
@@ -21,47 +23,36 @@ constexpr std::array<std::string_view, 10> kTypes{"unknown", "boolean", "string"
 
 struct Target {
   ConfigScope type;
-  std::string_view parameter;  // of the path; empty for the defaults of all brokers
-
-  [[nodiscard]] std::string name(const Call& call) const {
-    return parameter.empty() ? "" : call.parameter(std::string(parameter));
-  }
+  std::string parameter;  // of the path; empty for the defaults of all brokers
 };
-
-template <std::size_t kSize>
-std::string_view name_of(const std::array<std::string_view, kSize>& names, std::int8_t number) {
-  return number > 0 && number < std::ssize(names) ? names.begin()[number] : names.front();
-}
-
-Json text_or_null(const std::optional<Text>& text) { return text ? Json(text->get()) : Json(); }
 
 Json config_json(const auto& config) {
   Json synonyms = Json::array();
   for (const auto& synonym : config.synonyms) {
     synonyms.add(object({{"name", synonym.name.get()},
-                         {"value", text_or_null(synonym.value)},
-                         {"source", name_of(kSources, synonym.source)}}));
+                         {"value", nullable(synonym.value)},
+                         {"source", wire_name(kSources, synonym.source)}}));
   }
   return object({{"name", config.name.get()},
-                 {"value", text_or_null(config.value)},
-                 {"source", name_of(kSources, config.config_source)},
-                 {"type", name_of(kTypes, config.config_type)},
+                 {"value", nullable(config.value)},
+                 {"source", wire_name(kSources, config.config_source)},
+                 {"type", wire_name(kTypes, config.config_type)},
                  {"readOnly", config.read_only},
                  {"sensitive", config.is_sensitive},
-                 {"documentation", text_or_null(config.documentation)},
+                 {"documentation", nullable(config.documentation)},
                  {"synonyms", std::move(synonyms)}});
 }
 
-Reply get_configs(Call& call, Target target) {
+Reply get_configs(const Target& target, Call& call) {
   protocol::DescribeConfigsRequest request;
   request.include_synonyms = true;
   request.include_documentation = true;
-  add_resource(request, target.type, target.name(call));
+  add_resource(request, target.type, find_or(call.request.parameters, target.parameter));
   DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().describe_configs(std::move(request)));
   std::vector<Json> configs;
   for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+      DOHLE_CO_TRY(outcome_of(result));
       for (const auto& config : result.configs) configs.push_back(config_json(config));
     }
   }
@@ -69,7 +60,7 @@ Reply get_configs(Call& call, Target target) {
   co_return object({{"configs", Json::array(std::move(configs))}});
 }
 
-Reply change_configs(Call& call, Target target) {
+Reply change_configs(const Target& target, Call& call) {
   const Json* configs = call.body.find("configs");
   if (configs == nullptr || configs->members().empty()) co_return bad_request("configs must be an object of settings.");
   protocol::IncrementalAlterConfigsRequest request;
@@ -78,7 +69,7 @@ Reply change_configs(Call& call, Target target) {
       co_return bad_request("Each setting must be a string of at most 32,767 bytes, or null for its default.");
     }
     if (value.is_string()) DOHLE_CO_TRY(reject_mask(key, value.as_string()));
-    add_updates(request, target.type, target.name(call),
+    add_updates(request, target.type, find_or(call.request.parameters, target.parameter),
                 {{key, value.is_null() ? std::nullopt : std::optional(value.as_string())}});
     // Only brokers have settings that are secret.
     const bool is_logged = target.type != ConfigScope::kBroker || value.is_null();
@@ -97,10 +88,8 @@ void add_config_routes(Api& api) {
        {"/broker-defaults/configs", {ConfigScope::kBroker, ""}},
        {"/groups/{group}/configs", {ConfigScope::kGroup, "group"}}}};
   for (const auto& [path, target] : routes) {
-    api.add("GET", path, Effect::kReads, [target](Call& call) { return get_configs(call, target); });
-    api.add(
-        "PATCH", path, Effect::kChanges, [target](Call& call) { return change_configs(call, target); },
-        R"({"configs":{}})");
+    api.add("GET", path, Effect::kReads, std::bind_front(get_configs, target));
+    api.add("PATCH", path, Effect::kChanges, std::bind_front(change_configs, target), R"({"configs":{}})");
   }
 }
 

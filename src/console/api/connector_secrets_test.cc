@@ -1,4 +1,4 @@
-#include "api/connector_secrets.h"
+#include "api/secrets.h"
 
 #include <gtest/gtest.h>
 

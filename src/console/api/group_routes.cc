@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <client/share_admin.h>
 #include <fmt/format.h>
 #include <protocol/messages/delete_groups_request.h>
@@ -15,7 +16,7 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "core/config_changes.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
@@ -39,8 +40,7 @@ std::int64_t coverage(const Snapshot& snapshot, const GroupState& group, const s
   for (const GroupMemberState& member : group.members) owned.insert(member.partitions.begin(), member.partitions.end());
   std::int64_t partitions = 0;
   for (const std::string& name : topics) {
-    if (const auto topic = snapshot.topics.find(name); topic != snapshot.topics.end())
-      partitions += std::ssize(topic->second.partitions);
+    if (const TopicState* topic = find_or_null(snapshot.topics, name)) partitions += std::ssize(topic->partitions);
   }
   return partitions == 0 ? 0 : std::min<std::int64_t>(100 * std::ssize(owned) / partitions, 100);
 }
@@ -54,7 +54,7 @@ Json group_json(const Snapshot& snapshot, const History& history, const std::str
                  {"assignor", group.assignor},
                  {"coordinator", group.coordinator},
                  {"members", lower_bound_json(std::ssize(group.members), !group.is_hidden)},
-                 {"topics", array_of(topics)},
+                 {"topics", Json::array_of(topics)},
                  {"coverage", group.is_hidden ? Json() : Json(coverage(snapshot, group, topics))},
                  {"lag", exact(group.lag())},
                  {"lagMs", known(group.lag_ms())},
@@ -78,21 +78,15 @@ Answer<GroupState> find_group(const Snapshot& snapshot, const std::string& id) {
   return client::failure(ErrorCode::kGroupIdNotFound, "There is no such group, or you may not describe it.");
 }
 
-Json members_json(const GroupState& group) {
-  Json members = Json::array();
-  for (const GroupMemberState& member : group.members) {
-    Json partitions = Json::array();
-    for (const TopicPartition& one : member.partitions)
-      partitions.add(object({{"topic", one.topic}, {"partition", one.partition}}));
-    members.add(object({{"id", member.id},
-                        {"instanceId", nullable(member.instance_id)},
-                        {"clientId", member.client_id},
-                        {"host", member.host},
-                        {"partitions", std::move(partitions)},
-                        {"activeTasks", array_of(member.active_tasks)},
-                        {"standbyTasks", array_of(member.standby_tasks)}}));
-  }
-  return members;
+Json member_json(const GroupMemberState& member) {
+  Json partitions = Json::array_of(member.partitions, [](const TopicPartition& one) { return partition_row(one); });
+  return object({{"id", member.id},
+                 {"instanceId", nullable(member.instance_id)},
+                 {"clientId", member.client_id},
+                 {"host", member.host},
+                 {"partitions", std::move(partitions)},
+                 {"activeTasks", Json::array_of(member.active_tasks)},
+                 {"standbyTasks", Json::array_of(member.standby_tasks)}});
 }
 
 Reply get_group(Call& call) {
@@ -109,36 +103,33 @@ Reply get_group(Call& call) {
   }
   Rows offsets;
   for (const auto& [partition, offset] : group.offsets) {
-    const PartitionState* state = snapshot->partition(partition.topic, partition.partition);
-    offsets.add(object({{"topic", partition.topic},
-                        {"partition", partition.partition},
-                        {"committed", exact(offset.committed)},
-                        {"startOffset", exact(state == nullptr ? kUnknown : state->start_offset)},
-                        {"endOffset", exact(state == nullptr ? kUnknown : state->end_offset)},
-                        {"lag", exact(offset.lag)},
-                        {"lagMs", known(offset.lag_ms)},
-                        {"owners", array_of(owners[partition])}}));
+    const PartitionState* state = snapshot->partition(partition);
+    offsets.add(partition_row(partition, {{"committed", exact(offset.committed)},
+                                          {"startOffset", exact(state == nullptr ? kUnknown : state->start_offset)},
+                                          {"endOffset", exact(state == nullptr ? kUnknown : state->end_offset)},
+                                          {"lag", exact(offset.lag)},
+                                          {"lagMs", known(offset.lag_ms)},
+                                          {"owners", Json::array_of(owners[partition])}}));
   }
   const History& history = call.monitor.history();
   Json gaps =
       group.has_hidden_offsets ? gaps_json(*snapshot, {"offsets", "topics"}) : gaps_json(*snapshot, {"offsets"});
+  Json graphs = object({{"times", Json::array_of(history.times())}, {"lag", series_json(history, history.lag(id))}});
   co_return Body(offsets.finish("offsets", object({{"group", group_json(*snapshot, history, id, group)},
-                                                   {"members", members_json(group)},
-                                                   {"graphs", object({{"times", array_of(history.times())},
-                                                                      {"lag", series_json(history, history.lag(id))}})},
+                                                   {"members", Json::array_of(group.members, member_json)},
+                                                   {"graphs", std::move(graphs)},
                                                    {"gaps", std::move(gaps)}})));
 }
 
 Reply delete_group(Call& call) {
-  protocol::DeleteGroupsRequest request;
-  request.groups_names.emplace_back(call.parameter("group"));
+  const std::string& id = call.parameter("group");
+  const protocol::DeleteGroupsRequest request{.groups_names = {id}};
   const auto error_of = [](const auto& body) {
     return body.results.empty() ? std::int16_t{0} : body.results.front().error_code;
   };
   DOHLE_CO_ASSIGN(const auto reply,
-                  co_await call.admin().call_coordinator(CoordinatorType::kGroup, call.parameter("group"),
-                                                         std::move(request), error_of));
-  for (const auto& result : reply->results) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+                  co_await call.admin().call_coordinator(CoordinatorType::kGroup, id, request, error_of));
+  for (const auto& result : reply->results) DOHLE_CO_TRY(outcome_of(result));
   co_return Json::object();
 }
 
@@ -179,7 +170,7 @@ Reply preview_reset(Call& call) {
   DOHLE_CO_ASSIGN(const auto partitions, partitions_to_reset(call.body, *snapshot, group));
   std::map<TopicPartition, std::int64_t> times;
   for (const TopicPartition& partition : partitions) {
-    const PartitionState& state = *snapshot->partition(partition.topic, partition.partition);
+    const PartitionState& state = *snapshot->partition(partition);
     if (state.start_offset < 0 || state.end_offset < state.start_offset) {
       co_return client::failure(ErrorCode::kLeaderNotAvailable, fmt::format("The offsets of {}-{} cannot be read.",
                                                                             partition.topic, partition.partition));
@@ -190,7 +181,7 @@ Reply preview_reset(Call& call) {
   if (!times.empty()) at_time = co_await call.admin().list_offsets(std::move(times));
   Rows rows;
   for (const TopicPartition& partition : partitions) {
-    const PartitionState& state = *snapshot->partition(partition.topic, partition.partition);
+    const PartitionState& state = *snapshot->partition(partition);
     const std::int64_t current = group.offsets[partition].committed;
     if (to == "shift" && current < 0) continue;
     std::int64_t target = to == "earliest" ? state.start_offset : state.end_offset;
@@ -200,11 +191,9 @@ Reply preview_reset(Call& call) {
       if (listed.offset >= 0) target = listed.offset;
     }
     target = std::clamp(target, state.start_offset, state.end_offset);
-    rows.add(object({{"topic", partition.topic},
-                     {"partition", partition.partition},
-                     {"committed", exact(current)},
-                     {"offset", exact(target)},
-                     {"lag", exact(state.end_offset - target)}}));
+    rows.add(partition_row(
+        partition,
+        {{"committed", exact(current)}, {"offset", exact(target)}, {"lag", exact(state.end_offset - target)}}));
   }
   co_return Body(rows.finish("offsets", object({{"members", std::ssize(group.members)}})));
 }
@@ -214,11 +203,10 @@ Reply set_offsets(Call& call) {
   DOHLE_CO_ASSIGN(const auto rows, read_array(call.body, "offsets"));
   client::Offsets offsets;
   for (const Json& row : rows) {
-    DOHLE_CO_ASSIGN(const std::string topic, read_name(row, "topic"));
-    DOHLE_CO_ASSIGN(const auto partition, read_integer(row, "partition", 0, INT32_MAX));
+    DOHLE_CO_ASSIGN(const TopicPartition partition, read_partition(row));
     DOHLE_CO_ASSIGN(const auto offset, read_integer(row, "offset", 0, INT64_MAX));
-    offsets[{topic, static_cast<std::int32_t>(partition)}].offset = offset;
-    call.details += fmt::format("{}-{}={} ", topic, partition, offset);
+    offsets[partition].offset = offset;
+    call.details += fmt::format("{}-{}={} ", partition.topic, partition.partition, offset);
   }
   if (offsets.empty()) co_return bad_request("offsets is empty.");
   DOHLE_CO_ASSIGN(const auto results,
@@ -227,8 +215,7 @@ Reply set_offsets(Call& call) {
     if (result || result.error().code != ErrorCode::kUnknownMemberId) continue;
     co_return client::failure(ErrorCode::kNonEmptyGroup, "The group has members. Stop its consumers first.");
   }
-  DOHLE_CO_TRY(first_failure(call, results));
-  co_return Json::object();
+  co_return partitions_response(call, results);
 }
 
 Reply delete_offsets(Call& call) {
@@ -238,9 +225,7 @@ Reply delete_offsets(Call& call) {
   call.monitor.invalidate();
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   DOHLE_CO_ASSIGN(const GroupState group, find_group(*snapshot, id));
-  protocol::OffsetDeleteRequest request;
-  request.group_id = id;
-  request.topics.emplace_back().name = topic;
+  protocol::OffsetDeleteRequest request{.group_id = id, .topics = {{.name = topic}}};
   for (const auto& [partition, offset] : group.offsets) {
     if (partition.topic != topic) continue;
     request.topics.back().partitions.push_back({partition.partition});
@@ -258,26 +243,19 @@ Reply delete_offsets(Call& call) {
   const auto error_of = [](const auto& body) { return body.error_code; };
   DOHLE_CO_ASSIGN(const auto reply,
                   co_await call.admin().call_coordinator(CoordinatorType::kGroup, id, std::move(request), error_of));
-  DOHLE_CO_TRY(check_error(reply->error_code));
+  DOHLE_CO_TRY(outcome_of(reply->error_code));
   client::PerPartition<void> results;
   for (const auto& deleted : reply->topics) {
     for (const auto& partition : deleted.partitions)
-      results[{topic, partition.partition_index}] = check_error(partition.error_code);
+      results[{topic, partition.partition_index}] = outcome_of(partition.error_code);
   }
-  DOHLE_CO_TRY(first_failure(call, results));
-  co_return Json::object();
+  co_return partitions_response(call, results);
 }
 
-Json names_json(const auto& items) {
-  Json names = Json::array();
-  for (const auto& item : items) {
-    if constexpr (requires { item.name; }) {
-      names.add(item.name.get());
-    } else {
-      names.add(item.get());
-    }
-  }
-  return names;
+Json names_json(const std::vector<Text>& names) { return Json::array_of(names, &Text::get); }
+
+Json names_json(const auto& topics) {
+  return Json::array_of(topics, [](const auto& topic) { return topic.name.get(); });
 }
 
 // The processors of a sub-topology, if the application has sent their description to the broker.
@@ -289,7 +267,7 @@ Json nodes_json(const auto& group, const Text& subtopology_id) {
     for (const auto& node : subtopology.nodes) {
       nodes.add(object({{"name", node.name.get()},
                         {"sourceTopics", names_json(node.source_topics)},
-                        {"sinkTopic", node.sink_topic ? Json(node.sink_topic->get()) : Json()},
+                        {"sinkTopic", nullable(node.sink_topic)},
                         {"stores", names_json(node.stores)},
                         {"successors", names_json(node.successors)}}));
     }
@@ -299,9 +277,7 @@ Json nodes_json(const auto& group, const Text& subtopology_id) {
 
 Reply get_topology(Call& call) {
   const std::string& id = call.parameter("group");
-  protocol::StreamsGroupDescribeRequest request;
-  request.group_ids.emplace_back(id);
-  request.include_topology_description = true;
+  protocol::StreamsGroupDescribeRequest request{.group_ids = {id}, .include_topology_description = true};
   const auto error_of = [](const auto& body) {
     return body.groups.empty() ? std::int16_t{0} : body.groups.front().error_code;
   };
@@ -314,7 +290,7 @@ Reply get_topology(Call& call) {
   if (!reply) co_return std::unexpected(reply.error());
   Json subtopologies = Json::array();
   for (const auto& group : reply->body.groups) {
-    DOHLE_CO_TRY(check_error(group.error_code, group.error_message));
+    DOHLE_CO_TRY(outcome_of(group));
     if (!group.topology || !group.topology->subtopologies) continue;
     for (const auto& subtopology : *group.topology->subtopologies) {
       subtopologies.add(object({{"id", subtopology.subtopology_id.get()},

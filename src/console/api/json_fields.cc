@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::console {
@@ -59,7 +60,7 @@ Answer<> check_shape(const Json& body, const Json& shape) { return check_value(b
 
 Answer<bool> selects_all(const Json& from, std::string_view name) {
   if (from.text_of(name) == "all") return true;
-  if (has(from, name) && !from.find(name)->items().empty()) return false;
+  if (!member_of(from, name).items().empty()) return false;
   return bad_request(fmt::format(R"({} must be "all" or an array that is not empty.)", name));
 }
 
@@ -67,9 +68,15 @@ std::unexpected<client::KafkaError> bad_request(std::string message) {
   return client::failure(protocol::ErrorCode::kInvalidRequest, std::move(message));
 }
 
-bool has(const Json& from, std::string_view name) { return from.find(name) != nullptr && !from.find(name)->is_null(); }
+const Json& member_of(const Json& from, std::string_view name) {
+  static const Json kNull;
+  const Json* found = from.find(name);
+  return found == nullptr ? kNull : *found;
+}
 
-bool flag(const Json& from, std::string_view name) { return has(from, name) && from.find(name)->as_bool(); }
+bool has(const Json& from, std::string_view name) { return !member_of(from, name).is_null(); }
+
+bool flag(const Json& from, std::string_view name) { return member_of(from, name).as_bool(); }
 
 Answer<std::string> read_name(const Json& from, std::string_view name) {
   if (has(from, name) && is_name(*from.find(name))) return from.find(name)->as_string();
@@ -77,30 +84,29 @@ Answer<std::string> read_name(const Json& from, std::string_view name) {
 }
 
 Answer<std::span<const Json>> read_array(const Json& from, std::string_view name) {
-  if (!has(from, name)) return std::span<const Json>();
-  if (!from.find(name)->is_array()) return bad_request(fmt::format("{} must be an array.", name));
-  return from.find(name)->items();
+  if (!has(from, name) || member_of(from, name).is_array()) return member_of(from, name).items();
+  return bad_request(fmt::format("{} must be an array.", name));
 }
 
 Answer<std::vector<std::string>> read_names(const Json& from, std::string_view name) {
   DOHLE_ASSIGN(const auto items, read_selection(from, name));
-  std::vector<std::string> names;
-  for (const Json& item : items) {
-    if (!is_name(item)) return bad_request(fmt::format("{} must be an array of names.", name));
-    names.push_back(item.as_string());
-  }
-  return names;
+  if (std::ranges::all_of(items, is_name)) return to_vector(items, &Json::as_string);
+  return bad_request(fmt::format("{} must be an array of names.", name));
 }
 
 Answer<std::int64_t> read_integer(const Json& from, std::string_view name, std::int64_t min, std::int64_t max,
                                   std::optional<std::int64_t> default_value) {
   if (!has(from, name) && default_value) return *default_value;
-  std::optional<std::int64_t> value;
-  if (const Json* member = from.find(name)) {
-    value = member->is_integer() ? member->as_integer() : parse_number<std::int64_t>(member->as_string());
-  }
+  const Json& member = member_of(from, name);
+  const auto value = member.is_integer() ? member.as_integer() : parse_number<std::int64_t>(member.as_string());
   if (value && *value >= min && *value <= max) return *value;
   return bad_request(fmt::format("{} must be an integer from {} to {}.", name, min, max));
+}
+
+Answer<TopicPartition> read_partition(const Json& from) {
+  DOHLE_ASSIGN(std::string topic, read_name(from, "topic"));
+  DOHLE_ASSIGN(const auto index, read_integer(from, "partition", 0, INT32_MAX));
+  return TopicPartition{std::move(topic), static_cast<std::int32_t>(index)};
 }
 
 Answer<std::vector<std::int32_t>> read_ids(const Json& from, std::string_view name) {
@@ -131,6 +137,18 @@ Json decimal(double value) { return std::isfinite(value) ? Json::number(fmt::for
 
 Json nullable(const std::optional<std::string>& text) { return text ? Json(*text) : Json(); }
 
+Json nullable(const std::optional<Text>& text) { return text ? Json(text->get()) : Json(); }
+
+Json partition_row(const TopicPartition& partition, std::initializer_list<Field> fields) {
+  Json out = object({{"topic", partition.topic}, {"partition", partition.partition}});
+  for (const Field& field : fields) out.add(std::string(field.name), std::move(field.value));
+  return out;
+}
+
+std::string_view wire_name(std::span<const std::string_view> names, std::int8_t number) {
+  return number > 0 && number < std::ssize(names) ? names.begin()[number] : names.front();
+}
+
 Json rates_json(const Traffic& traffic) {
   Json rates = Json::object();
   for (std::size_t meter = 0; meter < kMeters; ++meter) {
@@ -151,7 +169,7 @@ Json series_json(const History& history, const Series& series) {
 }
 
 Json graphs_json(const History& history, const Traffic& traffic) {
-  Json graphs = object({{"times", array_of(history.times())}});
+  Json graphs = object({{"times", Json::array_of(history.times())}});
   for (std::size_t meter = 0; meter < traffic.series.size(); ++meter) {
     const bool is_known = meter == kRecordsIn || history.cluster().rates[meter].has_value();
     graphs.add(std::string(kMeterNames[meter]), is_known ? series_json(history, traffic.series[meter]) : Json());

@@ -26,6 +26,8 @@ namespace dohle::console {
 // members.
 [[nodiscard]] client::Answer<> check_shape(const Json& body, const Json& shape);
 
+// Null if it is missing.
+[[nodiscard]] const Json& member_of(const Json& from, std::string_view name);
 // All fail with kInvalidRequest, naming the member. A null member counts as missing.
 [[nodiscard]] bool has(const Json& from, std::string_view name);
 [[nodiscard]] bool flag(const Json& from, std::string_view name);
@@ -37,6 +39,8 @@ namespace dohle::console {
 [[nodiscard]] client::Answer<std::int64_t> read_integer(const Json& from, std::string_view name, std::int64_t min,
                                                         std::int64_t max,
                                                         std::optional<std::int64_t> default_value = {});
+// From the members "topic" and "partition".
+[[nodiscard]] client::Answer<TopicPartition> read_partition(const Json& from);
 // Broker ids or partitions, each once. Empty only if the member is missing.
 [[nodiscard]] client::Answer<std::vector<std::int32_t>> read_ids(const Json& from, std::string_view name);
 // Empty if the member is missing.
@@ -57,12 +61,11 @@ struct Field {
 [[nodiscard]] Json lower_bound_json(std::int64_t count, bool is_complete);
 [[nodiscard]] Json decimal(double value);
 [[nodiscard]] Json nullable(const std::optional<std::string>& text);
-template <typename Range>
-[[nodiscard]] Json array_of(const Range& values) {
-  Json out = Json::array();
-  for (const auto& value : values) out.add(Json(value));
-  return out;
-}
+[[nodiscard]] Json nullable(const std::optional<Text>& text);
+// {"topic", "partition"}, followed by `fields`.
+[[nodiscard]] Json partition_row(const TopicPartition& partition, std::initializer_list<Field> fields = {});
+// The name of an enumerator by its number on the wire; the first name for an unknown one.
+[[nodiscard]] std::string_view wire_name(std::span<const std::string_view> names, std::int8_t number);
 
 // {"recordsIn": {"now", "m1", "m5", "m15"} or null, "bytesIn": ...}
 [[nodiscard]] Json rates_json(const Traffic& traffic);

@@ -2,6 +2,7 @@
 // these are forwarded, and only to the addresses in the settings.
 #include <array>
 #include <chrono>
+#include <functional>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -9,10 +10,9 @@
 #include <fmt/format.h>
 
 #include "api/api.h"
-#include "api/connector_secrets.h"
 #include "api/json_fields.h"
-#include "api/masks.h"
 #include "api/request_uses.h"
+#include "api/secrets.h"
 #include "records/masks.h"
 
 namespace dohle::console {
@@ -100,9 +100,8 @@ Task<Answer<Body>> send(RestClient& service, const char* method, std::string tar
   if (json && response.status / 100 == 2) co_return Body(json->dump());
   const bool is_about_request = response.status / 100 == 4 && response.status != 401 && response.status != 403;
   const std::string fallback = fmt::format("The service responded with HTTP status {}.", response.status);
-  co_return Body(
-      object({{"error", "SERVICE_ERROR"}, {"message", json ? json->text_of("message", fallback) : fallback}}).dump(),
-      is_about_request ? response.status : 502);
+  co_return error_body(is_about_request ? response.status : 502, "SERVICE_ERROR",
+                       json ? json->text_of("message", fallback) : fallback);
 }
 
 // Null if there is no such connector.
@@ -143,7 +142,7 @@ Task<Answer<>> check_alias_target(Call& call, std::string subject, Role role) {
   co_return Answer<>{};
 }
 
-Reply forward_to_registry(Call& call, Forwarded route) {
+Reply forward_to_registry(Forwarded route, Call& call) {
   DOHLE_CO_TRY(co_await check_service_rights(call, route.effect));
   DOHLE_CO_ASSIGN(std::string target, target_of(call, route.path));
   if (route.path.contains("/subjects/")) {
@@ -169,7 +168,7 @@ Json visible_connectors(const Json& list, const security::Rights& rights) {
   return visible;
 }
 
-Reply forward_to_connect(Call& call, Forwarded route) {
+Reply forward_to_connect(Forwarded route, Call& call) {
   DOHLE_CO_TRY(co_await check_service_rights(call, route.effect));
   DOHLE_CO_ASSIGN(std::string target, target_of(call, route.path));
   RestClient& service = call.monitor.connect_api();
@@ -222,14 +221,12 @@ Task<Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subj
 
 void add_proxy_routes(Api& api) {
   for (const Forwarded& route : kConnectRoutes) {
-    api.add(
-        route.method, fmt::format("/connect{}", route.path), route.effect,
-        [route](Call& call) { return forward_to_connect(call, route); }, route.shape);
+    api.add(route.method, fmt::format("/connect{}", route.path), route.effect,
+            std::bind_front(forward_to_connect, route), route.shape);
   }
   for (const Forwarded& route : kRegistryRoutes) {
-    api.add(
-        route.method, fmt::format("/registry{}", route.path), route.effect,
-        [route](Call& call) { return forward_to_registry(call, route); }, route.shape);
+    api.add(route.method, fmt::format("/registry{}", route.path), route.effect,
+            std::bind_front(forward_to_registry, route), route.shape);
   }
 }
 

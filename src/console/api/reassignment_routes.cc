@@ -1,5 +1,6 @@
 // Reassignments: propose, run, follow, cancel; and preferred leader election.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -13,8 +14,7 @@
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "core/config_changes.h"
-#include "core/timeouts.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
@@ -102,17 +102,15 @@ Answer<std::string> plan_json(const placement::Cluster& cluster, const placement
   Rows rows;
   for (const auto& [partition, move] : moves) {
     if (move->from == move->to) continue;
-    rows.add(object({{"topic", partition.topic},
-                     {"partition", partition.partition},
-                     {"current", array_of(move->from)},
-                     {"replicas", array_of(move->to)},
-                     {"bytes", known(cluster.partition(partition)->bytes())},
-                     {"reason", move->reason_text()}}));
+    rows.add(partition_row(partition, {{"current", Json::array_of(move->from)},
+                                       {"replicas", Json::array_of(move->to)},
+                                       {"bytes", known(cluster.partition(partition)->bytes())},
+                                       {"reason", move->reason_text()}}));
   }
   return rows.finish("partitions", object({{"issues", std::move(issues)}}));
 }
 
-Reply plan_reassignment(Call& call, runtime::IoThread& planner) {
+Reply plan_reassignment(runtime::IoThread& planner, Call& call) {
   DOHLE_CO_ASSIGN(auto cluster, co_await rebalance::read_cluster(call.admin()));
   DOHLE_CO_ASSIGN(auto options, read_goal(call.body, cluster));
   const auto configs = co_await rebalance::read_configs(call.admin(), {});
@@ -131,7 +129,7 @@ Reply list_reassignments(Call& call) {
   DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
   Rows rows;
   for (const auto& [partition, move] : running) {
-    const PartitionState* state = snapshot->partition(partition.topic, partition.partition);
+    const PartitionState* state = snapshot->partition(partition);
     const std::int64_t size = state == nullptr ? 0 : std::max<std::int64_t>(state->bytes_on(state->leader), 0);
     std::int64_t total = 0;
     std::int64_t copied = 0;
@@ -139,27 +137,15 @@ Reply list_reassignments(Call& call) {
       total = saturating_sum(total, size);
       if (state != nullptr) copied = saturating_sum(copied, std::clamp<std::int64_t>(state->bytes_on(broker), 0, size));
     }
-    rows.add(object({{"topic", partition.topic},
-                     {"partition", partition.partition},
-                     {"replicas", array_of(move.replicas)},
-                     {"adding", array_of(move.adding)},
-                     {"removing", array_of(move.removing)},
-                     {"totalBytes", total},
-                     {"copiedBytes", copied}}));
+    rows.add(partition_row(partition, {{"replicas", Json::array_of(move.replicas)},
+                                       {"adding", Json::array_of(move.adding)},
+                                       {"removing", Json::array_of(move.removing)},
+                                       {"totalBytes", total},
+                                       {"copiedBytes", copied}}));
   }
   const std::int64_t throttle = call.monitor.throttles().bytes_per_second();
   co_return Body(rows.finish("partitions", object({{"throttle", throttle > 0 ? Json(throttle) : Json()},
                                                    {"gaps", gaps_json(*snapshot, {"log_dirs"})}})));
-}
-
-Json partition_row(const TopicPartition& partition) {
-  return object({{"topic", partition.topic}, {"partition", partition.partition}});
-}
-
-Answer<TopicPartition> read_partition(const Json& row) {
-  DOHLE_ASSIGN(std::string topic, read_name(row, "topic"));
-  DOHLE_ASSIGN(const auto index, read_integer(row, "partition", 0, INT32_MAX));
-  return TopicPartition{std::move(topic), static_cast<std::int32_t>(index)};
 }
 
 // The controller starts the valid part of a request, so a plan that was edited is checked whole beforehand.
@@ -172,7 +158,7 @@ Answer<Assignment> read_plan(const Json& body, const Snapshot& snapshot) {
     const auto reject = [&](std::string_view cause) {
       return bad_request(fmt::format("{}-{} {}.", partition.topic, partition.partition, cause));
     };
-    if (snapshot.partition(partition.topic, partition.partition) == nullptr) return reject("does not exist");
+    if (snapshot.partition(partition) == nullptr) return reject("does not exist");
     if (replicas.empty()) return reject("needs at least one replica");
     for (const std::int32_t broker : replicas) {
       if (!snapshot.brokers.contains(broker))
@@ -189,8 +175,7 @@ Reply alter_reassignments(Call& call, Targets targets) {
   std::erase_if(results, [](const auto& entry) {
     return !entry.second && entry.second.error().code == ErrorCode::kNoReassignmentInProgress;
   });
-  DOHLE_CO_TRY(first_failure(call, results));
-  co_return Json::object();
+  co_return partitions_response(call, results);
 }
 
 // With a `throttle` and no partitions it changes the throttle of what is running.
@@ -214,7 +199,8 @@ Reply start_reassignment(Call& call) {
   call.details = fmt::format("throttle={}", throttle);
   Json rows = Json::array();
   for (const auto& [partition, replicas] : plan) {
-    rows.add(partition_row(partition).add("replicas", array_of(replicas)).add("from", array_of(current.at(partition))));
+    rows.add(partition_row(partition,
+                           {{"replicas", Json::array_of(replicas)}, {"from", Json::array_of(current.at(partition))}}));
     call.details += fmt::format(" {}-{}:{}>{}", partition.topic, partition.partition,
                                 fmt::join(current.at(partition), ","), fmt::join(replicas, ","));
   }
@@ -249,8 +235,7 @@ Reply cancel_reassignment(Call& call) {
     DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
     for (const auto& [partition, move] : running) targets[partition];
   }
-  Json rows = Json::array();
-  for (const auto& [partition, target] : targets) rows.add(partition_row(partition));
+  Json rows = Json::array_of(targets, [](const auto& target) { return partition_row(target.first); });
   call.result = object({{"partitions", std::move(rows)}});
   co_return co_await alter_reassignments(call, std::move(targets));
 }
@@ -285,14 +270,12 @@ Reply preview_election(Call& call) {
   DOHLE_CO_ASSIGN(const auto partitions, partitions_to_elect(*snapshot, named));
   Rows rows;
   for (const TopicPartition& id : partitions) {
-    const PartitionState& state = *snapshot->partition(id.topic, id.partition);
+    const PartitionState& state = *snapshot->partition(id);
     if (state.replicas.empty()) continue;
     const std::int32_t preferred = state.replicas.front();
     const bool is_electable = snapshot->brokers.at(preferred).is_alive && std::ranges::count(state.isr, preferred) > 0;
-    rows.add(partition_row(id)
-                 .add("leader", known(state.leader))
-                 .add("preferred", preferred)
-                 .add("electable", is_electable));
+    rows.add(
+        partition_row(id, {{"leader", known(state.leader)}, {"preferred", preferred}, {"electable", is_electable}}));
   }
   co_return Body(rows.finish("partitions", object({{"gaps", gaps_json(*snapshot, {"topics"})}})));
 }
@@ -303,17 +286,16 @@ Reply elect_preferred_leaders(Call& call) {
   call.monitor.invalidate();
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
   DOHLE_CO_ASSIGN(const auto partitions, partitions_to_elect(*snapshot, named));
-  auto request = protocol::election_request(partitions, scaled_timeout_ms(call.monitor.cluster().config(), 7'000));
+  auto request = protocol::election_request(partitions, call.controller_timeout_ms());
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  DOHLE_CO_TRY(check_error(reply->error_code));
+  DOHLE_CO_TRY(outcome_of(reply->error_code));
   Rows rows;
   for (const auto& topic : reply->replica_election_results) {
     for (const auto& result : topic.partition_result) {
-      const auto outcome = check_error(result.error_code, result.error_message);
+      const auto outcome = outcome_of(result);
       const bool is_elected = outcome || outcome.error().code == ErrorCode::kElectionNotNeeded;
-      rows.add(object({{"topic", topic.topic.get()},
-                       {"partition", result.partition_id},
-                       {"error", is_elected ? Json() : Json(outcome.error().message)}}));
+      rows.add(partition_row({topic.topic.str(), result.partition_id},
+                             {{"error", is_elected ? Json() : Json(outcome.error().message)}}));
     }
   }
   co_return Body(rows.finish("partitions", Json::object()));
@@ -323,10 +305,8 @@ Reply elect_preferred_leaders(Call& call) {
 
 void add_reassignment_routes(Api& api, runtime::IoThread& planner) {
   api.add("GET", "/reassignments", Effect::kReads, list_reassignments);
-  api.add(
-      "POST", "/reassignments/plan", Effect::kReads,
-      [&planner](Call& call) { return plan_reassignment(call, planner); },
-      R"({"goal":"","topics":[""],"brokers":[0],"broker":0,"replicationFactor":0})");
+  api.add("POST", "/reassignments/plan", Effect::kReads, std::bind_front(plan_reassignment, std::ref(planner)),
+          R"({"goal":"","topics":[""],"brokers":[0],"broker":0,"replicationFactor":0})");
   api.add(
       "POST", "/reassignments", Effect::kChanges, start_reassignment,
       R"({"partitions":[{"topic":"","partition":0,"replicas":[0]}],"throttle":0,"additional":true,"drainedBroker":0})");

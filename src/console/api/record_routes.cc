@@ -6,12 +6,13 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <client/producer.h>
 #include <fmt/format.h>
 
 #include "api/api.h"
-#include "api/connector_secrets.h"
 #include "api/json_fields.h"
+#include "api/secrets.h"
 #include "api/service_topics.h"
 #include "records/field_encoding.h"
 #include "records/masks.h"
@@ -59,8 +60,7 @@ Task<ListedOffsets> offsets_at(Call& call, const std::string& topic, const std::
 Task<void> apply_timestamps(Call& call, const ScanRequest& scan, Cursor& cursor, Survey& survey) {
   // Records that arrived late are still found if they are this close to the first record after the end time.
   const std::int64_t late_offsets = std::max<std::int64_t>(100'000 / (std::ssize(cursor) + 1), 1'000);
-  std::vector<std::int32_t> partitions;
-  for (const auto& [index, range] : cursor) partitions.push_back(index);
+  const std::vector<std::int32_t> partitions = map_keys(cursor);
   Errors ignored = survey.errors;  // both lookups only save reading
   if (const auto end_time = read_integer(call.body, "endTime", 0, INT64_MAX)) {
     for (const auto& [index, cut] :
@@ -181,8 +181,7 @@ Task<Json> unordered_partitions(Call& call, const Survey& survey, const ScanResu
   Json partitions = Json::array();
   if (result.matches.empty()) co_return partitions;
   const std::int64_t oldest_ms = std::ranges::min_element(result.matches, {}, &Match::timestamp_ms)->timestamp_ms;
-  std::vector<std::int32_t> unread;
-  for (const auto& [index, range] : result.cursor) unread.push_back(index);
+  const std::vector<std::int32_t> unread = map_keys(result.cursor);
   Errors failed = survey.errors;
   const ListedOffsets newer = co_await offsets_at(call, call.parameter("topic"), unread,
                                                   saturating_sum(std::max<std::int64_t>(oldest_ms, 0), kToleranceMs),
@@ -314,7 +313,7 @@ Reply record_template(Call& call) {
   if (!example) co_return bad_request("There is no template: " + example.error().message);
   co_return Body(object({{"schemaId", schema.id},
                          {"schemaType", schema.parsed->type()},
-                         {"messages", array_of(example->messages)},
+                         {"messages", Json::array_of(example->messages)},
                          {"message", example->message.empty() ? Json() : Json(example->message)},
                          {"text", example->text}}));
 }
@@ -360,11 +359,6 @@ class RecordDraft {
     co_return Answer<>{};
   }
 
-  Task<const Result<registry::RegisteredSchema>*> schema_of(SchemaTag tag) {
-    co_await schemas_.load(tag);
-    co_return &schemas_.find(tag);
-  }
-
   // The schema is the one that a header names, or the field, or else the edited record.
   Task<Answer<SchemaTarget>> target_of(const Json& field, std::optional<RecordPart> part) {
     SchemaTarget target{.header = part ? serde::find_schema_tag(*part, {}, record_.headers) : std::nullopt};
@@ -376,14 +370,16 @@ class RecordDraft {
       DOHLE_CO_ASSIGN(target.schema, co_await requested_schema(call_, field));
     }
     if (const auto tag = target.header || names_schema ? target.header : old_tag) {
-      const auto& schema = *co_await schema_of(*tag);
+      co_await schemas_.load(*tag);
+      const auto& schema = schemas_.find(*tag);
       if (!schema) co_return bad_request(schema.error().message);
       if (names_schema && schema->id != target.schema.id)
         co_return bad_request(fmt::format("The header __{}_schema_id names another schema.", part_name(*part)));
       target.schema = *schema;
     }
     if (!old_tag) co_return target;
-    const auto& old_schema = *co_await schema_of(*old_tag);
+    co_await schemas_.load(*old_tag);
+    const auto& old_schema = schemas_.find(*old_tag);
     if (!old_schema && old_schema.error().code != Errc::kNotFound) co_return bad_request(old_schema.error().message);
     if (old_schema && old_schema->id == target.schema.id && old_schema->parsed->type() == target.schema.parsed->type())
       target.original = old_tag->body(*target.schema.parsed, *before, owned_.emplace_back());

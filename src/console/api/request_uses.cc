@@ -11,13 +11,14 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <re2/re2.h>
 #include <security/acl.h>
 #include <security/connector_uses.h>
 
-#include "api/connector_secrets.h"
 #include "api/json_fields.h"
+#include "api/secrets.h"
 
 namespace dohle::console {
 namespace {
@@ -55,12 +56,6 @@ constexpr auto kDetailNames = std::to_array<std::pair<std::string_view, std::str
     {"throttle", "throttle"},
     {"topics", "topics"},
 });
-
-const Json& member_or_null(const Json* from, std::string_view name) {
-  static const Json kNull;
-  const Json* found = from == nullptr ? nullptr : from->find(name);
-  return found == nullptr ? kNull : *found;
-}
 
 // Splits rows that have a "topic" into lists that fit into an event.
 std::vector<std::pair<std::string, Json>> partitions_by_topic(const Json& rows) {
@@ -125,11 +120,8 @@ class UseFinder {
   }
 
  private:
-  [[nodiscard]] std::string parameter(const std::string& name) const {
-    const auto found = request_.parameters.find(name);
-    return found == request_.parameters.end() ? "" : found->second;
-  }
-  [[nodiscard]] const Json& member(std::string_view name) const { return member_or_null(&body_, name); }
+  [[nodiscard]] std::string parameter(const std::string& name) const { return find_or(request_.parameters, name); }
+  [[nodiscard]] const Json& member(std::string_view name) const { return member_of(body_, name); }
 
   // The reference is valid until the next use is added.
   ResourceUse& add_target(std::string_view type, std::string name) {
@@ -160,7 +152,7 @@ class UseFinder {
     add_configs(use);
     if (is_change_ && has(body_, "partitions"))
       use.details.add(path_ == "/topics" ? "partition_count" : "partitions", member("partitions"));
-    if (!is_change_ && result_ != nullptr) use.details.add("partitions", member_or_null(result_, "partitions"));
+    if (!is_change_ && result_ != nullptr) use.details.add("partitions", member_of(*result_, "partitions"));
     if (result_ != nullptr && has(*result_, "offset")) use.details.add("written", *result_);
     if (body_.find("value") != nullptr && member("value").is_null()) use.details.add("tombstone", true);
     if (!is_resend) return;
@@ -193,7 +185,7 @@ class UseFinder {
     ResourceUse& use = add_target(kSubjectType, subject);
     // It skips the compatibility check, as a change of the level would.
     if (is_change_ && ascii_lower(request_.find_query("force").value_or("")) == "true") use.role = Role::kAdministrator;
-    if (result_ != nullptr && has(*result_, "id")) use.details.add("id", member_or_null(result_, "id"));
+    if (result_ != nullptr && has(*result_, "id")) use.details.add("id", member_of(*result_, "id"));
     if (result_ != nullptr && result_->is_array()) use.details.add("versions", *result_);
     for (const Json& reference : member("references").items())
       uses_.push_back({kSubjectType, qualified_subject(reference.text_of("subject"), subject)});
@@ -244,7 +236,7 @@ class UseFinder {
       for (const char* field : {"principal", "host", "operation", "permission"}) details.add(field, acl.text_of(field));
     }
     const bool has_rows = result_ != nullptr && has(*result_, "partitions");
-    for (auto& [topic, partitions] : partitions_by_topic(member_or_null(has_rows ? result_ : &body_, "partitions")))
+    for (auto& [topic, partitions] : partitions_by_topic(member_of(has_rows ? *result_ : body_, "partitions")))
       uses_.push_back({kTopicType, topic, role_, Scope::kName, object({{"partitions", std::move(partitions)}})});
   }
 

@@ -4,18 +4,10 @@
 #include <string>
 #include <vector>
 
-#include <protocol/messages/consumer_group_describe_request.h>
-#include <protocol/messages/consumer_group_describe_response.h>
-#include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
-#include <protocol/messages/share_group_describe_request.h>
-#include <protocol/messages/share_group_describe_response.h>
-#include <protocol/messages/streams_group_describe_request.h>
-#include <protocol/messages/streams_group_describe_response.h>
-
 #include "api/api.h"
 #include "api/json_fields.h"
 #include "api/service_topics.h"
+#include "monitor/collector.h"
 
 namespace dohle::console {
 namespace {
@@ -31,30 +23,6 @@ runtime::Task<std::int32_t> topic_operations(Call& call, std::optional<std::stri
   for (const auto& topic : reply->body.topics)
     operations |= static_cast<std::uint32_t>(topic.topic_authorized_operations);
   co_return static_cast<std::int32_t>(operations);
-}
-
-template <typename Request>
-runtime::Task<std::int32_t> described_operations(Call& call, std::int32_t coordinator, std::string id) {
-  Request request;
-  request.include_authorized_operations = true;
-  if constexpr (requires { request.group_ids; }) {
-    request.group_ids.emplace_back(id);
-  } else {
-    request.groups.emplace_back(id);
-  }
-  const auto reply = co_await call.monitor.cluster().send(coordinator, std::move(request));
-  if (!reply || reply->body.groups.empty()) co_return AllowedOperations::kAll;
-  const auto& group = reply->body.groups.front();
-  if (group.error_code == protocol::number(protocol::ErrorCode::kGroupAuthorizationFailed)) co_return 0;
-  co_return group.error_code == 0 ? group.authorized_operations : AllowedOperations::kAll;
-}
-
-runtime::Task<std::int32_t> group_operations(Call& call, const std::string& id, const GroupState& group) {
-  using namespace protocol;
-  if (group.type == "consumer") return described_operations<ConsumerGroupDescribeRequest>(call, group.coordinator, id);
-  if (group.type == "share") return described_operations<ShareGroupDescribeRequest>(call, group.coordinator, id);
-  if (group.type == "streams") return described_operations<StreamsGroupDescribeRequest>(call, group.coordinator, id);
-  return described_operations<DescribeGroupsRequest>(call, group.coordinator, id);
 }
 
 // Without a name: the highest role for any resource of the type.
@@ -83,12 +51,12 @@ Reply get_rights(Call& call) {
     }
     const auto group = (*snapshot)->groups.find(call.request.find_query("group").value_or(""));
     if (group != (*snapshot)->groups.end())
-      allowed.group = co_await group_operations(call, group->first, group->second);
+      allowed.group = co_await group_operations(call.monitor.cluster(), group->first, group->second);
   }
   if (const auto topic = call.request.find_query("topic"); topic && roles.topic == Role::kOperator) {
     if (co_await find_topic_owner(call.monitor, *topic) != TopicOwner::kApplication) allowed.topic = 0;
   }
-  co_return object({{"rights", array_of(rights_of(call.monitor.config(), roles, allowed))}});
+  co_return object({{"rights", Json::array_of(rights_of(call.monitor.config(), roles, allowed))}});
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 
 #include <base/ascii.h>
 #include <fmt/format.h>
-#include <openssl/evp.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
@@ -21,34 +20,30 @@
 #include <protocol/messages/describe_user_scram_credentials_request.h>
 #include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <security/acl.h>
+#include <security/digest.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
-#include "api/masks.h"
-#include "core/config_changes.h"
+#include "api/secrets.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
 
 using client::Answer;
-using Names = std::span<const std::string_view>;
 
 // By their numbers on the wire.
 constexpr std::int8_t kAny = 1;
-constexpr std::array<std::string_view, 3> kMechanisms{"", "SCRAM-SHA-256", "SCRAM-SHA-512"};
-
-std::string_view name_in(Names names, std::int8_t number) {
-  return number > 0 && number < std::ssize(names) ? names.begin()[number] : "UNKNOWN";
-}
+constexpr std::array<std::string_view, 3> kMechanisms{"UNKNOWN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 
 auto invalid_name(std::string_view name) {
   return bad_request(fmt::format("'{}' is not a valid type, operation, permission or mechanism.", name));
 }
 
-Answer<std::int8_t> number_in(Names names, std::string_view name) {
-  const auto found = std::ranges::find(names, name);
-  if (name.empty() || found == names.end()) return invalid_name(name);
-  return static_cast<std::int8_t>(found - names.begin());
+Answer<std::int8_t> mechanism_number(std::string_view name) {
+  const auto* const found = std::find(kMechanisms.begin() + 1, kMechanisms.end(), name);
+  if (found == kMechanisms.end()) return invalid_name(name);
+  return static_cast<std::int8_t>(found - kMechanisms.begin());
 }
 
 // Rejects the names that are only for filters, and would match more than one ACL.
@@ -66,7 +61,7 @@ Reply list_acls(Call& call) {
   request.resource_name_filter = request.principal_filter = request.host_filter = std::nullopt;
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
   const bool is_enabled = reply->error_code != protocol::number(protocol::ErrorCode::kSecurityDisabled);
-  if (is_enabled) DOHLE_CO_TRY(check_error(reply->error_code, reply->error_message));
+  if (is_enabled) DOHLE_CO_TRY(outcome_of(*reply));
   Rows rows;
   for (const auto& resource : reply->resources) {
     for (const auto& acl : resource.acls) {
@@ -104,7 +99,7 @@ Reply create_acls(Call& call) {
   DOHLE_CO_ASSIGN(auto request, read_acls(call));
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
   call.has_changed = std::ranges::any_of(reply->results, [](const auto& result) { return result.error_code == 0; });
-  for (const auto& result : reply->results) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->results) DOHLE_CO_TRY(outcome_of(result));
   co_return Json::object();
 }
 
@@ -119,8 +114,8 @@ Reply delete_acls(Call& call) {
   call.has_changed =
       std::ranges::any_of(reply->filter_results, [](const auto& result) { return !result.matching_acls.empty(); });
   for (const auto& result : reply->filter_results) {
-    DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
-    for (const auto& acl : result.matching_acls) DOHLE_CO_TRY(check_error(acl.error_code, acl.error_message));
+    DOHLE_CO_TRY(outcome_of(result));
+    for (const auto& acl : result.matching_acls) DOHLE_CO_TRY(outcome_of(acl));
   }
   co_return Json::object();
 }
@@ -129,12 +124,12 @@ Reply list_users(Call& call) {
   protocol::DescribeUserScramCredentialsRequest request;
   request.users.emplace();  // means all, like null; Apache Kafka fails to respond when it denies a request with null
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  DOHLE_CO_TRY(check_error(reply->error_code, reply->error_message));
+  DOHLE_CO_TRY(outcome_of(*reply));
   Rows rows;
   for (const auto& user : reply->results) {
     for (const auto& credential : user.credential_infos) {
       rows.add(object({{"user", user.user.get()},
-                       {"mechanism", name_in(kMechanisms, credential.mechanism)},
+                       {"mechanism", wire_name(kMechanisms, credential.mechanism)},
                        {"iterations", credential.iterations}}));
     }
   }
@@ -143,7 +138,7 @@ Reply list_users(Call& call) {
 
 Reply alter_users(Call& call, protocol::AlterUserScramCredentialsRequest request) {
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  for (const auto& result : reply->results) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->results) DOHLE_CO_TRY(outcome_of(result));
   co_return Json::object();
 }
 
@@ -151,10 +146,10 @@ runtime::Task<Answer<>> reject_existing_credential(Call& call, std::string user,
   protocol::DescribeUserScramCredentialsRequest request;
   request.users.emplace().emplace_back().name = user;
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  DOHLE_CO_TRY(check_error(reply->error_code, reply->error_message));
+  DOHLE_CO_TRY(outcome_of(*reply));
   for (const auto& result : reply->results) {
     if (result.error_code == protocol::number(protocol::ErrorCode::kResourceNotFound)) continue;
-    DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+    DOHLE_CO_TRY(outcome_of(result));
     if (std::ranges::any_of(result.credential_infos, [&](const auto& one) { return one.mechanism == mechanism; })) {
       co_return client::failure(protocol::ErrorCode::kDuplicateResource,
                                 fmt::format("The user {} exists already. Change its password instead.", user));
@@ -170,7 +165,7 @@ Reply set_password(Call& call) {
   protocol::AlterUserScramCredentialsRequest request;
   auto& user = request.upsertions.emplace_back();
   user.name = call.parameter("user");
-  DOHLE_CO_ASSIGN(user.mechanism, number_in(kMechanisms, call.parameter("mechanism")));
+  DOHLE_CO_ASSIGN(user.mechanism, mechanism_number(call.parameter("mechanism")));
   DOHLE_CO_ASSIGN(const std::string password, read_name(call.body, "password"));
   DOHLE_CO_TRY(reject_mask("password", password));
   if (flag(call.body, "create")) {
@@ -181,32 +176,27 @@ Reply set_password(Call& call) {
   user.iterations = static_cast<std::int32_t>(iterations);
   std::vector<std::uint8_t> salt;
   for (int part = 0; part < 3; ++part) append_be(salt, call.monitor.cluster().shard().random().next());
-  const EVP_MD* digest = user.mechanism == 1 ? EVP_sha256() : EVP_sha512();
-  std::vector<std::uint8_t> salted(static_cast<std::size_t>(EVP_MD_get_size(digest)));
-  DOHLE_CHECK(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), salt.data(),
-                                static_cast<int>(salt.size()), user.iterations, digest, static_cast<int>(salted.size()),
-                                salted.data()) == 1);
+  const auto hash = user.mechanism == 1 ? security::HashAlgorithm::kSha256 : security::HashAlgorithm::kSha512;
+  user.salted_password = Blob::copy_of(as_bytes(security::pbkdf2_of(hash, password, as_text(salt), user.iterations)));
   user.salt = std::move(salt);
-  user.salted_password = std::move(salted);
   co_return co_await alter_users(call, std::move(request));
 }
 
 Reply delete_user(Call& call) {
   protocol::AlterUserScramCredentialsRequest request;
   request.deletions.emplace_back().name = call.parameter("user");
-  DOHLE_CO_ASSIGN(request.deletions.back().mechanism, number_in(kMechanisms, call.parameter("mechanism")));
+  DOHLE_CO_ASSIGN(request.deletions.back().mechanism, mechanism_number(call.parameter("mechanism")));
   co_return co_await alter_users(call, std::move(request));
 }
 
 // An entity is {"user": name, "client-id": name} or {"ip": address}, where null stands for the default.
 Reply list_quotas(Call& call) {
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(protocol::DescribeClientQuotasRequest{}));
-  DOHLE_CO_TRY(check_error(reply->error_code, reply->error_message));
+  DOHLE_CO_TRY(outcome_of(*reply));
   Rows rows;
   for (const auto& entry : reply->entries.value_or(decltype(reply->entries)::value_type{})) {
     Json entity = Json::object();
-    for (const auto& part : entry.entity)
-      entity.add(part.entity_type.str(), part.entity_name ? Json(part.entity_name->get()) : Json());
+    for (const auto& part : entry.entity) entity.add(part.entity_type.str(), nullable(part.entity_name));
     Json values = Json::object();
     for (const auto& value : entry.values) values.add(value.key.str(), fmt::format("{}", value.value));
     rows.add(object({{"entity", std::move(entity)}, {"values", std::move(values)}}));
@@ -232,7 +222,7 @@ Reply set_quotas(Call& call) {
     entry.ops.push_back({key, number.value_or(0), value.is_null()});
   }
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  for (const auto& result : reply->entries) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->entries) DOHLE_CO_TRY(outcome_of(result));
   co_return Json::object();
 }
 

@@ -11,7 +11,8 @@
 #include <client/admin.h>
 #include <re2/re2.h>
 
-#include "core/config_changes.h"
+#include "api/json_fields.h"
+#include "core/requests.h"
 #include "records/partition_fetch.h"
 
 namespace dohle::console {
@@ -114,9 +115,8 @@ bool has_service_topic_name(std::string_view topic, const ClusterConfig& cluster
 bool is_service_record(const std::optional<Bytes>& key, const std::optional<Bytes>& value) {
   if (!key) return false;
   const std::string_view name = as_text(*key);
-  const auto in_value = [&value](std::string_view member) {
-    const Json json = value ? parse_json(as_text(*value)).value_or(Json()) : Json();
-    return json.find(member) == nullptr ? Json() : *json.find(member);
+  const auto in_value = [&value](std::string_view member) -> Json {
+    return member_of(value ? parse_json(as_text(*value)).value_or(Json()) : Json(), member);
   };
   // An audit event has the key service/instance/run/number.
   if (std::ranges::count(name, '/') >= 3 && in_value("sequence").is_integer() && in_value("run").is_string() &&

@@ -14,8 +14,7 @@
 #include <runtime/file_system.h>
 #include <security/openid.h>
 
-#include "core/cluster_grants.h"
-#include "core/timeouts.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 
@@ -293,11 +292,7 @@ Task<Answer<http::Header>> Sessions::log_in(const ClusterConfig& cluster, std::s
   }
   const auto pass = gate_.enter();
   const auto turn = co_await turns->lock();
-  auto login = std::make_shared<Login>();
-  login->kind = cluster.login;
-  login->cookie_name = principal.first;
-  login->user = std::move(user);
-  login->password = std::move(password);
+  const auto login = std::make_shared<Login>(cluster.login, principal.first, std::move(user), std::move(password));
   if (const auto authenticated = co_await authenticate(cluster, *login); !authenticated) {
     co_await runtime::sleep_for(kFailedLoginDelay, &stop_);
     co_return std::unexpected(authenticated.error());
@@ -310,10 +305,7 @@ std::optional<http::Header> Sessions::log_in(OidcUser user) {
     return rights_in(cluster, user.roles.values()).highest_role() != Role::kNone;
   };
   if (stop_.stopped() || std::ranges::none_of(config_->clusters, has_role)) return std::nullopt;
-  auto login = std::make_shared<Login>();
-  login->kind = LoginKind::kOidc;
-  login->cookie_name = kSharedCookie;
-  login->user = user.subject;
+  const auto login = std::make_shared<Login>(LoginKind::kOidc, std::string(kSharedCookie), user.subject);
   login->oidc = std::make_shared<OidcUser>(std::move(user));
   return admit(login, oidc_->config().redirect_uri.starts_with("https:"));
 }

@@ -2,7 +2,6 @@
 // while it is used, because brokers keep the connections of a deleted user open. Lives on the console's shard.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -64,10 +63,10 @@ class Sessions {
  private:
   struct Login {
     LoginKind kind = LoginKind::kNone;
-    std::string token;
     std::string cookie_name;
     std::string user;  // the subject of an OIDC login, whose name need not be unique
     std::string password;
+    std::string token;
     std::shared_ptr<OidcUser> oidc;
     // By cluster, where the user has connections of their own. Kafka logins with the same credentials share theirs.
     std::map<std::string, std::shared_ptr<Monitor>> monitors;

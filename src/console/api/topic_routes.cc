@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_partitions_response.h>
@@ -18,17 +19,13 @@
 #include <runtime/start_all.h>
 
 #include "api/api.h"
-#include "api/connector_secrets.h"
 #include "api/json_fields.h"
-#include "api/masks.h"
+#include "api/secrets.h"
 #include "api/service_topics.h"
-#include "core/config_changes.h"
-#include "core/timeouts.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
-
-constexpr std::int32_t kControllerTimeoutMs = 7'000;
 
 // Null unless the topic is known to be tiered.
 Json topic_tiering_json(const TopicState& topic, const TopicSummary& summary) {
@@ -42,7 +39,7 @@ Json partition_tiering_json(const TopicState& topic, std::int32_t index) {
   if (!topic.is_tiered()) return {};
   const placement::TieringStatus& status = topic.tiering_of(index);
   const auto problem = [](const std::string& text) {
-    return text.empty() ? Json() : with_hidden_secrets(array_of(std::array{text})).items().front();
+    return text.empty() ? Json() : with_hidden_secrets(Json::array_of(std::array{text})).items().front();
   };
   return object({{"remoteBytes", known(status.remote_bytes)},
                  {"uploadLagBytes", known(status.upload_lag_bytes)},
@@ -135,8 +132,7 @@ Json schema_violations_json(const Snapshot& snapshot, const std::string& topic) 
   std::int64_t total = kUnknown;
   for (const auto& [id, broker] : snapshot.brokers) {
     if (!broker.counters) continue;
-    const auto found = broker.counters->find(topic);
-    const double count = found == broker.counters->end() ? 0 : std::min(found->second[kSchemaViolations], 1e15);
+    const double count = std::min(find_or(*broker.counters, topic)[kSchemaViolations], 1e15);
     total = std::max<std::int64_t>(total, 0) + static_cast<std::int64_t>(count);
   }
   return exact(total);
@@ -157,9 +153,9 @@ Reply get_topic(Call& call) {
     partitions.add(object(
         {{"partition", index},
          {"leader", known(partition.leader)},
-         {"replicas", array_of(partition.replicas)},
-         {"isr", array_of(partition.isr)},
-         {"adding", array_of(partition.adding)},
+         {"replicas", Json::array_of(partition.replicas)},
+         {"isr", Json::array_of(partition.isr)},
+         {"adding", Json::array_of(partition.adding)},
          {"startOffset", exact(partition.start_offset)},
          {"stableOffset", exact(partition.stable_offset)},
          {"endOffset", exact(partition.end_offset)},
@@ -218,39 +214,31 @@ runtime::Task<void> await_on_all_brokers(client::Cluster& cluster, ChangedTopic 
 }
 
 Reply create_topic(Call& call) {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = scaled_timeout_ms(call.monitor.cluster().config(), kControllerTimeoutMs);
-  auto& topic = request.topics.emplace_back();
   DOHLE_CO_ASSIGN(const std::string name, read_name(call.body, "name"));
   DOHLE_CO_ASSIGN(const auto partitions, read_integer(call.body, "partitions", 1, INT32_MAX, -1));
   DOHLE_CO_ASSIGN(const auto factor, read_integer(call.body, "replicationFactor", 1, INT16_MAX, -1));
   if (!call.administers(name) && has_service_topic_name(name, call.monitor.config())) co_return service_topic_denial();
-  topic.name = name;
-  topic.num_partitions = static_cast<std::int32_t>(partitions);
-  topic.replication_factor = static_cast<std::int16_t>(factor);
-  const Json configs = has(call.body, "configs") ? *call.body.find("configs") : Json::object();
-  for (const auto& [key, value] : configs.members()) {
+  protocol::CreateTopicsRequest request{.timeout_ms = call.controller_timeout_ms()};
+  request.topics.push_back({name, static_cast<std::int32_t>(partitions), static_cast<std::int16_t>(factor)});
+  for (const auto& [key, value] : member_of(call.body, "configs").members()) {
     if (!value.is_string() || std::max(key.size(), value.as_string().size()) > INT16_MAX) {
       co_return bad_request("Each setting must be a string of at most 32,767 bytes.");
     }
     DOHLE_CO_TRY(reject_mask(key, value.as_string()));
-    topic.configs.emplace_back().name = key;
-    topic.configs.back().value = value.as_string();
+    request.topics.back().configs.push_back({.name = key, .value = value.as_string()});
   }
   call.details = call.body.dump();
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  for (const auto& result : reply->topics) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->topics) DOHLE_CO_TRY(outcome_of(result));
   co_await await_on_all_brokers(call.monitor.cluster(), {name, 1});
   co_return Body("{}", 201);
 }
 
 Reply delete_topic(Call& call) {
   const std::string& name = call.parameter("topic");
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = scaled_timeout_ms(call.monitor.cluster().config(), kControllerTimeoutMs);
-  request.topics.emplace_back().name = name;
+  protocol::DeleteTopicsRequest request{.topics = {{.name = name}}, .timeout_ms = call.controller_timeout_ms()};
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request), {.min_version = 6}));
-  for (const auto& result : reply->responses) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->responses) DOHLE_CO_TRY(outcome_of(result));
   const Uuid id = reply->responses.empty() ? Uuid() : reply->responses.front().topic_id;
   co_await await_on_all_brokers(call.monitor.cluster(), {name, 0, id});
   co_return Json::object();
@@ -259,14 +247,11 @@ Reply delete_topic(Call& call) {
 Reply add_partitions(Call& call) {
   DOHLE_CO_ASSIGN(const auto count, read_integer(call.body, "count", 1, INT32_MAX));
   call.details = fmt::format("count={}", count);
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = scaled_timeout_ms(call.monitor.cluster().config(), kControllerTimeoutMs);
-  auto& topic = request.topics.emplace_back();
-  topic.name = call.parameter("topic");
-  topic.count = static_cast<std::int32_t>(count);
-  topic.assignments.reset();
+  protocol::CreatePartitionsRequest request{.timeout_ms = call.controller_timeout_ms()};
+  request.topics.push_back(
+      {.name = call.parameter("topic"), .count = static_cast<std::int32_t>(count), .assignments = std::nullopt});
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
-  for (const auto& result : reply->results) DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+  for (const auto& result : reply->results) DOHLE_CO_TRY(outcome_of(result));
   co_await await_on_all_brokers(call.monitor.cluster(), {call.parameter("topic"), count});
   co_return Json::object();
 }
@@ -314,8 +299,7 @@ Reply delete_records(Call& call) {
       results[partition].error().message = "Records can be deleted only if cleanup.policy includes delete.";
     }
   }
-  DOHLE_CO_TRY(first_failure(call, results));
-  co_return Json::object();
+  co_return partitions_response(call, results);
 }
 
 }  // namespace

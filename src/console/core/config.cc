@@ -13,11 +13,10 @@
 #include <http/rest_options.h>
 #include <re2/re2.h>
 
-#include "core/cluster_grants.h"
 #include "core/field_path.h"
 #include "core/oidc_rules.h"
 #include "core/protective_settings.h"
-#include "core/timeouts.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 namespace {
@@ -102,8 +101,7 @@ Result<std::vector<MaskConfig>> read_masks(const PropertyMap& settings) {
     if (key == prefix + "topics" && settings.contains(prefix + "fields")) continue;
     if (key != prefix + "fields")
       return invalid(key + ": a mask has mask.<name>.fields, and may have mask.<name>.topics");
-    DOHLE_ASSIGN(MaskConfig mask, read_mask(settings, prefix));
-    masks.push_back(std::move(mask));
+    DOHLE_ASSIGN(masks.emplace_back(), read_mask(settings, prefix));
   }
   return masks;
 }
@@ -129,6 +127,27 @@ Result<std::map<std::string, Role>> read_roles(const PropertyMap& settings) {
     for (const std::string& value : parse_group_names(values)) roles[value] = std::max(roles[value], *role);
   }
   return roles;
+}
+
+// `settings` are the cluster's own over all of the console's.
+Result<security::Grants> read_cluster_grants(PropertyMap settings, LoginKind login) {
+  constexpr std::array kTypes{security::kTopicType, security::kGroupType, security::kSubjectType,
+                              security::kConnectorType};
+  // A cluster that has its own bootstrap.servers may be left out of `clusters`. Any other prefix is rejected.
+  std::vector<std::string> clusters = list_items(setting_text(settings, "clusters", "local"));
+  for (const auto& [key, value] : settings) {
+    if (key.substr(key.find('.') + 1) == "bootstrap.servers") clusters.push_back(key.substr(0, key.find('.')));
+  }
+  std::erase_if(settings, [&clusters](const auto& entry) {
+    const std::string prefix = entry.first.substr(0, entry.first.find('.'));
+    return prefix != "authorization" && std::ranges::count(clusters, prefix) > 0;
+  });
+  DOHLE_ASSIGN(security::Grants grants, security::read_grants(settings, kTypes));
+  for (security::Grant& grant : grants) {
+    if (login == LoginKind::kOidc) std::ranges::transform(grant.members, grant.members.begin(), canonical_group_name);
+  }
+  if (grants.empty() || login != LoginKind::kNone) return grants;
+  return fail(Errc::kInvalidConfig, "authorization.* needs a login: set password.file or oidc.issuer.url");
 }
 
 // `console_login` applies unless users log in with their Kafka passwords.
@@ -360,6 +379,13 @@ Result<ConsoleConfig> ConsoleConfig::from(const PropertyMap& settings) {
   DOHLE_ASSIGN(config.clusters, read_clusters(settings, login));
   DOHLE_TRY(check_exposure(config, settings));
   return config;
+}
+
+security::Rights rights_in(const ClusterConfig& cluster, const std::vector<std::string>& names) {
+  const bool has_roles = cluster.login == LoginKind::kOidc || !cluster.grants.empty();
+  security::Rights rights = security::granted_rights(cluster.grants, names);
+  rights.permissions.push_back({has_roles ? role_for(cluster, names) : Role::kAdministrator});
+  return rights;
 }
 
 }  // namespace dohle::console

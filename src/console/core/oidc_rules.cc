@@ -1,24 +1,20 @@
 #include "core/oidc_rules.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/base64.h>
-#include <base/check.h>
 #include <base/trim.h>
 #include <http/browser_guard.h>
-#include <openssl/evp.h>
 #include <re2/re2.h>
+#include <security/digest.h>
 
 namespace dohle::console {
 namespace {
 
 std::string encoded_sha256(std::string_view text) {
-  std::array<std::uint8_t, 32> digest{};
-  DOHLE_CHECK(EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1);
-  return base64url_encode(digest);
+  return base64url_encode(as_bytes(security::hash_of(security::HashAlgorithm::kSha256, text)));
 }
 
 // Browsers read a backslash as a slash, and drop control characters.

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include <client/kafka_error.h>
 #include <console/config.h>

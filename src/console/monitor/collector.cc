@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <client/admin.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_producers_request.h>
@@ -17,7 +18,7 @@
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/metadata_response.h>
 
-#include "core/config_changes.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 
@@ -29,14 +30,11 @@ using runtime::Unit;
 
 namespace {
 
-client::KafkaError denial(ErrorCode code) { return client::failure(code).error(); }
-
 // Fenced brokers, and what the principal may do with the cluster.
 Task<void> describe_cluster(Cluster& cluster, Snapshot& snapshot) {
   constexpr std::int16_t kFirstWithFenced = 2;
-  protocol::DescribeClusterRequest request;
-  request.include_cluster_authorized_operations = true;
-  request.include_fenced_brokers = true;
+  protocol::DescribeClusterRequest request{.include_cluster_authorized_operations = true,
+                                           .include_fenced_brokers = true};
   auto reply =
       co_await cluster.send_any(request, {.timeout_ms = collect_timeout_ms(cluster), .min_version = kFirstWithFenced});
   if (!reply && reply.error().code == ErrorCode::kUnsupportedVersion) {
@@ -69,7 +67,7 @@ void copy_topics(const client::ClusterMetadata& metadata, Snapshot& snapshot) {
 // Any replica may report a problem with reads or deletions; the rest counts only from the leader.
 void copy_tiering(std::int32_t broker, const placement::TieringReport& report, Snapshot& snapshot) {
   for (const auto& [id, reported] : report) {
-    const PartitionState* partition = snapshot.partition(id.topic, id.partition);
+    const PartitionState* partition = snapshot.partition(id);
     if (partition == nullptr) continue;
     placement::TieringStatus& status = snapshot.topics.at(id.topic).remote[id.partition];
     std::string read_problem = reported.read_problem.empty() ? status.read_problem : reported.read_problem;
@@ -82,7 +80,7 @@ void copy_tiering(std::int32_t broker, const placement::TieringReport& report, S
 
 Task<void> collect_log_dirs(Cluster& cluster, std::int32_t broker, Snapshot& snapshot) {
   if (snapshot.denies(AclOperation::kDescribe))
-    co_return snapshot.add_gap("log_dirs", broker, denial(ErrorCode::kClusterAuthorizationFailed));
+    co_return snapshot.add_denial("log_dirs", ErrorCode::kClusterAuthorizationFailed);
   protocol::DescribeLogDirsRequest request;
   request.topics.reset();
   placement::add_tiering_report(request.unknown_tags);
@@ -124,16 +122,10 @@ Task<bool> collect_offsets(Cluster& cluster, std::int32_t broker, OffsetQuery qu
   request.isolation_level = static_cast<std::int8_t>(query.isolation);
   request.timeout_ms = collect_timeout_ms(cluster);
   for (const auto& [name, topic] : snapshot.topics) {
-    for (std::int32_t index = 0; const PartitionState& partition : topic.partitions) {
-      if (partition.leader == broker) {
-        if (request.topics.empty() || request.topics.back().name.get() != name) {
-          request.topics.emplace_back().name = Text::view(name);
-        }
-        auto& wanted = request.topics.back().partitions.emplace_back();
-        wanted.partition_index = index;
-        wanted.timestamp = query.timestamp;
-      }
-      ++index;
+    for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
+      if (topic.partitions.begin()[index].leader != broker) continue;
+      auto& wanted = client::topic_entry(request.topics, name).partitions;
+      wanted.push_back({.partition_index = index, .timestamp = query.timestamp});
     }
   }
   if (request.topics.empty()) co_return true;
@@ -194,9 +186,8 @@ Task<void> collect_reassignments(Cluster& cluster, Snapshot& snapshot) {
       std::ranges::none_of(snapshot.topics, looks_under_replicated)) {
     co_return;
   }
-  protocol::ListPartitionReassignmentsRequest request;
-  request.timeout_ms = collect_timeout_ms(cluster);
-  request.topics.reset();
+  protocol::ListPartitionReassignmentsRequest request{.timeout_ms = collect_timeout_ms(cluster),
+                                                      .topics = std::nullopt};
   const auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});
   if (!reply) co_return;
   for (const auto& topic : reply->body.topics) {
@@ -212,12 +203,10 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
   std::vector<std::pair<std::int64_t, std::string_view>> by_age;
   for (auto& [name, topic] : snapshot.topics) {
     if (!includes(topic.operations, AclOperation::kDescribeConfigs)) continue;
-    if (previous != nullptr) {
-      if (const auto before = previous->topics.find(name);
-          before != previous->topics.end() && before->second.id == topic.id) {
-        topic.retention = before->second.retention;
-        topic.retention_read_ms = before->second.retention_read_ms;
-      }
+    const TopicState* before = previous == nullptr ? nullptr : find_or_null(previous->topics, name);
+    if (before != nullptr && before->id == topic.id) {
+      topic.retention = before->retention;
+      topic.retention_read_ms = before->retention_read_ms;
     }
     // Whether these topics reject writes depends on their settings, so they come first.
     const bool is_urgent = !std::ranges::all_of(topic.partitions, &PartitionState::has_full_isr);
@@ -227,12 +216,8 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
   by_age.resize(std::min(by_age.size(), kMaxTopics));
   protocol::DescribeConfigsRequest request;
   for (const auto& [read_ms, name] : by_age) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(ConfigScope::kTopic);
-    resource.resource_name = Text::view(name);
-    resource.configuration_keys = {Text::view("cleanup.policy"), Text::view("retention.ms"),
-                                   Text::view("retention.bytes"), Text::view("min.insync.replicas"),
-                                   Text::view("remote.storage.enable")};
+    add_resource(request, ConfigScope::kTopic, name,
+                 {"cleanup.policy", "retention.ms", "retention.bytes", "min.insync.replicas", "remote.storage.enable"});
   }
   if (request.resources.empty()) co_return;
   const auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});
@@ -252,9 +237,9 @@ void note_hidden_parts(const Snapshot* previous, Snapshot& snapshot) {
     return previous == nullptr || previous->unlisted_topics.contains(name);
   };
   if (is_restricted || std::ranges::any_of(snapshot.unlisted_topics, stays_unlisted)) {
-    snapshot.add_gap("topics", -1, denial(ErrorCode::kTopicAuthorizationFailed));
+    snapshot.add_denial("topics", ErrorCode::kTopicAuthorizationFailed);
   }
-  if (is_restricted) snapshot.add_gap("groups", -1, denial(ErrorCode::kGroupAuthorizationFailed));
+  if (is_restricted) snapshot.add_denial("groups", ErrorCode::kGroupAuthorizationFailed);
 }
 
 Task<Answer<>> collect_metadata(Cluster& cluster, Snapshot& snapshot) {
@@ -273,9 +258,7 @@ Task<Answer<>> collect_metadata(Cluster& cluster, Snapshot& snapshot) {
 }
 
 Task<void> collect_topic_operations(Cluster& cluster, Snapshot& snapshot) {
-  protocol::MetadataRequest request;
-  request.topics.reset();
-  request.include_topic_authorized_operations = true;
+  protocol::MetadataRequest request{.topics = std::nullopt, .include_topic_authorized_operations = true};
   const auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});
   if (!reply) co_return;
   for (const auto& described : reply->body.topics) {
@@ -287,13 +270,11 @@ Task<void> collect_topic_operations(Cluster& cluster, Snapshot& snapshot) {
 
 Task<Unit> collect_quorum(Cluster& cluster, Snapshot& snapshot) {
   if (snapshot.denies(AclOperation::kDescribe)) {
-    snapshot.add_gap("quorum", -1, denial(ErrorCode::kClusterAuthorizationFailed));
+    snapshot.add_denial("quorum", ErrorCode::kClusterAuthorizationFailed);
     co_return Unit{};
   }
   protocol::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.emplace_back();
+  request.topics.push_back({.topic_name = "__cluster_metadata", .partitions = {{.partition_index = 0}}});
   protocol::add_health_reports(request.unknown_tags);
   auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});
   if (reply && reply->body.error_code != 0) reply = client::failure(reply->body.error_code);
@@ -345,12 +326,10 @@ Task<void> collect_hanging_transactions(Cluster& cluster, const Snapshot& previo
       const PartitionState* before = previous.partition(name, index);
       if (before == nullptr || before->stable_offset != partition.stable_offset) continue;
       if (!includes(topic.operations, AclOperation::kRead)) {
-        snapshot.add_gap("transactions", partition.leader, denial(ErrorCode::kTopicAuthorizationFailed));
+        snapshot.add_denial("transactions", ErrorCode::kTopicAuthorizationFailed);
         continue;
       }
-      auto& topics = requests[partition.leader].topics;
-      if (topics.empty() || topics.back().name.get() != name) topics.emplace_back().name = name;
-      topics.back().partition_indexes.push_back(index);
+      client::topic_entry(requests[partition.leader].topics, name).partition_indexes.push_back(index);
     }
   }
   for (auto& [broker, request] : requests) {

@@ -3,12 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include <client/cluster.h>
 #include <runtime/start_all.h>
 
-#include "core/timeouts.h"
+#include "core/requests.h"
 #include "monitor/snapshot.h"
 
 namespace dohle::console {
@@ -32,6 +31,9 @@ namespace dohle::console {
 [[nodiscard]] runtime::Task<runtime::Unit> collect_groups(client::Cluster& cluster, std::int32_t broker,
                                                           const Snapshot* previous, bool avoids_denials,
                                                           Snapshot& snapshot);
+// The ACL operations that the principal has on a group; all if its coordinator does not say.
+[[nodiscard]] runtime::Task<std::int32_t> group_operations(client::Cluster& cluster, const std::string& id,
+                                                           const GroupState& group);
 // The log directories of `broker`, and the offsets of the partitions that it leads.
 [[nodiscard]] runtime::Task<runtime::Unit> collect_logs(client::Cluster& cluster, std::int32_t broker,
                                                         Snapshot& snapshot);

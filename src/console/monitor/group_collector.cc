@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
@@ -35,34 +36,35 @@ namespace {
 using client::Answer;
 using client::Cluster;
 using runtime::Task;
-using Groups = std::map<std::string, GroupState, std::less<>>;
 
 constexpr std::size_t kGroupsPerRequest = 250;
 constexpr std::int16_t kGroupDenied = protocol::number(protocol::ErrorCode::kGroupAuthorizationFailed);
 
-// Groups of one type on one coordinator.
-struct GroupBatch {
-  Cluster& cluster;
-  std::int32_t broker;
-  std::vector<Text> ids;
-  Groups& groups;
-  std::int16_t& refusal;  // the last error for a single group
-  std::size_t acls;       // see GroupState::denied_by_acls
+// One group in the response to a Request.
+template <typename Request>
+using GroupIn = decltype(Request::Response::groups)::value_type;
 
-  [[nodiscard]] std::int32_t timeout_ms() const { return collect_timeout_ms(cluster); }
-
-  [[nodiscard]] GroupState* find(const auto& described) const {
-    const auto found = groups.find(described.group_id.get());
-    if (found == groups.end()) return nullptr;
-    const bool is_gone = described.error_code == protocol::number(protocol::ErrorCode::kGroupIdNotFound);
-    if (described.error_code != 0 && !is_gone) {
-      refusal = described.error_code;
-      found->second.is_hidden = true;
-    }
-    if (described.error_code == kGroupDenied) found->second.denied_by_acls = acls;
-    return described.error_code == 0 ? &found->second : nullptr;
+// For the description of the groups, or for their offsets in all topics.
+template <typename Request>
+Request request_for(const std::vector<Text>& ids) {
+  Request request;
+  if constexpr (requires { request.group_ids; }) {
+    request.group_ids = ids;
+  } else if constexpr (requires { request.groups = ids; }) {
+    request.groups = ids;
+  } else {
+    for (const Text& id : ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
   }
-};
+  return request;
+}
+
+// Calls `send` with the request that describes groups of this type.
+auto with_describe_request(std::string_view type, const std::vector<Text>& ids, const auto& send) {
+  if (type == "consumer") return send(request_for<protocol::ConsumerGroupDescribeRequest>(ids));
+  if (type == "share") return send(request_for<protocol::ShareGroupDescribeRequest>(ids));
+  if (type == "streams") return send(request_for<protocol::StreamsGroupDescribeRequest>(ids));
+  return send(request_for<protocol::DescribeGroupsRequest>(ids));
+}
 
 std::optional<std::string> optional_string(const std::optional<Text>& text) {
   return text ? std::optional(text->str()) : std::nullopt;
@@ -73,46 +75,29 @@ GroupMemberState& add_member(GroupState& group, const auto& member) {
       GroupMemberState{member.member_id.str(), {}, member.client_id.str(), member.client_host.str()});
 }
 
-Task<Answer<>> describe_classic(const GroupBatch& batch) {
-  protocol::DescribeGroupsRequest request;
-  request.groups = batch.ids;
-  DOHLE_CO_ASSIGN(const auto reply, co_await batch.cluster.send(batch.broker, request, {batch.timeout_ms()}));
-  for (const auto& described : reply->groups) {
-    GroupState* group = batch.find(described);
-    if (group == nullptr) continue;
-    group->state = described.group_state.str();
-    group->assignor = described.protocol_data.str();
-    for (const auto& from : described.members) {
-      GroupMemberState& member = add_member(*group, from);
-      member.instance_id = optional_string(from.group_instance_id);
-      if (group->protocol_type != "consumer") continue;
-      if (auto partitions = client::decode_assignment(from.member_assignment.get())) {
-        member.partitions = std::move(*partitions);
-      }
+void read_group(const GroupIn<protocol::DescribeGroupsRequest>& described, GroupState& group) {
+  group.state = described.group_state.str();
+  group.assignor = described.protocol_data.str();
+  for (const auto& from : described.members) {
+    GroupMemberState& member = add_member(group, from);
+    member.instance_id = optional_string(from.group_instance_id);
+    if (group.protocol_type != "consumer") continue;
+    if (auto partitions = client::decode_assignment(from.member_assignment.get())) {
+      member.partitions = std::move(*partitions);
     }
   }
-  co_return Answer<>{};
 }
 
 // Consumer groups and share groups are described alike.
-template <typename Request>
-Task<Answer<>> describe_assigned(const GroupBatch& batch) {
-  Request request;
-  request.group_ids = batch.ids;
-  DOHLE_CO_ASSIGN(const auto reply, co_await batch.cluster.send(batch.broker, request, {batch.timeout_ms()}));
-  for (const auto& described : reply->groups) {
-    GroupState* group = batch.find(described);
-    if (group == nullptr) continue;
-    group->assignor = described.assignor_name.str();
-    for (const auto& from : described.members) {
-      GroupMemberState& member = add_member(*group, from);
-      if constexpr (requires { from.instance_id; }) member.instance_id = optional_string(from.instance_id);
-      for (const auto& topic : from.assignment.topic_partitions) {
-        for (const std::int32_t index : topic.partitions) member.partitions.push_back({topic.topic_name.str(), index});
-      }
+void read_group(const auto& described, GroupState& group) {
+  group.assignor = described.assignor_name.str();
+  for (const auto& from : described.members) {
+    GroupMemberState& member = add_member(group, from);
+    if constexpr (requires { from.instance_id; }) member.instance_id = optional_string(from.instance_id);
+    for (const auto& topic : from.assignment.topic_partitions) {
+      for (const std::int32_t index : topic.partitions) member.partitions.push_back({topic.topic_name.str(), index});
     }
   }
-  co_return Answer<>{};
 }
 
 std::vector<std::string> task_names(const auto& tasks) {
@@ -139,74 +124,77 @@ std::vector<TopicPartition> input_partitions(const auto& tasks, const auto& subt
   return partitions;
 }
 
-Task<Answer<>> describe_streams(const GroupBatch& batch) {
-  protocol::StreamsGroupDescribeRequest request;
-  request.group_ids = batch.ids;
-  DOHLE_CO_ASSIGN(const auto reply, co_await batch.cluster.send(batch.broker, request, {batch.timeout_ms()}));
-  for (const auto& described : reply->groups) {
-    GroupState* group = batch.find(described);
-    if (group == nullptr) continue;
-    group->assignor = optional_string(described.assignor_name).value_or("");
-    for (const auto& from : described.members) {
-      GroupMemberState& member = add_member(*group, from);
-      member.instance_id = optional_string(from.instance_id);
-      member.active_tasks = task_names(from.assignment.active_tasks);
-      member.standby_tasks = task_names(from.assignment.standby_tasks);
-      if (described.topology && described.topology->subtopologies) {
-        member.partitions = input_partitions(from.assignment.active_tasks, *described.topology->subtopologies);
-      }
+void read_group(const GroupIn<protocol::StreamsGroupDescribeRequest>& described, GroupState& group) {
+  group.assignor = optional_string(described.assignor_name).value_or("");
+  for (const auto& from : described.members) {
+    GroupMemberState& member = add_member(group, from);
+    member.instance_id = optional_string(from.instance_id);
+    member.active_tasks = task_names(from.assignment.active_tasks);
+    member.standby_tasks = task_names(from.assignment.standby_tasks);
+    if (described.topology && described.topology->subtopologies) {
+      member.partitions = input_partitions(from.assignment.active_tasks, *described.topology->subtopologies);
     }
   }
-  co_return Answer<>{};
 }
 
-Task<Answer<>> fetch_committed_offsets(const GroupBatch& batch) {
-  // Version 8 is the first for several groups, and 9 the last with topic names.
-  const client::CallOptions options{.timeout_ms = batch.timeout_ms(), .min_version = 8, .max_version = 9};
-  protocol::OffsetFetchRequest request;
-  for (const Text& id : batch.ids) {
-    request.groups.emplace_back().group_id = id;
-    request.groups.back().topics.reset();
-  }
-  DOHLE_CO_ASSIGN(const auto reply, co_await batch.cluster.send(batch.broker, request, options));
-  for (const auto& fetched : reply->groups) {
-    GroupState* group = batch.find(fetched);
-    if (group == nullptr) continue;
-    for (const auto& topic : fetched.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code != 0 || partition.committed_offset < 0) continue;
-        group->offsets[{topic.name.str(), partition.partition_index}].committed = partition.committed_offset;
-      }
+void read_group(const GroupIn<protocol::OffsetFetchRequest>& fetched, GroupState& group) {
+  for (const auto& topic : fetched.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0 || partition.committed_offset < 0) continue;
+      group.offsets[{topic.name.str(), partition.partition_index}].committed = partition.committed_offset;
     }
   }
-  co_return Answer<>{};
 }
 
-Task<Answer<>> fetch_share_offsets(const GroupBatch& batch) {
-  protocol::DescribeShareGroupOffsetsRequest request;
-  for (const Text& id : batch.ids) {
-    request.groups.emplace_back().group_id = id;
-    request.groups.back().topics.reset();
-  }
-  DOHLE_CO_ASSIGN(const auto reply, co_await batch.cluster.send(batch.broker, request, {batch.timeout_ms()}));
-  for (const auto& fetched : reply->groups) {
-    GroupState* group = batch.find(fetched);
-    if (group == nullptr) continue;
-    for (const auto& topic : fetched.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code != 0 || partition.start_offset < 0) continue;
-        group->offsets[{topic.topic_name.str(), partition.partition_index}] = {partition.start_offset, partition.lag};
-      }
+void read_group(const GroupIn<protocol::DescribeShareGroupOffsetsRequest>& fetched, GroupState& group) {
+  for (const auto& topic : fetched.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0 || partition.start_offset < 0) continue;
+      group.offsets[{topic.topic_name.str(), partition.partition_index}] = {partition.start_offset, partition.lag};
     }
   }
-  co_return Answer<>{};
 }
 
-Task<Answer<>> describe_members(std::string_view type, const GroupBatch& batch) {
-  if (type == "consumer") return describe_assigned<protocol::ConsumerGroupDescribeRequest>(batch);
-  if (type == "share") return describe_assigned<protocol::ShareGroupDescribeRequest>(batch);
-  return type == "streams" ? describe_streams(batch) : describe_classic(batch);
-}
+// The groups of one coordinator.
+struct GroupCollection {
+  Cluster& cluster;
+  std::int32_t broker;
+  std::size_t acls;  // see GroupState::denied_by_acls
+  std::map<std::string, GroupState, std::less<>> groups;
+  std::int16_t group_error = 0;  // the last error for a single group
+
+  void hide(GroupState& group, std::int16_t error) {
+    group_error = error;
+    group.is_hidden = true;
+    if (error == kGroupDenied) group.denied_by_acls = acls;
+  }
+
+  Task<Answer<>> read(auto request, client::CallOptions options = {}) {
+    options.timeout_ms = collect_timeout_ms(cluster);
+    DOHLE_CO_ASSIGN(const auto reply, co_await cluster.send(broker, std::move(request), options));
+    for (const auto& entry : reply->groups) {
+      GroupState* state = find_or_null(groups, entry.group_id.get());
+      if (state == nullptr || entry.error_code == protocol::number(protocol::ErrorCode::kGroupIdNotFound)) continue;
+      if (entry.error_code == 0) {
+        read_group(entry, *state);
+      } else {
+        hide(*state, entry.error_code);
+      }
+    }
+    co_return Answer<>{};
+  }
+
+  Task<Answer<>> read_batch(std::string_view type, std::vector<Text> ids) {
+    DOHLE_CO_TRY(co_await with_describe_request(type, ids, [this](auto request) { return read(std::move(request)); }));
+    std::erase_if(ids, [this](const Text& id) { return groups.at(id.str()).denied_by_acls.has_value(); });
+    if (ids.empty()) co_return Answer<>{};
+    if (type == "share") co_return co_await read(request_for<protocol::DescribeShareGroupOffsetsRequest>(ids));
+    // Version 8 is the first for several groups, and 9 the last with topic names.
+    co_return co_await read(request_for<protocol::OffsetFetchRequest>(ids), {.min_version = 8, .max_version = 9});
+  }
+
+  Task<Answer<>> collect(const Snapshot* previous);
+};
 
 // Of the ACLs that `broker` applies to groups, in any order; 0 if they cannot be read.
 Task<std::size_t> hash_group_acls(Cluster& cluster, std::int32_t broker) {
@@ -235,8 +223,7 @@ bool was_denied(const Snapshot* previous, std::string_view id, std::size_t acls)
   return found != previous->groups.end() && found->second.denied_by_acls == acls;
 }
 
-Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker, const Snapshot* previous,
-                                          std::size_t acls, Groups& groups, std::int16_t& refusal) {
+Task<Answer<>> GroupCollection::collect(const Snapshot* previous) {
   DOHLE_CO_ASSIGN(const auto listed,
                   co_await cluster.send(broker, protocol::ListGroupsRequest{}, {collect_timeout_ms(cluster)}));
   std::map<std::string, std::vector<Text>> by_type;
@@ -245,9 +232,7 @@ Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker,
     GroupState& state = groups[group.group_id.str()];
     state = {broker, type, group.protocol_type.str(), group.group_state.str()};
     if (was_denied(previous, group.group_id.get(), acls)) {
-      state.is_hidden = true;
-      state.denied_by_acls = acls;
-      refusal = kGroupDenied;
+      hide(state, kGroupDenied);
     } else {
       by_type[type].push_back(group.group_id);
     }
@@ -256,18 +241,28 @@ Task<Answer<>> collect_coordinated_groups(Cluster& cluster, std::int32_t broker,
     for (std::span<const Text> left = ids; !left.empty();) {
       const auto some = left.first(std::min(left.size(), kGroupsPerRequest));
       left = left.subspan(some.size());
-      GroupBatch batch{cluster, broker, {some.begin(), some.end()}, groups, refusal, acls};
-      DOHLE_CO_TRY(co_await describe_members(type, batch));
-      std::erase_if(batch.ids, [&groups](const Text& id) { return groups.at(id.str()).denied_by_acls.has_value(); });
-      if (batch.ids.empty()) continue;
-      DOHLE_CO_TRY(co_await (type == "share" ? fetch_share_offsets(batch) : fetch_committed_offsets(batch)));
+      DOHLE_CO_TRY(co_await read_batch(type, to_vector(some)));
     }
   }
-  if (listed->error_code != 0) co_return client::failure(listed->error_code);
-  co_return Answer<>{};
+  co_return outcome_of(listed->error_code);
+}
+
+Task<std::int32_t> described_operations(Cluster& cluster, std::int32_t coordinator, auto request) {
+  constexpr std::int32_t kAll = -1;
+  request.include_authorized_operations = true;
+  const auto reply = co_await cluster.send(coordinator, std::move(request));
+  if (!reply || reply->body.groups.empty()) co_return kAll;
+  const auto& group = reply->body.groups.front();
+  if (group.error_code == kGroupDenied) co_return 0;
+  co_return group.error_code == 0 ? group.authorized_operations : kAll;
 }
 
 }  // namespace
+
+Task<std::int32_t> group_operations(Cluster& cluster, const std::string& id, const GroupState& group) {
+  const auto send = [&](auto request) { return described_operations(cluster, group.coordinator, std::move(request)); };
+  return with_describe_request(group.type, {id}, send);
+}
 
 Task<runtime::Unit> collect_groups(Cluster& cluster, std::int32_t broker, const Snapshot* previous, bool avoids_denials,
                                    Snapshot& snapshot) {
@@ -278,12 +273,11 @@ Task<runtime::Unit> collect_groups(Cluster& cluster, std::int32_t broker, const 
       (previous == nullptr || std::ranges::any_of(previous->groups, is_denied))) {
     acls = co_await hash_group_acls(cluster, broker);
   }
-  Groups groups;
-  std::int16_t refusal = 0;
-  const auto collected = co_await collect_coordinated_groups(cluster, broker, previous, acls, groups, refusal);
+  GroupCollection found{cluster, broker, acls};
+  const auto collected = co_await found.collect(previous);
   if (!collected) snapshot.add_gap("groups", broker, collected.error());
-  if (refusal != 0) snapshot.add_gap("groups", broker, client::failure(refusal).error());
-  snapshot.groups.merge(groups);
+  if (found.group_error != 0) snapshot.add_gap("groups", broker, client::failure(found.group_error).error());
+  snapshot.groups.merge(found.groups);
   co_return runtime::Unit{};
 }
 

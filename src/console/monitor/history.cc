@@ -85,7 +85,7 @@ bool may_lack_groups(const Snapshot& snapshot) {
 // Offsets of deleted topics, and of those that the principal may not see, are no fault.
 bool has_unreadable_partition(const Snapshot& snapshot, const GroupState& group) {
   return std::ranges::any_of(group.offsets, [&snapshot](const auto& entry) {
-    const PartitionState* partition = snapshot.partition(entry.first.topic, entry.first.partition);
+    const PartitionState* partition = snapshot.partition(entry.first);
     return partition != nullptr && partition->end_offset < 0;
   });
 }

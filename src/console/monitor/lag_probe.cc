@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include <base/collections.h>
 #include <runtime/start_all.h>
 
 #include "records/partition_fetch.h"
@@ -20,7 +21,7 @@ constexpr std::size_t kMaxProbedBytes = std::size_t{16} << 20U;
 
 std::optional<LagProbe::Position> LagProbe::position_of(const Snapshot& snapshot, const TopicPartition& partition,
                                                         const GroupOffset& offset) {
-  const PartitionState* state = snapshot.partition(partition.topic, partition.partition);
+  const PartitionState* state = snapshot.partition(partition);
   if (state == nullptr || state->end_offset < 0 || offset.committed < 0) return std::nullopt;
   return Position{snapshot.topics.find(partition.topic)->second.id, partition,
                   std::max(offset.committed, state->start_offset)};
@@ -31,9 +32,8 @@ void LagProbe::set_lag(const Snapshot& snapshot, GroupState& group) const {
   for (auto& [partition, offset] : group.offsets) {
     const auto position = position_of(snapshot, partition, offset);
     if (!position) continue;
-    const auto known = known_.find(*position);
-    const NextRecord next = known == known_.end() ? NextRecord{position->offset} : known->second;
-    const std::int64_t end = snapshot.partition(partition.topic, partition.partition)->end_offset;
+    const NextRecord next = next_record(*position);
+    const std::int64_t end = snapshot.partition(partition)->end_offset;
     offset.lag = std::max(end, next.offset) - next.offset;
     if (offset.lag == 0) {
       offset.lag_ms = 0;
@@ -46,10 +46,8 @@ void LagProbe::set_lag(const Snapshot& snapshot, GroupState& group) const {
 runtime::Task<runtime::Unit> LagProbe::probe_leader(const Snapshot& snapshot, std::int32_t leader,
                                                     Positions positions) {
   const auto is_settled = [&](const Position& position) {
-    const auto known = known_.find(position);
-    const PartitionState* state = snapshot.partition(position.partition.topic, position.partition.partition);
-    if (known == known_.end()) return position.offset >= state->stable_offset;
-    return known->second.is_found || known->second.offset >= state->stable_offset;
+    const NextRecord next = next_record(position);
+    return next.is_found || next.offset >= snapshot.partition(position.partition)->stable_offset;
   };
   const Positions all = positions;
   std::size_t bytes = 0;
@@ -59,8 +57,7 @@ runtime::Task<runtime::Unit> LagProbe::probe_leader(const Snapshot& snapshot, st
     std::map<TopicPartition, std::int64_t> offsets;
     for (const Position& position : positions) {
       if (asked.size() == kMaxPartitionsPerFetch || !asked.emplace(position.partition, position).second) continue;
-      const auto known = known_.find(position);
-      offsets[position.partition] = known == known_.end() ? position.offset : known->second.offset;
+      offsets[position.partition] = next_record(position).offset;
     }
     if (asked.empty()) break;
     auto fetched = co_await fetch_partitions(*cluster_, leader, std::move(offsets), {kProbeBytes});
@@ -84,9 +81,8 @@ runtime::Task<void> LagProbe::probe_blocked(const Snapshot& snapshot, std::int32
   std::map<TopicPartition, Position> asked;
   std::map<TopicPartition, std::int64_t> offsets;
   for (const Position& position : positions) {
-    const auto known = known_.find(position);
-    const NextRecord next = known == known_.end() ? NextRecord{position.offset} : known->second;
-    const PartitionState& state = *snapshot.partition(position.partition.topic, position.partition.partition);
+    const NextRecord next = next_record(position);
+    const PartitionState& state = *snapshot.partition(position.partition);
     if (next.is_found || next.timestamp_ms >= 0 || next.offset < state.stable_offset || next.offset >= state.end_offset)
       continue;
     if (asked.size() < kMaxPartitionsPerFetch && asked.emplace(position.partition, position).second) {
@@ -108,13 +104,11 @@ runtime::Task<void> LagProbe::probe(const Snapshot& snapshot, Positions position
   std::map<std::int32_t, Positions> by_leader;
   for (Position& position : positions) {
     if (!includes(snapshot.topics.at(position.partition.topic).operations, AclOperation::kRead)) continue;
-    const std::int32_t leader = snapshot.partition(position.partition.topic, position.partition.partition)->leader;
+    const std::int32_t leader = snapshot.partition(position.partition)->leader;
     by_leader[leader].push_back(std::move(position));
   }
-  std::vector<runtime::Task<runtime::Unit>> probes;
-  probes.reserve(by_leader.size());
-  for (auto& [leader, its] : by_leader) probes.push_back(probe_leader(snapshot, leader, std::move(its)));
-  co_await runtime::start_all(std::move(probes));
+  const auto probe_one = [&](auto& entry) { return probe_leader(snapshot, entry.first, std::move(entry.second)); };
+  co_await runtime::start_all(to_vector(by_leader, probe_one));
 }
 
 runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
@@ -125,12 +119,9 @@ runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
     if (group.type == "share") continue;
     for (const auto& [partition, offset] : group.offsets) {
       auto position = position_of(snapshot, partition, offset);
-      if (!position || position->offset >= snapshot.partition(partition.topic, partition.partition)->end_offset)
-        continue;
-      const auto known = known_.find(*position);
-      const bool is_new = known == known_.end();
-      if (!still_used.try_emplace(*position, is_new ? NextRecord{position->offset} : known->second).second) continue;
-      (is_new ? moved : wanted).push_back(std::move(*position));
+      if (!position || position->offset >= snapshot.partition(partition)->end_offset) continue;
+      if (!still_used.try_emplace(*position, next_record(*position)).second) continue;
+      (known_.contains(*position) ? wanted : moved).push_back(std::move(*position));
     }
   }
   // Positions that have not moved come first, so that busy partitions cannot use up the fetches of a stuck one.

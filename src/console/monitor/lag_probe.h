@@ -5,9 +5,9 @@
 
 #include <cstdint>
 #include <map>
-#include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <client/cluster.h>
 
 #include "monitor/snapshot.h"
@@ -42,6 +42,7 @@ class LagProbe {
   // Where the group reads next; nothing if the partition's offsets are unknown.
   [[nodiscard]] static std::optional<Position> position_of(const Snapshot& snapshot, const TopicPartition& partition,
                                                            const GroupOffset& offset);
+  [[nodiscard]] NextRecord next_record(const Position& at) const { return find_or(known_, at, {at.offset}); }
   [[nodiscard]] runtime::Task<void> probe(const Snapshot& snapshot, Positions positions);
   [[nodiscard]] runtime::Task<runtime::Unit> probe_leader(const Snapshot& snapshot, std::int32_t leader,
                                                           Positions positions);

@@ -120,7 +120,7 @@ Task<void> Monitor::collect_details(Snapshot& snapshot) {
   Json connectors;
   if (!config_->connect.urls.empty() && may_read_connect) first.push_back(collect_connectors(snapshot, connectors));
   if (!config_->connect.urls.empty() && !may_read_connect) {
-    snapshot.add_gap("connect", -1, client::failure(protocol::ErrorCode::kClusterAuthorizationFailed).error());
+    snapshot.add_denial("connect", protocol::ErrorCode::kClusterAuthorizationFailed);
   }
   for (const std::int32_t broker : snapshot.live_brokers())
     first.push_back(collect_groups(cluster_, broker, previous.get(), avoids_denials, snapshot));

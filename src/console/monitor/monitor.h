@@ -2,7 +2,6 @@
 // them at the configured interval, and sooner when a page asks. Lives on the console's shard.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 

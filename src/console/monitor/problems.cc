@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::console {
@@ -79,10 +80,7 @@ class ProblemFinder {
     node_causes_[node] = add(kind, cause_of(node), true, name, detail);
   }
 
-  [[nodiscard]] std::string_view cause_of(std::int32_t node) const {
-    const auto found = node_causes_.find(node);
-    return found == node_causes_.end() ? std::string_view() : found->second;
-  }
+  [[nodiscard]] std::string_view cause_of(std::int32_t node) const { return find_or(node_causes_, node); }
 
   void check_health_reports(bool secondary) {
     if (!snapshot_->quorum) return;
@@ -181,8 +179,7 @@ class ProblemFinder {
   [[nodiscard]] bool is_stuck(const GroupState& group, const TopicPartition& partition, const Stall& stall) const {
     if (stall.since_ms < 0) return false;
     // A record's timestamp alone proves nothing: it may have been old when it was written.
-    const auto offset = group.offsets.find(partition);
-    const bool is_old = offset != group.offsets.end() && offset->second.lag_ms > lag_warning_ms_;
+    const bool is_old = find_or(group.offsets, partition).lag_ms > lag_warning_ms_;
     return snapshot_->time_ms - stall.since_ms >= std::min(lag_warning_ms_, is_old ? kCommitPatienceMs : INT64_MAX);
   }
 
@@ -194,7 +191,7 @@ class ProblemFinder {
     std::string_view root;
     for (const auto& [partition, stall] : group.stalls) {
       if (is_vouched_for || !is_stuck(group, partition, stall)) continue;
-      const PartitionState* state = snapshot_->partition(partition.topic, partition.partition);
+      const PartitionState* state = snapshot_->partition(partition);
       const bool is_blocked = state != nullptr && stall.offset >= state->stable_offset &&
                               std::ranges::count(snapshot_->hanging_transactions, partition) > 0;
       root = add("stuck_partitions", is_blocked ? "hanging_transactions" : cause, true, id,
@@ -209,7 +206,7 @@ class ProblemFinder {
       add("stopped_groups", commit_failure_, false, id);
     }
     const auto is_beyond_end = [this](const auto& entry) {
-      const PartitionState* partition = snapshot_->partition(entry.first.topic, entry.first.partition);
+      const PartitionState* partition = snapshot_->partition(entry.first);
       return partition != nullptr && partition->end_offset >= 0 && entry.second.committed > partition->end_offset;
     };
     if (std::ranges::any_of(group.offsets, is_beyond_end)) add("offsets_beyond_end", {}, false, id);
@@ -223,8 +220,7 @@ class ProblemFinder {
   }
 
   void check_connectors() {
-    if (const auto gap = std::ranges::find(snapshot_->gaps, "connect", &Gap::part);
-        gap != snapshot_->gaps.end() && !gap->is_denied()) {
+    if (const Gap* gap = find_by(snapshot_->gaps, &Gap::part, "connect"); gap != nullptr && !gap->is_denied()) {
       add("connect_unreachable", {}, false, "", gap->message);
     }
     for (const auto& [name, connector] : snapshot_->connectors) {
@@ -274,7 +270,7 @@ void track_group(const Snapshot& snapshot, const std::map<TopicPartition, Stall>
   // A group without any offset may keep them outside Kafka.
   if (group.members.empty() || group.offsets.empty()) return;
   for (const TopicPartition& partition : subscribed_partitions(group)) {
-    const PartitionState* state = snapshot.partition(partition.topic, partition.partition);
+    const PartitionState* state = snapshot.partition(partition);
     if (state == nullptr) continue;
     const auto before = earlier.find(partition);
     const auto offset = group.offsets.find(partition);
@@ -315,7 +311,7 @@ bool has_unknown_progress(const Snapshot& snapshot, std::string_view id, const G
     return false;
   if (group.is_hidden || !group.offsets.empty()) return false;
   return std::ranges::any_of(subscribed_partitions(group), [&snapshot](const TopicPartition& partition) {
-    const PartitionState* state = snapshot.partition(partition.topic, partition.partition);
+    const PartitionState* state = snapshot.partition(partition);
     return state != nullptr && state->end_offset > state->start_offset;
   });
 }

@@ -1,6 +1,8 @@
 #include "monitor/snapshot.h"
 
 #include <algorithm>
+#include <span>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -56,6 +58,8 @@ const PartitionState* Snapshot::partition(std::string_view topic, std::int32_t i
   return &found->second.partitions[static_cast<std::size_t>(index)];
 }
 
+const PartitionState* Snapshot::partition(const TopicPartition& id) const { return partition(id.topic, id.partition); }
+
 PartitionState* Snapshot::partition(std::string_view topic, std::int32_t index) {
   return const_cast<PartitionState*>(std::as_const(*this).partition(topic, index));
 }
@@ -90,17 +94,16 @@ void Snapshot::add_gap(std::string part, std::int32_t broker, const client::Kafk
   if (std::ranges::none_of(gaps, is_same)) gaps.push_back(std::move(added));
 }
 
+void Snapshot::add_denial(std::string part, protocol::ErrorCode code) {
+  add_gap(std::move(part), -1, client::KafkaError{code});
+}
+
 void Snapshot::add_named_gap(std::string part, std::vector<std::string> names) {
   constexpr std::size_t kMaxListed = 5;
   if (names.empty()) return;
-  Gap gap{.part = std::move(part), .names = names};
-  if (names.size() > kMaxListed) {
-    const std::size_t more = names.size() - kMaxListed;
-    names.resize(kMaxListed);
-    names.push_back(fmt::format("+{}", more));
-  }
-  gap.message = fmt::format("{}", fmt::join(names, ", "));
-  gaps.push_back(std::move(gap));
+  std::string message = fmt::format("{}", fmt::join(std::span(names).first(std::min(names.size(), kMaxListed)), ", "));
+  if (names.size() > kMaxListed) message += fmt::format(", +{}", names.size() - kMaxListed);
+  gaps.push_back({.part = std::move(part), .message = std::move(message), .names = std::move(names)});
 }
 
 bool Snapshot::is_complete(std::string_view part) const { return std::ranges::count(gaps, part, &Gap::part) == 0; }
@@ -165,6 +168,44 @@ TopicSummary summarize(const TopicState& topic) {
     share.is_leader_skewed = share.leaders > (std::ssize(topic.partitions) + brokers - 1) / brokers;
   }
   return summary;
+}
+
+Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights) {
+  const auto keep_visible = [&rights](auto& by_name, std::string_view type) {
+    return std::erase_if(by_name, [&](const auto& entry) { return !rights.may_see(type, entry.first); });
+  };
+  const auto is_hidden = [&rights](const TopicPartition& one) {
+    return !rights.may_see(security::kTopicType, one.topic);
+  };
+  // The gaps make the totals lower bounds, as for a user whose ACLs hide topics and groups.
+  if (keep_visible(snapshot.topics, security::kTopicType) > 0)
+    snapshot.add_denial("topics", protocol::ErrorCode::kTopicAuthorizationFailed);
+  if (keep_visible(snapshot.groups, security::kGroupType) > 0)
+    snapshot.add_denial("groups", protocol::ErrorCode::kGroupAuthorizationFailed);
+  keep_visible(snapshot.connectors, security::kConnectorType);
+  std::erase_if(snapshot.hanging_transactions, is_hidden);
+  for (auto& [id, group] : snapshot.groups) {
+    group.has_hidden_offsets =
+        std::erase_if(group.offsets, [&](const auto& entry) { return is_hidden(entry.first); }) > 0;
+    std::erase_if(group.stalls, [&](const auto& entry) { return is_hidden(entry.first); });
+    for (GroupMemberState& member : group.members) std::erase_if(member.partitions, is_hidden);
+  }
+  for (Gap& gap : std::exchange(snapshot.gaps, {})) {
+    if (gap.names.empty()) {
+      snapshot.gaps.push_back(std::move(gap));
+      continue;
+    }
+    const std::string_view type = gap.part == "group_progress"       ? security::kGroupType
+                                  : gap.part == "connector_progress" ? security::kConnectorType
+                                                                     : security::kTopicType;
+    std::erase_if(gap.names, [&](const std::string& name) { return !rights.may_see(type, name); });
+    snapshot.add_named_gap(gap.part, std::move(gap.names));
+  }
+  if (!snapshot.quorum) return snapshot;
+  for (protocol::HealthReport& report : snapshot.quorum->health) {
+    for (protocol::HealthProblem& problem : report.problems) problem.detail = problem.condition;
+  }
+  return snapshot;
 }
 
 }  // namespace dohle::console

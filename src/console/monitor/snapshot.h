@@ -15,6 +15,7 @@
 #include <placement/tiering_report.h>
 #include <protocol/health_report.h>
 #include <security/acl.h>
+#include <security/grants.h>
 
 namespace dohle::console {
 
@@ -207,6 +208,7 @@ struct Snapshot {
   std::vector<Gap> gaps;
 
   [[nodiscard]] const PartitionState* partition(std::string_view topic, std::int32_t index) const;
+  [[nodiscard]] const PartitionState* partition(const TopicPartition& id) const;
   [[nodiscard]] PartitionState* partition(std::string_view topic, std::int32_t index);
   [[nodiscard]] bool allows(AclOperation operation) const;
   // The broker would audit each denied request as an act of the user, so the monitor sends none that it can foresee.
@@ -215,6 +217,8 @@ struct Snapshot {
   // One gap is kept for each part and broker.
   void add_gap(std::string part, std::int32_t broker, std::string message);
   void add_gap(std::string part, std::int32_t broker, const client::KafkaError& error);
+  // `code` is one for which Gap::is_denied() holds.
+  void add_denial(std::string part, protocol::ErrorCode code);
   // Its message lists the first few of `names`. Does nothing if there are none.
   void add_named_gap(std::string part, std::vector<std::string> names);
   [[nodiscard]] bool is_complete(std::string_view part) const;
@@ -257,5 +261,8 @@ struct TieringSummary {
 
 // Offsets from a peer may be as large as they like.
 [[nodiscard]] std::int64_t saturating_sum(std::int64_t a, std::int64_t b);
+
+// What a user with limited rights may see: no other topics, groups and connectors, and no text that could name them.
+[[nodiscard]] Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights);
 
 }  // namespace dohle::console

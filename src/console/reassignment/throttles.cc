@@ -1,6 +1,7 @@
 #include "reassignment/throttles.h"
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/log.h>
 
 namespace dohle::console {
@@ -13,17 +14,14 @@ Task<Answer<Throttles::Settings>> Throttles::read(client::Admin& admin, Settings
   constexpr std::int8_t kBrokerSource = 2;
   protocol::DescribeConfigsRequest request;
   for (auto& [resource, values] : wanted) {
-    std::vector<Text> keys;
-    for (auto& [key, value] : values) {
-      keys.emplace_back(key);
-      value.reset();
-    }
-    add_resource(request, resource.first, resource.second, std::move(keys));
+    for (auto& [key, value] : values) value.reset();
+    add_resource(request, resource.first, resource.second,
+                 to_vector(values, [](const auto& entry) { return Text(entry.first); }));
   }
   DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   for (const auto& reply : replies) {
     for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(check_error(result.error_code, result.error_message));
+      DOHLE_CO_TRY(outcome_of(result));
       const auto found = wanted.find({static_cast<ConfigScope>(result.resource_type), result.resource_name.str()});
       for (const auto& config : result.configs) {
         const bool is_set =

@@ -12,7 +12,7 @@
 #include <client/admin.h>
 #include <client/replica_throttle.h>
 
-#include "core/config_changes.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 

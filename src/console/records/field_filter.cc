@@ -72,8 +72,7 @@ class FilterParser {
   Result<FilterNode> list(FilterOperator op) {
     FilterNode node{op};
     do {
-      DOHLE_ASSIGN(FilterNode operand, op == FilterOperator::kOr ? list(FilterOperator::kAnd) : factor());
-      node.operands.push_back(std::move(operand));
+      DOHLE_ASSIGN(node.operands.emplace_back(), op == FilterOperator::kOr ? list(FilterOperator::kAnd) : factor());
     } while (take(op == FilterOperator::kOr ? "or" : "and"));
     if (node.operands.size() == 1) return std::move(node.operands.front());
     return node;
@@ -84,8 +83,7 @@ class FilterParser {
     if (++factors_ > kMaxFactors) return fail(Errc::kMalformed, "the filter has more than 64 conditions");
     if (take("not")) {
       FilterNode node{FilterOperator::kNot};
-      DOHLE_ASSIGN(FilterNode operand, factor());
-      node.operands.push_back(std::move(operand));
+      DOHLE_ASSIGN(node.operands.emplace_back(), factor());
       return node;
     }
     if (!take("(")) return comparison();

@@ -1,6 +1,5 @@
 #include "records/internal_topics.h"
 
-#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -26,25 +25,22 @@ Json embedded_message(const Json& field) {
   return message ? protocol::to_json(*message, version) : field;
 }
 
-// The members of a classic consumer group.
-Json with_consumer_protocol(const Json& members) {
-  Json out = Json::array();
-  for (const Json& member : members.items()) {
-    std::vector<Json::Member> fields = member.members();
-    for (auto& [name, value] : fields) {
-      if (name == "subscription") value = embedded_message<protocol::ConsumerProtocolSubscription>(value);
-      if (name == "assignment") value = embedded_message<protocol::ConsumerProtocolAssignment>(value);
-    }
-    out.add(Json::object(std::move(fields)));
+// For a member of a classic consumer group.
+Json with_consumer_protocol(const Json& member) {
+  std::vector<Json::Member> fields = member.members();
+  for (auto& [name, value] : fields) {
+    if (name == "subscription") value = embedded_message<protocol::ConsumerProtocolSubscription>(value);
+    if (name == "assignment") value = embedded_message<protocol::ConsumerProtocolAssignment>(value);
   }
-  return out;
+  return Json::object(std::move(fields));
 }
 
 Json with_first_member(Json::Member first, const Json& fields) {
   Json out = Json::object({std::move(first)});
   const bool is_consumer_group = fields.text_of("protocolType") == "consumer";
   for (const auto& [name, value] : fields.members())
-    out.add(name, is_consumer_group && name == "members" ? with_consumer_protocol(value) : value);
+    out.add(name,
+            is_consumer_group && name == "members" ? Json::array_of(value.items(), with_consumer_protocol) : value);
   return out;
 }
 
@@ -68,10 +64,6 @@ Result<Json> decode_by(Result<Key> (*decode_key)(Bytes), Result<Value> (*decode_
 }
 
 }  // namespace
-
-bool is_coordinator_topic(std::string_view topic) {
-  return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state";
-}
 
 Result<Json> decode_coordinator_field(std::string_view topic, Bytes key, std::optional<Bytes> value) {
   if (topic == "__consumer_offsets")

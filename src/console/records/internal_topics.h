@@ -10,7 +10,6 @@
 
 namespace dohle::console {
 
-[[nodiscard]] bool is_coordinator_topic(std::string_view topic);
 // Decodes `value`, or without one the key. The fields are those of Kafka's schemas, after "type" for a key and
 // "version" for a value.
 [[nodiscard]] Result<Json> decode_coordinator_field(std::string_view topic, Bytes key, std::optional<Bytes> value);

@@ -148,9 +148,9 @@ Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared
 Json with_hidden_errors(const Json& status) {
   constexpr std::array<std::string_view, 4> kTexts{"trace", "warning", "waits_for", "health_reason"};
   constexpr std::string_view kReplacement = "[hidden] It may quote a masked field; see the worker's log.";
-  if (!status.is_array() && !status.is_object()) return status;
-  Json out = status.is_array() ? Json::array() : Json::object();
-  for (const Json& item : status.items()) out.add(with_hidden_errors(item));
+  if (status.is_array()) return Json::array_of(status.items(), with_hidden_errors);
+  if (!status.is_object()) return status;
+  Json out = Json::object();
   for (const auto& [name, value] : status.members()) {
     const bool is_text = value.is_string() && !value.as_string().empty() && std::ranges::count(kTexts, name) > 0;
     if (is_text) {

@@ -6,7 +6,7 @@
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 
-#include "core/timeouts.h"
+#include "core/requests.h"
 
 namespace dohle::console {
 
@@ -20,10 +20,7 @@ runtime::Task<client::Answer<FetchedPartitions>> fetch_partitions(client::Cluste
   request.max_bytes = kMaxResponseBytes;
   request.isolation_level = static_cast<std::int8_t>(limits.isolation);
   for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().topic.get() != partition.topic) {
-      request.topics.emplace_back().topic = partition.topic;
-    }
-    auto& wanted = request.topics.back().partitions.emplace_back();
+    auto& wanted = client::topic_entry(request.topics, partition.topic).partitions.emplace_back();
     wanted.partition = partition.partition;
     wanted.fetch_offset = offset;
     wanted.partition_max_bytes = limits.partition_bytes;

@@ -1,7 +1,6 @@
 #include "records/plain_avro.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <cstdint>
@@ -218,10 +217,7 @@ Result<Json> encode_logical(const avro::Schema& schema, const Json& value) {
 
 bool overflows_float(const avro::Schema& schema, const Json& value) {
   if (schema.type != avro::Type::kFloat || value.kind() != Json::Kind::kNumber) return false;
-  const std::string& text = value.as_string();
-  double number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return std::isinf(static_cast<float>(number));
+  return std::isinf(static_cast<float>(parse_number<double>(value.as_string()).value_or(0)));
 }
 
 class PlainReader {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include <base/topic_name.h>
 #include <fmt/format.h>
 
 #include "records/internal_topics.h"
@@ -230,7 +231,7 @@ FieldFormat RecordView::format_of(const client::ConsumerRecord& record, RecordPa
 std::optional<SchemaTag> RecordView::tag_of(const client::ConsumerRecord& record, RecordPart part) const {
   const std::optional<Bytes>& bytes = bytes_of(record, part);
   const auto tag = bytes ? serde::find_schema_tag(part, *bytes, record.headers) : std::nullopt;
-  if (!tag || format_of(record, part) != FieldFormat::kAuto || is_coordinator_topic(record.topic)) return std::nullopt;
+  if (!tag || format_of(record, part) != FieldFormat::kAuto || is_internal_topic(record.topic)) return std::nullopt;
   // What looks like an id may be a part of the secret, and would show in the registry's errors.
   if (std::ranges::any_of(masks_of(root_of(part)), &PartMask::is_whole)) return std::nullopt;
   return tag;
@@ -255,7 +256,7 @@ RecordView::Content RecordView::decode(const client::ConsumerRecord& record, Rec
     if (auto text = format_field(content.bytes, format))
       return {content.bytes, format_name(format), {std::move(*text)}};
     content.decoded.error = fmt::format("No {} has {} bytes.", format_name(format), content.bytes.size());
-  } else if (is_coordinator_topic(record.topic)) {
+  } else if (is_internal_topic(record.topic)) {
     const auto json = decode_coordinator_field(record.topic, record.key.value_or(Bytes()),
                                                part == RecordPart::kKey ? std::nullopt : record.value);
     if (json) return {content.bytes, "internal", {valid_utf8(json->dump())}};
@@ -370,9 +371,7 @@ Json RecordView::describe(const client::ConsumerRecord& record) const {
   }
   out.add("headers", describe_headers(record.headers, record.topic));
   out.add("headerCount", static_cast<std::int64_t>(record.headers.size()));
-  Json columns = Json::array();
-  for (const FieldPath& path : search_.columns) columns.add(fields.column(path));
-  out.add("columns", std::move(columns));
+  out.add("columns", Json::array_of(search_.columns, [&fields](const FieldPath& path) { return fields.column(path); }));
   return out;
 }
 

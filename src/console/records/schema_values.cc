@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -32,16 +33,7 @@ Bytes avro_remainder(const registry::ParsedSchema& schema, Bytes body) {
   if (avro_root(schema).type == registry::avro::Type::kBytes) return {};
   const auto is_too_short = [&](std::size_t size) { return !schema.decode(body.first(size)); };
   if (body.empty() || is_too_short(body.size() - 1)) return {};
-  std::size_t low = 0;
-  for (std::size_t high = body.size() - 1; low < high;) {
-    const std::size_t middle = (low + high) / 2;
-    if (is_too_short(middle)) {
-      low = middle + 1;
-    } else {
-      high = middle;
-    }
-  }
-  return body.subspan(low);
+  return body.subspan(*std::ranges::partition_point(std::views::iota(std::size_t{0}, body.size()), is_too_short));
 }
 
 BodyBytes encode_avro(const registry::ParsedSchema& schema, const Json& value, const SchemaInput& input) {

@@ -81,6 +81,10 @@ struct ConsoleConfig {
   [[nodiscard]] static Result<ConsoleConfig> from(const PropertyMap& settings);
 };
 
+// The rights that authorization.* and oidc.role.* give to a user. `names` are the values of the roles claim with OpenID
+// Connect, and otherwise the user's name.
+[[nodiscard]] security::Rights rights_in(const ClusterConfig& cluster, const std::vector<std::string>& names);
+
 // The client settings of `cluster` with a user's SASL credentials.
 [[nodiscard]] PropertyMap with_credentials(const ClusterConfig& cluster, std::string_view user,
                                            std::string_view password);

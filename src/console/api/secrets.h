@@ -1,4 +1,5 @@
-// Keeps what a page shows in place of a secret, and an empty password field, from being stored as a value. No I/O.
+// Keeps secrets from the browser, such as the passwords that Connect's REST API returns in the clear. Also keeps what a
+// page shows in their place, and an empty password field, from being stored as a value. No I/O.
 #pragma once
 
 #include <string>
@@ -8,6 +9,12 @@
 #include <client/kafka_error.h>
 
 namespace dohle::console {
+
+inline constexpr std::string_view kHiddenSecret = "[hidden]";
+
+// Replaces, at any depth, the values of settings whose names suggest a secret, and URLs that hold a password.
+// In traces, messages and arrays of strings, only the password itself is replaced.
+[[nodiscard]] Json with_hidden_secrets(const Json& response);
 
 // Fails if `value` contains "[hidden]", or if the setting is a secret and `value` is empty or a row of asterisks or
 // bullets.

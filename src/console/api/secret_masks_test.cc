@@ -1,8 +1,6 @@
-#include "api/masks.h"
-
 #include <gtest/gtest.h>
 
-#include "api/connector_secrets.h"
+#include "api/secrets.h"
 
 namespace dohle::console {
 namespace {
