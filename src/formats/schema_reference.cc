@@ -21,14 +21,9 @@ std::optional<std::vector<SchemaReference>> read_references(const Json& json) {
 }
 
 Json to_json(const std::vector<SchemaReference>& references) {
-  Json out = Json::array();
-  for (const SchemaReference& reference : references) {
-    out.add(Json::object()
-                .add("name", reference.name)
-                .add("subject", reference.subject)
-                .add("version", std::int64_t{reference.version}));
-  }
-  return out;
+  return Json::array_of(references, [](const SchemaReference& one) {
+    return Json::object({{"name", one.name}, {"subject", one.subject}, {"version", one.version}});
+  });
 }
 
 }  // namespace dohle::registry

@@ -63,8 +63,10 @@ void Catalog::replay(Bytes key_bytes, std::optional<Bytes> value_bytes) {
     delete_up_to(subject, value->integer_of("version", 0));
   } else if (type == "CLEAR_SUBJECT") {
     if (!value->is_null()) clear_deleted(Subject::parse(subject, subject.empty() ? kGlobalContext : kDefaultContext));
+  } else if (type == "CONTEXT" && value->is_null()) {
+    erase_entry(context_keys_, key->text_of("context"), std::string(as_text(key_bytes)));
   } else if (type == "CONTEXT") {
-    replay_context(key->text_of("context"), std::string(as_text(key_bytes)), !value->is_null());
+    context_keys_[key->text_of("context")].emplace(as_text(key_bytes));
   } else if (type == "NOOP") {
     for (const auto& [context, id] : read_retained_ids(*value)) {
       retained_ids_[context] = id;
@@ -87,14 +89,6 @@ void Catalog::replay_schema(const Json& key, const Json& value) {
     return;
   }
   put(std::move(*version));
-}
-
-void Catalog::replay_context(const std::string& context, std::string key, bool exists) {
-  if (exists) {
-    context_keys_[context].insert(std::move(key));
-  } else {
-    erase_entry(context_keys_, context, key);
-  }
 }
 
 void Catalog::delete_up_to(std::string_view subject, std::int64_t version) {
@@ -172,16 +166,9 @@ void Catalog::remove(const std::string& subject, std::int32_t version) {
   subjects_.erase(subject);
 }
 
-const Catalog::Versions* Catalog::versions(std::string_view subject) const {
-  const auto found = subjects_.find(subject);
-  return found == subjects_.end() ? nullptr : &found->second;
-}
-
 const SchemaVersion* Catalog::find(std::string_view subject, std::int32_t version) const {
   const Versions* versions = this->versions(subject);
-  if (versions == nullptr) return nullptr;
-  const auto found = versions->find(version);
-  return found == versions->end() ? nullptr : &found->second;
+  return versions == nullptr ? nullptr : find_or_null(*versions, version);
 }
 
 const SchemaVersion* Catalog::latest(std::string_view subject) const {
@@ -251,8 +238,7 @@ const std::set<std::int32_t>& Catalog::with_fingerprint(
 }
 
 std::int64_t Catalog::next_id(std::string_view context) const {
-  const auto found = highest_ids_.find(context);
-  return found == highest_ids_.end() ? 1 : std::int64_t{found->second} + 1;
+  return std::int64_t{find_or(highest_ids_, context)} + 1;
 }
 
 std::vector<const SchemaVersion*> Catalog::referring_to(const std::string& subject, std::int32_t version) const {
@@ -270,15 +256,6 @@ std::set<std::string> Catalog::contexts() const {
   return out;
 }
 
-std::vector<std::string> Catalog::context_keys(std::string_view context) const {
-  const auto found = context_keys_.find(context);
-  if (found == context_keys_.end()) return {};
-  return {found->second.begin(), found->second.end()};
-}
-
-const Json* Catalog::find_scope(const Scopes& scopes, std::string_view scope) {
-  const auto found = scopes.find(scope);
-  return found == scopes.end() ? nullptr : &found->second;
-}
+std::set<std::string> Catalog::context_keys(std::string_view context) const { return find_or(context_keys_, context); }
 
 }  // namespace dohle::registry

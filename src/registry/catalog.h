@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <base/bytes.h>
+#include <base/collections.h>
 #include <base/json.h>
 
 #include "subject.h"
@@ -30,7 +31,7 @@ class Catalog {
 
   // By qualified names. Deleted versions are among them until they are gone for good.
   [[nodiscard]] const std::map<std::string, Versions, std::less<>>& subjects() const { return subjects_; }
-  [[nodiscard]] const Versions* versions(std::string_view subject) const;
+  [[nodiscard]] const Versions* versions(std::string_view subject) const { return find_or_null(subjects_, subject); }
   [[nodiscard]] const SchemaVersion* find(std::string_view subject, std::int32_t version) const;
   // The newest that is not deleted.
   [[nodiscard]] const SchemaVersion* latest(std::string_view subject) const;
@@ -60,11 +61,11 @@ class Catalog {
   [[nodiscard]] std::vector<const SchemaVersion*> referring_to(const std::string& subject, std::int32_t version) const;
   [[nodiscard]] std::set<std::string> contexts() const;
   // The records' keys that declare a context; compaction compares their bytes.
-  [[nodiscard]] std::vector<std::string> context_keys(std::string_view context) const;
+  [[nodiscard]] std::set<std::string> context_keys(std::string_view context) const;
 
   // What was set for exactly this: a subject, a whole context (":.context:"), or all (empty). Null without it.
-  [[nodiscard]] const Json* config(std::string_view scope) const { return find_scope(configs_, scope); }
-  [[nodiscard]] const Json* mode(std::string_view scope) const { return find_scope(modes_, scope); }
+  [[nodiscard]] const Json* config(std::string_view scope) const { return find_or_null(configs_, scope); }
+  [[nodiscard]] const Json* mode(std::string_view scope) const { return find_or_null(modes_, scope); }
   [[nodiscard]] const Scopes& configs() const { return configs_; }
   [[nodiscard]] const Scopes& modes() const { return modes_; }
 
@@ -80,9 +81,7 @@ class Catalog {
     mutable std::map<std::string, std::set<std::int32_t>> by_fingerprint;
   };
 
-  [[nodiscard]] static const Json* find_scope(const Scopes& scopes, std::string_view scope);
   void replay_schema(const Json& key, const Json& value);
-  void replay_context(const std::string& context, std::string key, bool exists);
   void delete_up_to(std::string_view subject, std::int64_t version);
   void clear_deleted(const Subject& scope);
   void put(SchemaVersion version);

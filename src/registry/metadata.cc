@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/trim.h>
 #include <fmt/format.h>
 
 namespace dohle::registry {
@@ -14,17 +15,10 @@ namespace {
 
 constexpr const char* kVersionProperty = "confluent:version";
 
-const Json& member(const Json& json, std::string_view name) {
-  static const Json kNull;
-  const Json* found = json.find(name);
-  return found == nullptr ? kNull : *found;
-}
-
 bool is_empty(const Json& json) { return json.items().empty() && json.members().empty(); }
 
 Json merged_members(const Json& older, const Json& newer) {
-  Json out = Json::object();
-  for (const Json::Member& one : newer.members()) out.add(one.name, one.value);
+  Json out = Json::object(newer.members());
   for (const Json::Member& one : older.members()) {
     if (newer.find(one.name) == nullptr) out.add(one.name, one.value);
   }
@@ -46,6 +40,12 @@ Json merged_items(const Json& older, const Json& newer) {
 
 }  // namespace
 
+const Json& member_or_null(const Json& json, std::string_view name) {
+  static const Json kNull;
+  const Json* found = json.find(name);
+  return found == nullptr ? kNull : *found;
+}
+
 Json with_string_values(const Json& metadata) {
   if (metadata.is_null() || metadata.is_string()) return metadata;
   if (!metadata.is_array() && !metadata.is_object()) return metadata.dump();
@@ -59,8 +59,8 @@ Json merged(const Json& older, const Json& newer) {
   if (older.is_null() || newer.is_null()) return older.is_null() ? newer : older;
   Json out = Json::object();
   const auto add = [&](const std::string& name) {
-    const Json& before = member(older, name);
-    const Json& after = member(newer, name);
+    const Json& before = member_or_null(older, name);
+    const Json& after = member_or_null(newer, name);
     if (out.find(name) != nullptr) return;
     if (is_empty(before) || is_empty(after)) {
       out.add(name, after.is_null() || (is_empty(after) && !is_empty(before)) ? before : after);
@@ -79,10 +79,11 @@ void complete(SchemaContent& content, const SchemaVersion* previous, const Json*
     if (content.rule_set.is_null()) content.rule_set = previous->content.rule_set;
   }
   if (config == nullptr) return;
-  content.metadata = with_string_values(
-      merged(merged(member(*config, "defaultMetadata"), content.metadata), member(*config, "overrideMetadata")));
-  content.rule_set =
-      merged(merged(member(*config, "defaultRuleSet"), content.rule_set), member(*config, "overrideRuleSet"));
+  const auto configured = [&](const std::string& name, const Json& own) {
+    return merged(merged(member_or_null(*config, "default" + name), own), member_or_null(*config, "override" + name));
+  };
+  content.metadata = with_string_values(configured("Metadata", content.metadata));
+  content.rule_set = configured("RuleSet", content.rule_set);
 }
 
 bool adds_metadata(const Json* config) {
@@ -121,12 +122,12 @@ Json canonical(const Json& json) {
 }
 
 std::optional<std::int64_t> expected_version(const Json& metadata) {
-  return parse_number<std::int64_t>(member(metadata, "properties").text_of(kVersionProperty));
+  return parse_number<std::int64_t>(member_or_null(metadata, "properties").text_of(kVersionProperty));
 }
 
 Json with_expected_version(const Json& metadata, std::optional<std::int64_t> version) {
   Json properties = Json::object();
-  for (const Json::Member& one : member(metadata, "properties").members()) {
+  for (const Json::Member& one : member_or_null(metadata, "properties").members()) {
     if (one.name != kVersionProperty) properties.add(one.name, one.value);
   }
   if (version) properties.add(kVersionProperty, std::to_string(*version));
@@ -140,11 +141,9 @@ Json with_expected_version(const Json& metadata, std::optional<std::int64_t> ver
 
 std::set<std::string> reserved_fields(const Json& metadata) {
   std::set<std::string> out;
-  const std::string text = member(metadata, "properties").text_of("confluent:reserved");
+  const std::string text = member_or_null(metadata, "properties").text_of("confluent:reserved");
   for (const auto part : std::views::split(text, ',')) {
-    const std::string name(part.begin(), part.end());
-    const std::size_t first = name.find_first_not_of(' ');
-    if (first != std::string::npos) out.insert(name.substr(first, name.find_last_not_of(' ') - first + 1));
+    if (const std::string_view name = trimmed(std::string_view(part), " "); !name.empty()) out.emplace(name);
   }
   return out;
 }

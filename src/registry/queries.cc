@@ -1,11 +1,11 @@
 #include "queries.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <ranges>
 #include <set>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "schema_check.h"
@@ -24,11 +24,9 @@ bool is_wanted(const SchemaVersion& version, const ListOptions& options) {
 
 // The part of a list that is asked for.
 Json page(std::vector<Json> all, const ListOptions& options) {
-  const std::size_t from = std::min(options.offset, all.size());
-  const std::size_t count = std::min(options.limit == 0 ? SIZE_MAX : options.limit, all.size() - from);
-  const auto begin = all.begin() + static_cast<std::ptrdiff_t>(from);
-  return Json::array(
-      {std::make_move_iterator(begin), std::make_move_iterator(begin + static_cast<std::ptrdiff_t>(count))});
+  all.erase(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(std::min(options.offset, all.size())));
+  if (options.limit != 0 && options.limit < all.size()) all.resize(options.limit);
+  return Json::array(std::move(all));
 }
 
 // Whether a subject is in the context, or among those that the prefix names.
@@ -142,16 +140,15 @@ Json list_contexts(const Catalog& catalog, const ListOptions& options) {
 }
 
 Checked<const SchemaVersion*> find_id(const Catalog& catalog, const Subject& scope, std::string_view id) {
-  std::int32_t number = 0;
-  const auto [end, error] = std::from_chars(id.data(), id.data() + id.size(), number);
-  if (error != std::errc() || end != id.data() + id.size()) return no_schema(id);
+  const auto number = parse_number<std::int32_t>(id);
+  if (!number) return no_schema(id);
   if (!scope.name.empty()) {
     for (const Subject& subject : catalog.search_path(scope)) {
-      if (const auto found = catalog.with_id(subject, number); !found.empty()) return found.back();
+      if (const auto found = catalog.with_id(subject, *number); !found.empty()) return found.back();
     }
   }
   // A subject that does not have the id does not hide it: a mirrored topic may have another name.
-  if (const SchemaVersion* found = catalog.first_with_id(scope.context, number)) return found;
+  if (const SchemaVersion* found = catalog.first_with_id(scope.context, *number)) return found;
   return no_schema(id);
 }
 

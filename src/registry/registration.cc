@@ -133,9 +133,7 @@ Checked<std::int32_t> choose_version(const Catalog& catalog, const std::string& 
 Checked<> check_compatible(const Catalog& catalog, const Subject& subject, const CheckedSchema& schema,
                            const Compatibility& compatibility) {
   const std::string name = subject.qualified();
-  DOHLE_ASSIGN(auto conflicts,
-               find_conflicts(catalog, schema, compatibility, to_compare(catalog, name, schema, compatibility)));
-  if (compatibility.validate_fields) add_reserved_field_conflicts(schema, catalog.latest(name), conflicts);
+  DOHLE_ASSIGN(const auto conflicts, find_conflicts(catalog, name, schema, compatibility));
   if (conflicts.empty()) return {};
   return refuse(kIncompatible,
                 fmt::format("Schema being registered is incompatible with an earlier schema for subject \"{}\", "
@@ -171,16 +169,13 @@ Checked<Decision> store_version(const Catalog& catalog, const Subject& subject, 
 
 // The rules of the previous version with those of the request merged in or removed.
 Json changed_rules(const Json& previous, const Json& request) {
-  const Json* to_merge = request.find("rulesToMerge");
-  const Json* to_remove = request.find("rulesToRemove");
-  Json rules = to_merge == nullptr ? previous : merged(previous, *to_merge);
-  if (to_remove == nullptr || rules.is_null()) return rules;
+  const std::vector<Json>& to_remove = member_or_null(request, "rulesToRemove").items();
+  Json rules = merged(previous, member_or_null(request, "rulesToMerge"));
+  if (request.find("rulesToRemove") == nullptr || rules.is_null()) return rules;
   Json out = Json::object();
   for (const Json::Member& kind : rules.members()) {
     std::vector<Json> kept = kind.value.items();
-    std::erase_if(kept, [&](const Json& rule) {
-      return std::ranges::find(to_remove->items(), Json(rule.text_of("name"))) != to_remove->items().end();
-    });
+    std::erase_if(kept, [&](const Json& one) { return std::ranges::count(to_remove, Json(one.text_of("name"))) > 0; });
     out.add(kind.name, kind.value.is_array() ? Json::array(std::move(kept)) : kind.value);
   }
   return out;
@@ -241,14 +236,10 @@ Checked<Decision> register_schema(const Catalog& catalog, const Subject& subject
 Checked<Decision> modify_tags(const Catalog& catalog, const Subject& subject, std::string_view version,
                               const Json& request, const Defaults& defaults) {
   DOHLE_ASSIGN(const SchemaVersion* found, find_version_in_contexts(catalog, subject, version));
-  const auto given = [&](std::string_view member) {
-    const Json* value = request.find(member);
-    return value == nullptr || value->is_null() ? nullptr : value;
-  };
   SchemaContent content = found->content;
-  if (const Json* metadata = given("metadata")) content.metadata = *metadata;
-  content.rule_set = given("ruleSet") == nullptr ? Json() : *given("ruleSet");
-  if (given("rulesToMerge") != nullptr || given("rulesToRemove") != nullptr) {
+  if (const Json& metadata = member_or_null(request, "metadata"); !metadata.is_null()) content.metadata = metadata;
+  content.rule_set = member_or_null(request, "ruleSet");
+  if (!member_or_null(request, "rulesToMerge").is_null() || !member_or_null(request, "rulesToRemove").is_null()) {
     if (!content.rule_set.is_null()) {
       return refuse(kInvalidRuleSet, "ruleSet should be omitted if specifying rulesToMerge or rulesToRemove");
     }
@@ -258,8 +249,8 @@ Checked<Decision> modify_tags(const Catalog& catalog, const Subject& subject, st
   add_content(registration, content);
   DOHLE_ASSIGN(const std::int64_t new_version, read_integer_member(request, "newVersion", kLatest));
   registration.add("version", new_version);
-  if (const Json* tags = given("tagsToAdd")) registration.add("schemaTagsToAdd", *tags);
-  if (const Json* tags = given("tagsToRemove")) registration.add("schemaTagsToRemove", *tags);
+  registration.add("schemaTagsToAdd", member_or_null(request, "tagsToAdd"));
+  registration.add("schemaTagsToRemove", member_or_null(request, "tagsToRemove"));
   return register_schema(catalog, Subject::parse(found->subject), registration, {}, defaults);
 }
 

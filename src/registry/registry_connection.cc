@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <ranges>
-#include <set>
 
 #include <base/base64.h>
 #include <base/property_lists.h>
@@ -174,10 +173,23 @@ Task<Result<bool>> RegistryConnection::is_in_subject(serde::SchemaTag tag, std::
 }
 
 Task<Result<std::vector<NamedText>>> RegistryConnection::referenced_texts(std::vector<SchemaReference> references) {
-  Json holder = Json::object();
-  holder.add("references", to_json(references));
-  DOHLE_CO_ASSIGN(RegisteredText found, co_await with_references(-1, std::move(holder)));
-  co_return std::move(found.references);
+  std::vector<NamedText> texts;
+  SeenReferences seen;
+  DOHLE_CO_TRY(co_await add_referenced(std::move(references), seen, texts));
+  co_return texts;
+}
+
+Task<Result<>> RegistryConnection::add_referenced(std::vector<SchemaReference> references, SeenReferences& seen,
+                                                  std::vector<NamedText>& texts) {
+  for (const SchemaReference& one : references) {
+    if (!seen.emplace(one.name + "\n" + one.subject, one.version).second) continue;
+    if (seen.size() > kMaxReferences) co_return fail(Errc::kInvalidRequest, "a schema refers to too many others");
+    const auto target = fmt::format("/subjects/{}/versions/{}?deleted=true", encode_percent(one.subject), one.version);
+    DOHLE_CO_ASSIGN(const Json found, co_await ask(target));
+    if (auto inner = qualified_references(found)) DOHLE_CO_TRY(co_await add_referenced(std::move(*inner), seen, texts));
+    texts.push_back({one.name, found.text_of("schema")});
+  }
+  co_return Result<>();
 }
 
 Task<Result<RegisteredText>> RegistryConnection::latest_text_of(std::string subject) {
@@ -191,38 +203,9 @@ Task<Result<RegisteredText>> RegistryConnection::version_text_of(std::string sub
 }
 
 Task<Result<RegisteredText>> RegistryConnection::with_references(std::int32_t id, Json answer) {
-  struct Pending {
-    SchemaReference reference;
-    bool is_open = false;  // what it refers to comes before it
-    std::string text;
-  };
   const auto references = qualified_references(answer);
   if (!references) co_return fail(Errc::kInvalidRequest, "the Schema Registry returned invalid references");
-  std::vector<Pending> left;
-  for (const SchemaReference& one : std::views::reverse(*references)) left.push_back({one, false, ""});
-  std::vector<NamedText> texts;
-  std::set<std::pair<std::string, std::int32_t>> seen;
-  while (!left.empty()) {
-    Pending& next = left.back();
-    if (next.is_open) {
-      texts.push_back({next.reference.name, std::move(next.text)});
-      left.pop_back();
-      continue;
-    }
-    if (!seen.emplace(next.reference.name + "\n" + next.reference.subject, next.reference.version).second) {
-      left.pop_back();
-      continue;
-    }
-    if (seen.size() > kMaxReferences) co_return fail(Errc::kInvalidRequest, "a schema refers to too many others");
-    DOHLE_CO_ASSIGN(const Json found,
-                    co_await ask(fmt::format("/subjects/{}/versions/{}?deleted=true",
-                                             encode_percent(next.reference.subject), next.reference.version)));
-    next.is_open = true;
-    next.text = found.text_of("schema");
-    const auto inner = qualified_references(found);
-    if (!inner) continue;
-    for (const SchemaReference& one : std::views::reverse(*inner)) left.push_back({one, false, ""});
-  }
+  DOHLE_CO_ASSIGN(std::vector<NamedText> texts, co_await referenced_texts(*references));
   co_return RegisteredText{id, answer.text_of("schemaType", "AVRO"), answer.text_of("schema"), std::move(texts)};
 }
 

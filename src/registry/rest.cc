@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -39,10 +40,7 @@ struct Call {
   Defaults defaults;
   SubjectAccess* access = nullptr;
 
-  [[nodiscard]] std::string parameter(const std::string& name) const {
-    const auto found = request->parameters.find(name);
-    return found == request->parameters.end() ? "" : found->second;
-  }
+  [[nodiscard]] std::string parameter(const std::string& name) const { return find_or(request->parameters, name); }
   [[nodiscard]] std::string context() const {
     const std::string named = parameter("context");
     return named.empty() ? std::string(kDefaultContext) : context_named(named);
@@ -163,17 +161,6 @@ Checked<> authorize(const Catalog& catalog, const Call& call, const Route& route
                                    subject.context);
 }
 
-// Sets `has_records` if the request tried to write.
-Task<Checked<std::string>> apply(Service* service, const Call& call, const Route& route, bool& has_records) {
-  co_return co_await service->change([&](const Catalog& catalog) -> Checked<Decision> {
-    DOHLE_TRY(authorize(catalog, call, route));
-    DOHLE_ASSIGN(Decision decision, route.write(catalog, call));
-    has_records |= !decision.records.empty();
-    call.access->note_answer(decision.answer);
-    return decision;
-  });
-}
-
 Task<http::Response> serve(Service* service, const security::RestAccess* rest, const http::Request* request,
                            Route route) {
   SubjectAccess access{rest->rights_of(*request)};
@@ -185,7 +172,14 @@ Task<http::Response> serve(Service* service, const security::RestAccess* rest, c
   if (!body) {
     done = std::unexpected(body.error());
   } else if (route.write != nullptr) {
-    done = co_await apply(service, call, route, has_records);
+    const auto change = [&](const Catalog& catalog) -> Checked<Decision> {
+      DOHLE_TRY(authorize(catalog, call, route));
+      DOHLE_ASSIGN(Decision decision, route.write(catalog, call));
+      has_records |= !decision.records.empty();
+      access.note_answer(decision.answer);
+      return decision;
+    };
+    done = co_await service->change(change);
   } else {
     const auto question = [&](const Catalog& catalog) -> Checked<std::string> {
       DOHLE_TRY(authorize(catalog, call, route));
@@ -350,14 +344,8 @@ void add_schemas(Table& table) {
   table.reads("GET", "/schemas", [](const Catalog& catalog, const Call& call) -> Checked<std::string> {
     return list_schemas(catalog, call.context(), call.list()).dump();
   });
-  table.reads(
-      "GET", "/schemas/types",
-      [](const Catalog&, const Call&) -> Checked<std::string> {
-        Json out = Json::array();
-        for (const std::string_view type : schema_types()) out.add(type);
-        return out.dump();
-      },
-      true);
+  const Read types = [](const Catalog&, const Call&) { return text_of(Json::array_of(schema_types())); };
+  table.reads("GET", "/schemas/types", types, true);
   const Read by_id = [](const Catalog& catalog, const Call& call) { return text_of(view_by_id(catalog, call)); };
   table.reads("GET", "/schemas/ids/{id}", by_id, true);
   table.reads("GET", "/schemas/guids/{guid}", by_id, true);

@@ -81,12 +81,7 @@ Checked<> fix_versions(const Catalog& catalog, const std::string& context, std::
 std::string sentence(const Conflict& found, bool reads, std::int32_t version) {
   return fmt::format("{}: {}: the new schema has {}, version {} has {}; {}", found.rule, found.place,
                      reads ? found.reader : found.writer, version, reads ? found.writer : found.reader,
-                     reads ? found.advice_to_reader : found.advice_to_writer);
-}
-
-std::string group_value(const SchemaContent& content, const std::string& group) {
-  const Json* properties = content.metadata.find("properties");
-  return properties == nullptr ? "" : properties->text_of(group);
+                     reads ? found.advice.to_reader : found.advice.to_writer);
 }
 
 }  // namespace
@@ -151,6 +146,9 @@ Checked<std::shared_ptr<const ParsedSchema>> parse_stored(const Catalog& catalog
   return parse_with(catalog, version.content, Subject::parse(version.subject).context, false);
 }
 
+namespace {
+
+// Reports each reserved field that the schema uses, or that only `previous` (may be null) reserves.
 void add_reserved_field_conflicts(const CheckedSchema& schema, const SchemaVersion* previous,
                                   std::vector<std::string>& conflicts) {
   const std::set<std::string> reserved = reserved_fields(schema.content.metadata);
@@ -167,30 +165,30 @@ void add_reserved_field_conflicts(const CheckedSchema& schema, const SchemaVersi
   }
 }
 
-bool is_in_same_group(const SchemaContent& a, const SchemaContent& b, const Compatibility& compatibility) {
-  return compatibility.group.empty() || group_value(a, compatibility.group) == group_value(b, compatibility.group);
-}
-
-std::vector<const SchemaVersion*> to_compare(const Catalog& catalog, const std::string& subject,
+std::vector<const SchemaVersion*> to_compare(const Catalog::Versions* versions, const SchemaVersion* only,
                                              const CheckedSchema& schema, const Compatibility& compatibility) {
+  const auto group_of = [&](const SchemaContent& content) {
+    if (compatibility.group.empty()) return std::string();
+    return member_or_null(content.metadata, "properties").text_of(compatibility.group);
+  };
   std::vector<const SchemaVersion*> out;
-  const Catalog::Versions* versions = catalog.versions(subject);
   if (versions == nullptr || (!compatibility.is_backward() && !compatibility.is_forward())) return out;
+  if (only != nullptr) return group_of(only->content) == group_of(schema.content) ? std::vector{only} : out;
   for (const auto& [number, version] : std::views::reverse(*versions)) {
-    if (version.deleted) continue;
-    if (!is_in_same_group(version.content, schema.content, compatibility)) continue;
+    if (version.deleted || group_of(version.content) != group_of(schema.content)) continue;
     out.push_back(&version);
     if (!compatibility.is_transitive()) break;
   }
   return out;
 }
 
-Checked<std::vector<std::string>> find_conflicts(const Catalog& catalog, const CheckedSchema& schema,
-                                                 const Compatibility& compatibility,
-                                                 const std::vector<const SchemaVersion*>& against) {
+}  // namespace
+
+Checked<std::vector<std::string>> find_conflicts(const Catalog& catalog, const std::string& subject,
+                                                 const CheckedSchema& schema, const Compatibility& compatibility,
+                                                 const SchemaVersion* only) {
   std::vector<std::string> out;
-  if (!compatibility.is_backward() && !compatibility.is_forward()) return out;
-  for (const SchemaVersion* version : against) {
+  for (const SchemaVersion* version : to_compare(catalog.versions(subject), only, schema, compatibility)) {
     if (version->content.type != schema.content.type) {
       out.push_back(fmt::format("TYPE_MISMATCH: the new schema is of type {}, version {} of type {}",
                                 schema.content.type, version->version, version->content.type));
@@ -209,6 +207,9 @@ Checked<std::vector<std::string>> find_conflicts(const Catalog& catalog, const C
       for (const Conflict& one : *found) out.push_back(sentence(one, reads, version->version));
     }
     if (!out.empty()) break;  // the newest that it conflicts with says enough
+  }
+  if (compatibility.validate_fields) {
+    add_reserved_field_conflicts(schema, only != nullptr ? only : catalog.latest(subject), out);
   }
   return out;
 }

@@ -32,19 +32,11 @@ struct CheckedSchema {
 [[nodiscard]] Checked<std::shared_ptr<const ParsedSchema>> parse_stored(const Catalog& catalog,
                                                                         const SchemaVersion& version);
 
-// Appends a sentence for each reserved field that the schema uses, or that only `previous` (may be null) reserves.
-void add_reserved_field_conflicts(const CheckedSchema& schema, const SchemaVersion* previous,
-                                  std::vector<std::string>& conflicts);
-
-// A sentence for each rule that the new schema breaks against each of these versions; none: it is compatible.
-[[nodiscard]] Checked<std::vector<std::string>> find_conflicts(const Catalog& catalog, const CheckedSchema& schema,
+// A sentence for each compatibility rule or reserved field that the new schema violates. It is compared with `only`,
+// or else with the versions of `subject` that the level names.
+[[nodiscard]] Checked<std::vector<std::string>> find_conflicts(const Catalog& catalog, const std::string& subject,
+                                                               const CheckedSchema& schema,
                                                                const Compatibility& compatibility,
-                                                               const std::vector<const SchemaVersion*>& against);
-// Whether both have the same value for the property that compatibilityGroup names; true without one.
-[[nodiscard]] bool is_in_same_group(const SchemaContent& a, const SchemaContent& b, const Compatibility& compatibility);
-// The versions that a new one has to be compatible with.
-[[nodiscard]] std::vector<const SchemaVersion*> to_compare(const Catalog& catalog, const std::string& subject,
-                                                           const CheckedSchema& schema,
-                                                           const Compatibility& compatibility);
+                                                               const SchemaVersion* only = nullptr);
 
 }  // namespace dohle::registry

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <ranges>
 #include <vector>
 
@@ -37,7 +36,6 @@ constexpr std::array kMembers = {Member{"alias", Json::Kind::kString, "a text"},
                                  Member{"overrideMetadata", Json::Kind::kObject, "an object"},
                                  Member{"defaultRuleSet", Json::Kind::kObject, "an object"},
                                  Member{"overrideRuleSet", Json::Kind::kObject, "an object"}};
-constexpr std::array<std::string_view, 1> kPolicies = {"STRICT"};
 constexpr std::array<std::string_view, 5> kModes = {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", "FORWARD"};
 
 template <std::size_t N>
@@ -97,7 +95,7 @@ Checked<Json::Member> read_config_member(const Json::Member& member) {
   }
   if (member.name.ends_with("Metadata")) return Json::Member{member.name, with_string_values(member.value)};
   if (member.name.ends_with("RuleSet")) DOHLE_TRY(validate_rules(member.value));
-  if (member.name == "compatibilityPolicy" && !read_word(kPolicies, member.value.as_string())) {
+  if (member.name == "compatibilityPolicy" && ascii_upper(member.value.as_string()) != "STRICT") {
     return refuse(kInvalidLevel, "The only supported compatibilityPolicy is STRICT");
   }
   return member;
@@ -136,9 +134,9 @@ Checked<> check_mode_is_mutable(const Defaults& defaults) {
 
 std::optional<std::string> read_level(std::string_view text) { return read_word(kLevels, text); }
 
-std::optional<std::string> scope_key(const Subject& subject) {
-  const std::string key = subject.qualified();
-  return key.empty() ? std::nullopt : std::optional(key);
+void forget_settings(const Catalog& catalog, const std::string& scope, std::vector<TopicRecord>& records) {
+  if (catalog.config(scope) != nullptr) add_scope_records(records, "CONFIG", scope);
+  if (catalog.mode(scope) != nullptr) add_scope_records(records, "MODE", scope);
 }
 
 const Json* config_of(const Catalog& catalog, const Subject& subject) {
@@ -210,7 +208,7 @@ Checked<Decision> put_config(const Catalog& catalog, const Subject& subject, con
   if (request.members().empty())
     return refuse(kInvalidLevel, "The body names no setting: \"compatibility\" is expected");
   Json members = Json::object();  // the last one of a name counts, and null removes it
-  if (const auto key = scope_key(subject)) members.add("subject", *key);
+  if (const std::string key = subject.qualified(); !key.empty()) members.add("subject", key);
   if (const Json* before = catalog.config(subject.qualified())) {
     for (const Json::Member& member : before->members()) members.add(member.name, member.value);
   }
@@ -228,7 +226,9 @@ Checked<Decision> put_config(const Catalog& catalog, const Subject& subject, con
     if (name == "compatibilityLevel") answer.add("compatibility", setting);
     if (std::ranges::find(kMembers, std::string_view(name), &Member::name) != kMembers.end()) answer.add(name, setting);
   }
-  return Decision{std::move(answer), scope_records("CONFIG", scope_key(subject), value)};
+  Decision out{std::move(answer), {}};
+  add_scope_records(out.records, "CONFIG", subject.qualified(), value);
+  return out;
 }
 
 Checked<Decision> delete_config(const Catalog& catalog, const Subject& subject, const Defaults& defaults) {
@@ -236,7 +236,7 @@ Checked<Decision> delete_config(const Catalog& catalog, const Subject& subject, 
   if (own == nullptr && !is_top_level(subject)) return subject_not_found(subject.qualified());
   DOHLE_TRY(check_writable(catalog, subject));
   Decision out{config_answer(catalog, subject, own, false, defaults), {}};
-  if (own != nullptr) out.records = scope_records("CONFIG", scope_key(subject), Json());
+  if (own != nullptr) add_scope_records(out.records, "CONFIG", subject.qualified());
   return out;
 }
 
@@ -251,23 +251,25 @@ Checked<Decision> put_mode(const Catalog& catalog, const Subject& subject, const
                            const Defaults& defaults) {
   DOHLE_TRY(check_subject_name(subject, true));
   DOHLE_TRY(check_mode_is_mutable(defaults));
+  Decision out{Json::object(), {}};
   const Json* given = request.find("mode");
   if (given == nullptr ? request.members().empty() : given->is_null()) {
-    return Decision{Json::object(), scope_records("MODE", scope_key(subject), Json())};
+    add_scope_records(out.records, "MODE", subject.qualified());
+    return out;
   }
   const auto mode = read_word(kModes, request.text_of("mode"));
   if (!mode) return refuse(kInvalidMode, fmt::format("Invalid mode. Valid values are {}", fmt::join(kModes, ", ")));
   if (*mode == "FORWARD" && (subject.context != kGlobalContext || !is_whole(subject))) {
     return refuse(kInvalidMode, "Forward mode only supported on global level");
   }
-  Decision out{Json::object().add("mode", *mode), {}};
+  out.answer.add("mode", *mode);
   if (*mode == "IMPORT" && !force && mode_of(catalog, subject) != "IMPORT") {
     DOHLE_TRY(clear_for_import(catalog, subject, out.records));
   }
   Json value = Json::object();
-  if (const auto key = scope_key(subject)) value.add("subject", *key);
+  if (const std::string key = subject.qualified(); !key.empty()) value.add("subject", key);
   value.add("mode", *mode);
-  std::ranges::move(scope_records("MODE", scope_key(subject), value), std::back_inserter(out.records));
+  add_scope_records(out.records, "MODE", subject.qualified(), value);
   return out;
 }
 
@@ -280,12 +282,11 @@ Checked<Decision> delete_mode(const Catalog& catalog, const Subject& subject, bo
   if (own != nullptr || is_top_level(subject)) {
     out.answer.add("mode", own == nullptr ? "READWRITE" : own->text_of("mode", "READWRITE"));
   }
-  if (own != nullptr) out.records = scope_records("MODE", scope_key(subject), Json());
+  if (own != nullptr) add_scope_records(out.records, "MODE", subject.qualified());
   if (!recursive || !is_whole(subject)) return out;
   for (const auto& [scope, mode] : catalog.modes()) {
     const Subject inner = Subject::parse(scope);
-    if (inner.context != subject.context || is_whole(inner)) continue;
-    std::ranges::move(scope_records("MODE", scope, Json()), std::back_inserter(out.records));
+    if (inner.context == subject.context && !is_whole(inner)) add_scope_records(out.records, "MODE", scope);
   }
   return out;
 }
@@ -301,14 +302,7 @@ Checked<Decision> delete_context(const Catalog& catalog, const std::string& cont
   }
   Decision out;
   for (const std::string& key : catalog.context_keys(context)) out.records.push_back({key, std::nullopt});
-  const Subject scope{context, ""};
-  if (context == kDefaultContext) return out;
-  if (catalog.config(scope.qualified()) != nullptr) {
-    std::ranges::move(scope_records("CONFIG", scope_key(scope), Json()), std::back_inserter(out.records));
-  }
-  if (catalog.mode(scope.qualified()) != nullptr) {
-    std::ranges::move(scope_records("MODE", scope_key(scope), Json()), std::back_inserter(out.records));
-  }
+  if (context != kDefaultContext) forget_settings(catalog, Subject{context, ""}.qualified(), out.records);
   return out;
 }
 

@@ -42,8 +42,8 @@ struct Compatibility {
 // kInvalidSubject. `is_scope` also allows a whole context, and the global one.
 [[nodiscard]] Checked<> check_subject_name(const Subject& subject, bool is_scope);
 
-// The scope's key in the topic; nothing for all subjects of the default context, which is the key null.
-[[nodiscard]] std::optional<std::string> scope_key(const Subject& subject);
+// Appends the records that delete the configuration and the mode of a scope, if it has them.
+void forget_settings(const Catalog& catalog, const std::string& scope, std::vector<TopicRecord>& records);
 
 // GET, PUT and DELETE of /config and /mode.
 [[nodiscard]] Checked<Json> get_config(const Catalog& catalog, const Subject& subject, bool default_to_global,

@@ -1,7 +1,5 @@
 #include "subject_requests.h"
 
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <base/ascii.h>
@@ -23,23 +21,7 @@ Checked<std::vector<std::string>> conflicts_of(const Catalog& catalog, const Sub
   DOHLE_ASSIGN(SchemaContent content, read_content(catalog, subject, request));
   DOHLE_ASSIGN(const CheckedSchema schema, check_schema(catalog, subject, std::move(content), compatibility.normalize));
   DOHLE_TRY(validate_new_schema(schema, compatibility));
-  const std::string name = subject.qualified();
-  std::vector<const SchemaVersion*> against;
-  if (one == nullptr) against = to_compare(catalog, name, schema, compatibility);
-  if (one != nullptr && is_in_same_group(one->content, schema.content, compatibility)) against.push_back(one);
-  DOHLE_ASSIGN(auto conflicts, find_conflicts(catalog, schema, compatibility, against));
-  if (compatibility.validate_fields) {
-    add_reserved_field_conflicts(schema, one != nullptr ? one : catalog.latest(name), conflicts);
-  }
-  return conflicts;
-}
-
-// A subject loses its settings when its last version is deleted permanently.
-void forget_settings(const Catalog& catalog, const std::string& subject, std::vector<TopicRecord>& records) {
-  if (catalog.config(subject) != nullptr)
-    std::ranges::move(scope_records("CONFIG", subject, Json()), std::back_inserter(records));
-  if (catalog.mode(subject) != nullptr)
-    std::ranges::move(scope_records("MODE", subject, Json()), std::back_inserter(records));
+  return find_conflicts(catalog, subject.qualified(), schema, compatibility, one);
 }
 
 }  // namespace
@@ -101,8 +83,7 @@ Checked<Json> test_compatibility(const Catalog& catalog, const Subject& subject,
   Json out = Json::object();
   out.add("is_compatible", conflicts.empty());
   if (!verbose) return out;
-  Json messages = Json::array();
-  for (const std::string& conflict : conflicts) messages.add(conflict);
+  Json messages = Json::array_of(conflicts);
   if (found && !conflicts.empty()) messages.add(fmt::format("{{compatibility: '{}'}}", compatibility.level));
   out.add("messages", std::move(messages));
   return out;

@@ -1,8 +1,8 @@
 #include "tag_json.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::registry {
@@ -22,8 +22,7 @@ Checked<std::vector<EntityTags>> read_tags(const Json& request, std::string_view
     const Json* entity = item.find("schemaEntity");
     const Json* tags = item.find("tags");
     if (entity == nullptr || tags == nullptr || !tags->is_array()) return invalid();
-    std::string type = entity->text_of("entityType");
-    std::ranges::transform(type, type.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::string type = ascii_lower(entity->text_of("entityType"));
     if (type != "sr_record" && type != "sr_field") return invalid();
     EntityTags& one = out.emplace_back(EntityTags{{entity->text_of("entityPath"), type == "sr_field"}, {}});
     for (const Json& tag : tags->items()) {

@@ -259,11 +259,9 @@ Task<Answer<std::int64_t>> TopicLog::end_offset(std::int64_t timeout_ms) {
   co_return answer.offset;
 }
 
-Task<Answer<bool>> TopicLog::catch_up(std::int64_t timeout_ms) {
-  const std::int64_t before = applied_;
+Task<Answer<>> TopicLog::catch_up(std::int64_t timeout_ms) {
   DOHLE_CO_ASSIGN(const auto end, co_await end_offset(timeout_ms));
-  DOHLE_CO_TRY(co_await wait_for(end, timeout_ms));
-  co_return applied_ > before;
+  co_return co_await wait_for(end, timeout_ms);
 }
 
 Slice TopicLog::make_batch(const Turn& turn, const std::vector<TopicRecord>& records, std::string_view mark) const {
@@ -404,31 +402,23 @@ Task<Answer<std::int64_t>> TopicLog::append_noop(const Turn& turn, std::int64_t 
   return produce(make_batch(turn, {noop_record()}, ""), timeout_ms);
 }
 
-Task<void> TopicLog::let_another_write() {
-  // One that died after its NOOP costs this once.
+Task<Answer<>> TopicLog::take_turn(std::int64_t timeout_ms) {
+  // A registry that has just appended its NOOP writes first. If it has died, this wait happens once.
   constexpr std::int64_t kPatienceMs = 500;
   if (foreign_noop_ >= 0) static_cast<void>(co_await wait_for(foreign_noop_ + 2, kPatienceMs));
-}
-
-Task<Answer<>> TopicLog::take_turn(std::int64_t timeout_ms) {
-  co_await let_another_write();
-  auto turn = co_await new_producer();
-  if (!turn) co_return std::unexpected(turn.error());
-  auto offset = co_await append_noop(*turn, timeout_ms);
-  if (!offset) co_return std::unexpected(offset.error());
-  DOHLE_CO_ASSIGN(const auto left, co_await others(*turn, timeout_ms));
+  DOHLE_CO_ASSIGN(Turn turn, co_await new_producer());
+  DOHLE_CO_ASSIGN(std::int64_t offset, co_await append_noop(turn, timeout_ms));
+  DOHLE_CO_ASSIGN(const auto left, co_await others(turn, timeout_ms));
   if (!left.empty()) {
-    turn = co_await fence(left, *turn, timeout_ms);
-    if (!turn) co_return std::unexpected(turn.error());
-    offset = co_await append_noop(*turn, timeout_ms);
-    if (!offset) co_return std::unexpected(offset.error());
+    DOHLE_CO_ASSIGN(turn, co_await fence(left, turn, timeout_ms));
+    DOHLE_CO_ASSIGN(offset, co_await append_noop(turn, timeout_ms));
   }
-  if (const auto reached = co_await wait_for(*offset + 1, timeout_ms); !reached) co_return reached;
-  if (foreign_noop_ == *offset) foreign_noop_ = -1;
-  ++turn->next_sequence;
-  turn->end = applied_;
+  DOHLE_CO_TRY(co_await wait_for(offset + 1, timeout_ms));
+  if (foreign_noop_ == offset) foreign_noop_ = -1;
+  ++turn.next_sequence;
+  turn.end = applied_;
   // Whatever came behind the NOOP already is somebody else's turn.
-  if (applied_ == *offset + 1) turn_ = *turn;
+  if (applied_ == offset + 1) turn_ = turn;
   co_return Answer<>{};
 }
 

@@ -50,8 +50,8 @@ class TopicLog {
   // Makes the topic if there is none, and reads all that is in it. Repeats while it may help.
   // With `waits_for_default_factor`, fewer brokers than default.replication.factor give kNotEnoughReplicas.
   [[nodiscard]] runtime::Task<client::Answer<>> open(bool waits_for_default_factor);
-  // Waits until what the topic has had at the time of the call is applied. False: there was nothing new.
-  [[nodiscard]] runtime::Task<client::Answer<bool>> catch_up(std::int64_t timeout_ms);
+  // Waits until what the topic has had at the time of the call is applied.
+  [[nodiscard]] runtime::Task<client::Answer<>> catch_up(std::int64_t timeout_ms);
 
   [[nodiscard]] bool has_turn() const { return turn_ && cluster_.now().ms() < turn_->expires_ms; }
   [[nodiscard]] runtime::Task<client::Answer<>> take_turn(std::int64_t timeout_ms);
@@ -78,7 +78,6 @@ class TopicLog {
   [[nodiscard]] runtime::Task<client::Answer<>> check_compacted();
   [[nodiscard]] runtime::Task<void> follow(runtime::Gate::Pass pass);
   void take(const client::ConsumerRecords& records);
-  [[nodiscard]] runtime::Task<void> let_another_write();
   [[nodiscard]] runtime::Task<client::Answer<>> wait_for(std::int64_t offset, std::int64_t timeout_ms);
   [[nodiscard]] runtime::Task<client::Answer<std::int64_t>> end_offset(std::int64_t timeout_ms);
   // The offset of the first record; repeats for `timeout_ms` with the same batch, which is stored once.

@@ -21,11 +21,6 @@ std::string schema_key(const SchemaVersion& version) {
       .dump();
 }
 
-Json member_or_null(const Json& json, std::string_view name) {
-  const Json* found = json.find(name);
-  return found == nullptr ? Json() : *found;
-}
-
 bool is_int32(std::int64_t number) { return number >= 0 && number <= std::numeric_limits<std::int32_t>::max(); }
 
 }  // namespace
@@ -56,20 +51,18 @@ TopicRecord delete_subject_record(std::string_view subject, std::int32_t up_to_v
           Json::object().add("subject", subject).add("version", std::int64_t{up_to_version}).dump()};
 }
 
-std::vector<TopicRecord> scope_records(std::string_view keytype, const std::optional<std::string>& subject,
-                                       const Json& value) {
-  std::vector<TopicRecord> out;
+void add_scope_records(std::vector<TopicRecord>& out, std::string_view keytype, std::string_view scope,
+                       const Json& value) {
   Json key = Json::object();
   key.add("keytype", keytype);
-  if (subject) {
-    key.add("subject", *subject);
+  if (!scope.empty()) {
+    key.add("subject", scope);
   } else {
     // Older registries say "subject": null. What they have left would come back when the other key is gone.
     Json old = key;
     out.push_back({old.add("subject", Json()).add("magic", 0).dump(), std::nullopt});
   }
   out.push_back({key.add("magic", 0).dump(), value.is_null() ? std::nullopt : std::optional(value.dump())});
-  return out;
 }
 
 TopicRecord noop_record() { return {Json::object().add("keytype", "NOOP").add("magic", 0).dump(), std::nullopt}; }
@@ -89,8 +82,7 @@ TopicRecord retained_ids_record(const IdsByContext& ids) {
 
 IdsByContext read_retained_ids(const Json& value) {
   IdsByContext out;
-  const Json highest = member_or_null(value, "highestIds");
-  for (const auto& [context, id] : highest.members()) {
+  for (const auto& [context, id] : member_or_null(value, "highestIds").members()) {
     if (id.is_integer() && is_int32(id.as_integer())) out[context] = static_cast<std::int32_t>(id.as_integer());
   }
   return out;
@@ -112,8 +104,7 @@ std::optional<SchemaVersion> read_schema(const Json& key, const Json& value) {
   out.content.references = std::move(*references);
   out.content.metadata = member_or_null(value, "metadata");
   out.content.rule_set = member_or_null(value, "ruleSet");
-  const Json* deleted = value.find("deleted");
-  out.deleted = deleted != nullptr && deleted->as_bool();
+  out.deleted = member_or_null(value, "deleted").as_bool();
   static constexpr std::array<std::string_view, 9> kKnown = {
       "subject", "version", "id", "schemaType", "references", "metadata", "ruleSet", "schema", "deleted"};
   for (const Json::Member& member : value.members()) {

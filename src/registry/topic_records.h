@@ -44,9 +44,9 @@ struct TopicRecord {
 [[nodiscard]] TopicRecord schema_record(const SchemaVersion& version);
 [[nodiscard]] TopicRecord schema_tombstone(const SchemaVersion& version);
 [[nodiscard]] TopicRecord delete_subject_record(std::string_view subject, std::int32_t up_to_version);
-// `keytype` is CONFIG or MODE; no subject: of all. No value: back to the default.
-[[nodiscard]] std::vector<TopicRecord> scope_records(std::string_view keytype,
-                                                     const std::optional<std::string>& subject, const Json& value);
+// `keytype` is CONFIG or MODE. An empty `scope` is the global one. A null `value` restores the default.
+void add_scope_records(std::vector<TopicRecord>& out, std::string_view keytype, std::string_view scope,
+                       const Json& value = {});
 [[nodiscard]] TopicRecord noop_record();
 [[nodiscard]] TopicRecord context_record(std::string_view context);
 

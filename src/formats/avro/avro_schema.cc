@@ -9,29 +9,6 @@
 #include <formats/avro/compatibility.h>
 
 namespace dohle::registry {
-namespace {
-
-// What helps, said to who changes the schema that reads, and to who changes the one that has written.
-std::pair<std::string_view, std::string_view> advice(avro::Rule rule) {
-  using enum avro::Rule;
-  switch (rule) {
-    case kReaderFieldMissingDefaultValue:
-      return {"give the new field a default", "keep the field, or give it a default in a version before this one"};
-    case kMissingEnumSymbols:
-      return {"keep the symbols, or give the enum a default", "give the enum a default in a version before this one"};
-    case kMissingUnionBranch:
-      return {"keep the type in the union", "leave the type out of the union"};
-    case kNameMismatch:
-      return {"keep the name, or make the old one an alias", "keep the name, or make the old one an alias"};
-    case kFixedSizeMismatch:
-      return {"keep the size", "keep the size"};
-    case kTypeMismatch:
-      return {"keep the type, or add a field with another name", "keep the type, or add a field with another name"};
-  }
-  return {};
-}
-
-}  // namespace
 
 Result<std::shared_ptr<const ParsedSchema>> AvroSchema::parse(std::string_view text,
                                                               std::span<const NamedText> references, bool is_new) {
@@ -45,9 +22,7 @@ Result<std::shared_ptr<const ParsedSchema>> AvroSchema::parse(std::string_view t
   return std::make_shared<const AvroSchema>(std::move(document));
 }
 
-std::string AvroSchema::name() const {
-  return avro::is_named(document_->root().type) ? document_->root().full_name() : "";
-}
+std::string AvroSchema::name() const { return document_->root().full_name(); }
 
 std::string AvroSchema::text(bool normalized) const {
   return normalized ? document_->to_normalized_text() : document_->to_text();
@@ -58,17 +33,7 @@ std::optional<std::string> AvroSchema::formatted(std::string_view format) const 
 }
 
 Result<std::vector<Conflict>> AvroSchema::find_conflicts(const ParsedSchema& writer) const {
-  const auto& other = static_cast<const AvroSchema&>(writer);
-  DOHLE_ASSIGN(const auto found, avro::find_incompatibilities(document_->root(), other.document_->root()));
-  std::vector<Conflict> out;
-  for (const avro::Incompatibility& one : found) {
-    const auto [to_reader, to_writer] = advice(one.rule);
-    out.push_back(
-        {std::string(avro::name_of(one.rule)),
-         one.field.empty() ? fmt::format("at {}", one.path) : fmt::format("field {} (at {})", one.field, one.path),
-         one.reader, one.writer, std::string(to_reader), std::string(to_writer)});
-  }
-  return out;
+  return avro::find_incompatibilities(document_->root(), static_cast<const AvroSchema&>(writer).document_->root());
 }
 
 Result<std::vector<std::uint8_t>> AvroSchema::encode(const Json& value) const {

@@ -7,12 +7,12 @@
 namespace dohle::registry::avro {
 namespace {
 
-template <typename Bits>
-Result<Bits> take_little(BinaryReader& reader) {
+template <typename Float, typename Bits>
+Result<Float> take_little(BinaryReader& reader) {
   DOHLE_ASSIGN(const Bytes bytes, reader.take_bytes(sizeof(Bits)));
   Bits out = 0;
   for (std::size_t at = 0; at < sizeof(Bits); ++at) out |= static_cast<Bits>(bytes[at]) << (8 * at);
-  return out;
+  return std::bit_cast<Float>(out);
 }
 
 }  // namespace
@@ -46,15 +46,9 @@ Result<bool> BinaryReader::take_bool() {
   return byte[0] != 0;
 }
 
-Result<float> BinaryReader::take_float() {
-  DOHLE_ASSIGN(const auto bits, take_little<std::uint32_t>(*this));
-  return std::bit_cast<float>(bits);
-}
+Result<float> BinaryReader::take_float() { return take_little<float, std::uint32_t>(*this); }
 
-Result<double> BinaryReader::take_double() {
-  DOHLE_ASSIGN(const auto bits, take_little<std::uint64_t>(*this));
-  return std::bit_cast<double>(bits);
-}
+Result<double> BinaryReader::take_double() { return take_little<double, std::uint64_t>(*this); }
 
 Result<std::size_t> BinaryReader::take_index(std::size_t count) {
   DOHLE_ASSIGN(const std::int64_t at, take_long());

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <cmath>
 #include <functional>
-#include <limits>
 #include <optional>
 #include <utility>
 
@@ -30,10 +29,7 @@ class Encoder {
         out_.push_back(value.as_bool() ? 1 : 0);
         return {};
       case Type::kInt:
-        if (value.as_integer() < std::numeric_limits<std::int32_t>::min() ||
-            value.as_integer() > std::numeric_limits<std::int32_t>::max()) {
-          return refuse(schema, value);
-        }
+        if (!std::in_range<std::int32_t>(value.as_integer())) return refuse(schema, value);
         [[fallthrough]];
       case Type::kLong:
         if (!value.is_integer()) return refuse(schema, value);

@@ -1,52 +1,35 @@
 #include <formats/avro/compatibility.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
-#include "avro/address.h"
-
 namespace dohle::registry::avro {
-
-std::string_view name_of(Rule rule) {
-  static constexpr std::array<std::string_view, 6> kNames = {
-      "NAME_MISMATCH", "FIXED_SIZE_MISMATCH", "MISSING_ENUM_SYMBOLS", "READER_FIELD_MISSING_DEFAULT_VALUE",
-      "TYPE_MISMATCH", "MISSING_UNION_BRANCH"};
-  return kNames.at(static_cast<std::size_t>(rule));
-}
-
 namespace {
+
+struct Rule {
+  std::string_view name;  // as in Avro for Java
+  Advice advice;
+};
+constexpr Rule kNameMismatch{"NAME_MISMATCH", {"keep the name, or make the old one an alias"}};
+constexpr Rule kFixedSizeMismatch{"FIXED_SIZE_MISMATCH", {"keep the size"}};
+constexpr Rule kTypeMismatch{"TYPE_MISMATCH", {"keep the type, or add a field with another name"}};
+constexpr Rule kMissingUnionBranch{"MISSING_UNION_BRANCH",
+                                   {"keep the type in the union", "leave the type out of the union"}};
+constexpr Rule kMissingEnumSymbols{
+    "MISSING_ENUM_SYMBOLS",
+    {"keep the symbols, or give the enum a default", "give the enum a default in a version before this one"}};
+constexpr Rule kReaderFieldMissingDefaultValue{
+    "READER_FIELD_MISSING_DEFAULT_VALUE",
+    {"give the new field a default", "keep the field, or give it a default in a version before this one"}};
 
 constexpr std::size_t kMaxTold = 100;
 // Names of records lead deeper than a schema's text is nested, and each level takes room on the stack.
 constexpr std::size_t kMaxDepth = 1000;
-
-// Numbers and texts that are read as a wider type.
-bool is_promoted(Type reader, Type writer) {
-  switch (reader) {
-    case Type::kLong:
-      return writer == Type::kInt;
-    case Type::kFloat:
-      return writer == Type::kInt || writer == Type::kLong;
-    case Type::kDouble:
-      return writer == Type::kInt || writer == Type::kLong || writer == Type::kFloat;
-    case Type::kBytes:
-      return writer == Type::kString;
-    case Type::kString:
-      return writer == Type::kBytes;
-    default:
-      return false;
-  }
-}
-
-// Names match without their namespaces, as in Avro for Java; an alias has to be the whole name.
-bool has_name_of(const Schema& reader, const Schema& writer) {
-  return reader.name == writer.name || std::ranges::find(reader.aliases, writer.full_name()) != reader.aliases.end();
-}
 
 // Where in the reader's schema; put into words only when there is something to tell.
 struct Place {
@@ -81,7 +64,7 @@ class Comparison {
     if (reader.type == Type::kUnion) return compare_read_union(reader, writer, place);
     if (reader.type != writer.type) {
       return is_promoted(reader.type, writer.type) ||
-             tell(Rule::kTypeMismatch, place, reader.described(), writer.described());
+             tell(kTypeMismatch, place, reader.described(), writer.described());
     }
     switch (reader.type) {
       case Type::kArray:
@@ -100,10 +83,11 @@ class Comparison {
   }
 
   [[nodiscard]] bool is_exhausted() const { return steps_left_ == 0; }
-  [[nodiscard]] std::vector<Incompatibility> take() { return std::move(told_); }
+  [[nodiscard]] std::vector<Conflict> take() { return std::move(told_); }
 
  private:
   using Pair = std::pair<const Schema*, const Schema*>;
+  using FieldsByName = std::map<std::string_view, const Field*>;
 
   // Both are asked, whatever the first says: all that speaks against it is told.
   static bool both(bool one, bool other) { return one && other; }
@@ -113,11 +97,12 @@ class Comparison {
     return steps_left_ > 0;
   }
 
-  bool tell(Rule rule, const Place& place, std::string reader, std::string writer) {
+  bool tell(const Rule& rule, const Place& place, std::string reader, std::string writer) {
     // What is told of a branch of a union is often dropped again.
     if (!spend(20) || told_.size() == kMaxTold) return false;
-    const std::string path = place.path();
-    told_.push_back({rule, path.empty() ? "/" : path, place.fields(), std::move(reader), std::move(writer)});
+    std::string where = "at " + (place.above == nullptr ? "/" : place.path());
+    if (const std::string fields = place.fields(); !fields.empty()) where = fmt::format("field {} ({})", fields, where);
+    told_.push_back({std::string(rule.name), std::move(where), std::move(reader), std::move(writer), rule.advice});
     return false;
   }
 
@@ -130,7 +115,7 @@ class Comparison {
   bool compare_read_union(const Schema& reader, const Schema& writer, const Place& place) {
     const std::size_t before = told_.size();
     // What it was meant for says best what is missing.
-    std::vector<Incompatibility> meant;
+    std::vector<Conflict> meant;
     for (std::size_t at = 0; at < reader.branches.size(); ++at) {
       const Schema& branch = *reader.branches[at];
       if (compare(branch, writer, Place{&place, {}, at})) {
@@ -143,19 +128,19 @@ class Comparison {
       }
       told_.resize(before);
     }
-    if (meant.empty()) return tell(Rule::kMissingUnionBranch, place, reader.described(), writer.described());
+    if (meant.empty()) return tell(kMissingUnionBranch, place, reader.described(), writer.described());
     std::ranges::move(meant, std::back_inserter(told_));
     return false;
   }
 
   bool compare_names(const Schema& reader, const Schema& writer, const Place& place) {
     return has_name_of(reader, writer) ||
-           tell(Rule::kNameMismatch, Place{&place, "name"}, reader.full_name(), writer.full_name());
+           tell(kNameMismatch, Place{&place, "name"}, reader.full_name(), writer.full_name());
   }
 
   bool compare_sizes(const Schema& reader, const Schema& writer, const Place& place) {
     return reader.size == writer.size ||
-           tell(Rule::kFixedSizeMismatch, Place{&place, "size"}, fmt::format("{} bytes", reader.size),
+           tell(kFixedSizeMismatch, Place{&place, "size"}, fmt::format("{} bytes", reader.size),
                 fmt::format("{} bytes", writer.size));
   }
 
@@ -167,7 +152,7 @@ class Comparison {
     for (const std::string& symbol : writer.symbols) {
       if (!known.contains(symbol) && missing.size() < 200) missing += (missing.empty() ? "" : ", ") + symbol;
     }
-    return missing.empty() || tell(Rule::kMissingEnumSymbols, Place{&place, "symbols"},
+    return missing.empty() || tell(kMissingEnumSymbols, Place{&place, "symbols"},
                                    reader.described() + " without " + missing, writer.described());
   }
 
@@ -184,55 +169,48 @@ class Comparison {
   }
 
   bool compare_fields(const Schema& reader, const Schema& writer, const Place& place) {
+    FieldsByName& by_name = fields_[writer.full_name()];
+    if (by_name.empty()) {
+      for (const Field& field : writer.fields) by_name.emplace(field.name, &field);
+    }
     bool all = true;
     for (std::size_t at = 0; at < reader.fields.size(); ++at) {
       const Field& field = reader.fields[at];
       if (!spend(1)) return false;
       const Place here = {&place, "fields", at, field.name};
-      if (const Field* written = find_field(writer, field)) {
+      if (const Field* written = find_field(by_name, field)) {
         all &= compare(*field.type, *written->type, Place{&here, "type"});
       } else if (!field.default_value) {
-        all &= tell(Rule::kReaderFieldMissingDefaultValue, here, field.type->described(), "no such field");
+        all &= tell(kReaderFieldMissingDefaultValue, here, field.type->described(), "no such field");
       }
     }
     return all;
   }
 
-  const Field* find_field(const Schema& writer, const Field& field) {
-    const auto [known, is_new] = fields_.try_emplace(address_of(writer));
-    auto& fields = known->second;
-    if (is_new) {
-      for (const Field& one : writer.fields) fields.emplace(one.name, &one);
-    }
-    const auto find = [&](std::string_view name) -> const Field* {
-      const auto found = fields.find(name);
-      return found == fields.end() ? nullptr : found->second;
-    };
-    if (const Field* same = find(field.name)) return same;
+  static const Field* find_field(const FieldsByName& written, const Field& field) {
+    if (const Field* same = find_or(written, field.name)) return same;
     for (const std::string& alias : field.aliases) {
-      if (const Field* renamed = find(alias)) return renamed;
+      if (const Field* renamed = find_or(written, alias)) return renamed;
     }
     return nullptr;
   }
 
   std::size_t steps_left_ = 300'000;
-  std::vector<Incompatibility> told_;
+  std::vector<Conflict> told_;
   std::set<Pair> assumed_;
   std::vector<Pair> trail_;
-  std::map<std::uintptr_t, std::map<std::string_view, const Field*>> fields_;  // of schemas, by address
+  std::map<std::string, FieldsByName> fields_;  // of the writer's records, by full name
 };
 
 }  // namespace
 
-Result<std::vector<Incompatibility>> find_incompatibilities(const Schema& reader, const Schema& writer) {
+Result<std::vector<Conflict>> find_incompatibilities(const Schema& reader, const Schema& writer) {
   Comparison comparison;
   const bool compatible = comparison.compare(reader, writer, {});
   if (comparison.is_exhausted()) {
     return fail(Errc::kInvalidRequest, "these two schemas are too complex to be compared");
   }
-  auto told = comparison.take();
-  if (compatible) told.clear();
-  return told;
+  return compatible ? std::vector<Conflict>() : comparison.take();
 }
 
 }  // namespace dohle::registry::avro

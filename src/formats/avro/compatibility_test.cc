@@ -12,13 +12,17 @@
 namespace dohle::registry::avro {
 namespace {
 
-std::vector<Incompatibility> compare(std::string_view reader, std::string_view writer) {
+std::vector<Conflict> compare(std::string_view reader, std::string_view writer) {
   const auto one = parse(reader);
   const auto other = parse(writer);
   EXPECT_TRUE(one && other) << reader << writer;
   auto found = find_incompatibilities((*one)->root(), (*other)->root());
   EXPECT_TRUE(found);
   return std::move(*found);
+}
+
+auto is_conflict(std::string rule, std::string place, std::string reader, std::string writer) {
+  return testing::FieldsAre(rule, place, reader, writer, testing::_);
 }
 
 struct Golden {
@@ -60,14 +64,14 @@ TEST(AvroCompatibility, SaysWhichRuleWhereAndWhichTypes) {
   const std::string address = R"({"name":"to","type":{"type":"record","name":"A","fields":[{"name":"zip","type":")";
   EXPECT_THAT(compare(record(address + R"(int"}]}})"), record(address + R"(string"}]}})")),
               testing::ElementsAre(
-                  Incompatibility{Rule::kTypeMismatch, "/fields/0/type/fields/0/type", "to.zip", "int", "string"}));
+                  is_conflict("TYPE_MISMATCH", "field to.zip (at /fields/0/type/fields/0/type)", "int", "string")));
   EXPECT_THAT(
       compare(record(R"({"name":"a","type":"int"},{"name":"b","type":"int"})"), record(R"({"name":"a","type":"int"})")),
       testing::ElementsAre(
-          Incompatibility{Rule::kReaderFieldMissingDefaultValue, "/fields/1", "b", "int", "no such field"}));
+          is_conflict("READER_FIELD_MISSING_DEFAULT_VALUE", "field b (at /fields/1)", "int", "no such field")));
   EXPECT_THAT(
       compare(R"(["null","int"])", R"(["null","string"])"),
-      testing::ElementsAre(Incompatibility{Rule::kMissingUnionBranch, "/", "", "union of null and int", "string"}));
+      testing::ElementsAre(is_conflict("MISSING_UNION_BRANCH", "at /", "union of null and int", "string")));
 }
 
 // Any schema reads what it has written itself, whatever order its text had; and the text that is kept is read as

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
-
-#include "avro/address.h"
 
 namespace dohle::registry::avro {
 namespace {
@@ -18,17 +16,14 @@ class DefaultChecker {
   bool fits(const Schema& type, const Json& value) {
     if (steps_left_ == 0) return false;
     --steps_left_;
-    const auto each = [&](const auto& values, const auto& of) {
-      return std::ranges::all_of(values, [&](const auto& one) { return fits(*type.items, of(one)); });
-    };
+    const auto fits_item = [&](const Json& item) { return fits(*type.items, item); };
     switch (type.type) {
       case Type::kNull:
         return value.is_null();
       case Type::kBoolean:
         return value.kind() == Json::Kind::kBool;
       case Type::kInt:
-        return value.is_integer() && value.as_integer() >= std::numeric_limits<std::int32_t>::min() &&
-               value.as_integer() <= std::numeric_limits<std::int32_t>::max();
+        return value.is_integer() && std::in_range<std::int32_t>(value.as_integer());
       case Type::kLong:
         return value.is_integer();
       case Type::kFloat:
@@ -40,10 +35,9 @@ class DefaultChecker {
       case Type::kEnum:
         return value.is_string();
       case Type::kArray:
-        return value.is_array() && each(value.items(), [](const Json& item) -> const Json& { return item; });
+        return value.is_array() && std::ranges::all_of(value.items(), fits_item);
       case Type::kMap:
-        return value.is_object() &&
-               each(value.members(), [](const Json::Member& member) -> const Json& { return member.value; });
+        return value.is_object() && std::ranges::all_of(value.members(), fits_item, &Json::Member::value);
       case Type::kUnion:
         return std::ranges::any_of(type.branches, [&](const Schema* branch) { return fits(*branch, value); });
       case Type::kRecord:
@@ -73,11 +67,11 @@ bool is_non_finite_default(const Schema& type, const Json& value) {
 
 Result<> check_defaults(const Schema& root) {
   DefaultChecker checker;
-  std::set<std::uintptr_t> seen;
-  seen.insert(address_of(root));
+  std::set<std::string> seen = {root.full_name()};  // only a name can lead back to a type
   std::vector<const Schema*> left = {&root};
   const auto visit = [&](const Schema* schema) {
-    if (schema != nullptr && seen.insert(address_of(*schema)).second) left.push_back(schema);
+    if (schema == nullptr) return;
+    if (!is_named(schema->type) || seen.insert(schema->full_name()).second) left.push_back(schema);
   };
   while (!left.empty()) {
     const Schema& schema = *left.back();

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <formats/avro/schema.h>
 
@@ -78,17 +79,11 @@ class Parser {
   }
 
  private:
-  // While it lives, errors name this place too.
-  class Place {
-   public:
-    Place(Parser& parser, std::string name) : parser_(parser) { parser_.places_.push_back(std::move(name)); }
-    ~Place() { parser_.places_.pop_back(); }
-    Place(const Place&) = delete;
-    Place& operator=(const Place&) = delete;
-
-   private:
-    Parser& parser_;
-  };
+  // Errors also name this place until the result is destroyed.
+  auto enter(std::string place) {
+    places_.push_back(std::move(place));
+    return absl::Cleanup([this] { places_.pop_back(); });
+  }
 
   [[nodiscard]] std::unexpected<Error> refuse(std::string_view why) const {
     // The innermost two are enough to find it.
@@ -103,11 +98,7 @@ class Parser {
     return checks_names_ ? is_name(name) : !name.empty() && name.size() <= kMaxNameLength;
   }
 
-  Schema& add(Type type) {
-    Schema& schema = out_.schemas_.emplace_back();
-    schema.type = type;
-    return schema;
-  }
+  Schema& add(Type type) { return out_.schemas_.emplace_back(Schema{.type = type}); }
 
   Result<const Schema*> read(const Json& json, const std::string& space) {
     if (json.is_string()) return read_name(json.as_string(), space);
@@ -209,7 +200,7 @@ class Parser {
     Schema& schema = add(Type::kRecord);
     schema.is_error = is_error;
     DOHLE_TRY(read_naming(json, space, schema));
-    const Place place(*this, "record " + schema.full_name());
+    const auto place = enter("record " + schema.full_name());
     const Json* fields = json.find("fields");
     if (fields == nullptr || !fields->is_array()) return refuse("it needs the attribute \"fields\", a list");
     std::set<std::string> names;
@@ -230,7 +221,7 @@ class Parser {
       return refuse(json.find("name") == nullptr ? "a field needs the attribute \"name\""
                                                  : fmt::format("\"{}\" is not a valid field name", shown(field.name)));
     }
-    const Place place(*this, "field " + field.name);
+    const auto place = enter("field " + field.name);
     const Json* type = json.find("type");
     if (type == nullptr) return refuse("it needs the attribute \"type\"");
     DOHLE_ASSIGN(field.type, read(*type, space));
@@ -259,7 +250,7 @@ class Parser {
   Result<const Schema*> read_enum(const Json& json, const std::string& space) {
     Schema& schema = add(Type::kEnum);
     DOHLE_TRY(read_naming(json, space, schema));
-    const Place place(*this, "enum " + schema.full_name());
+    const auto place = enter("enum " + schema.full_name());
     const Json* symbols = json.find("symbols");
     if (symbols == nullptr || !symbols->is_array()) return refuse("it needs the attribute \"symbols\", a list");
     std::set<std::string> seen;
@@ -286,7 +277,7 @@ class Parser {
   Result<const Schema*> read_fixed(const Json& json, const std::string& space) {
     Schema& schema = add(Type::kFixed);
     DOHLE_TRY(read_naming(json, space, schema));
-    const Place place(*this, "fixed " + schema.full_name());
+    const auto place = enter("fixed " + schema.full_name());
     const Json* size = json.find("size");
     if (size == nullptr || !size->is_integer() || size->as_integer() < 0) {
       return refuse("it needs the attribute \"size\", a number of bytes");

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <set>
 
+#include <base/collections.h>
 #include <fmt/format.h>
-
-#include "avro/address.h"
 
 namespace dohle::registry::avro {
 
@@ -23,6 +21,16 @@ std::optional<Type> primitive_named(std::string_view name) {
     if (name_of(type) == name) return type;
   }
   return std::nullopt;
+}
+
+bool is_promoted(Type reader, Type writer) {
+  if (reader == Type::kBytes) return writer == Type::kString;
+  if (reader == Type::kString) return writer == Type::kBytes;
+  return writer >= Type::kInt && writer < reader && reader <= Type::kDouble;
+}
+
+bool has_name_of(const Schema& reader, const Schema& writer) {
+  return reader.name == writer.name || std::ranges::count(reader.aliases, writer.full_name()) > 0;
 }
 
 std::string union_tag(const Schema& branch) {
@@ -45,17 +53,21 @@ std::string Schema::described() const {
   return branches.empty() ? "an empty union" : branches.size() > kShown ? out + " and more" : out;
 }
 
+const Json& Schema::property(std::string_view key) const {
+  static const Json kAbsent;
+  const Json::Member* found = find_by(properties, &Json::Member::name, key);
+  return found == nullptr ? kAbsent : found->value;
+}
+
+std::int64_t Schema::integer_property(std::string_view key, std::int64_t default_value) const {
+  return property(key).is_integer() ? property(key).as_integer() : default_value;
+}
+
 std::string_view logical_type(const Schema& schema) {
-  const auto number = [&](std::string_view name, std::int64_t otherwise) {
-    const auto found = std::ranges::find(schema.properties, name, &Json::Member::name);
-    return found != schema.properties.end() && found->value.is_integer() ? found->value.as_integer() : otherwise;
-  };
-  const auto named = std::ranges::find(schema.properties, "logicalType", &Json::Member::name);
-  if (named == schema.properties.end() || !named->value.is_string()) return {};
-  const std::string_view name = named->value.as_string();
+  const std::string_view name = schema.property("logicalType").as_string();
   if (name == "decimal") {
-    const std::int64_t precision = number("precision", 0);
-    const std::int64_t scale = number("scale", 0);
+    const std::int64_t precision = schema.integer_property("precision", 0);
+    const std::int64_t scale = schema.integer_property("scale", 0);
     if (precision <= 0 || scale < 0 || scale > precision) return {};
     if (schema.type == Type::kBytes) return name;
     // So many digits fit into that many bytes: log10(2^(8n-1) - 1).
@@ -80,22 +92,18 @@ using Names = std::map<std::string, const Schema*, std::less<>>;
 
 class TextWriter {
  public:
-  TextWriter(const Names& known, bool sorts) : sorts_(sorts) {
-    for (const auto& [name, schema] : known) written_.insert(address_of(*schema));
-  }
+  TextWriter(Names known, bool sorts) : written_(std::move(known)), sorts_(sorts) {}
 
   Json write(const Schema& schema, const std::string& space) {
     if (is_named(schema.type)) {
-      if (!written_.insert(address_of(schema)).second) {
+      if (!written_.try_emplace(schema.full_name(), &schema).second) {
         // A named type may be called "string" if it has a namespace, and then needs its full name.
         return schema.space == space && !primitive_named(schema.name) ? schema.name : schema.full_name();
       }
       return write_named(schema, space);
     }
     if (schema.type == Type::kUnion) {
-      Json out = Json::array();
-      for (const Schema* branch : schema.branches) out.add(write(*branch, space));
-      return out;
+      return Json::array_of(schema.branches, [&](const Schema* branch) { return write(*branch, space); });
     }
     if (schema.items == nullptr && schema.properties.empty()) return name_of(schema.type);
     Json out = Json::object();
@@ -113,9 +121,8 @@ class TextWriter {
     if (schema.space != space) out.add("namespace", schema.space);
     if (schema.doc) out.add("doc", *schema.doc);
     if (schema.type == Type::kRecord) {
-      Json fields = Json::array();
-      for (const Field& field : schema.fields) fields.add(write_field(field, schema.space));
-      out.add("fields", std::move(fields));
+      const auto field_json = [&](const Field& field) { return write_field(field, schema.space); };
+      out.add("fields", Json::array_of(schema.fields, field_json));
     } else if (schema.type == Type::kEnum) {
       out.add("symbols", Json::array({schema.symbols.begin(), schema.symbols.end()}));
       if (schema.default_symbol) out.add("default", *schema.default_symbol);
@@ -154,7 +161,7 @@ class TextWriter {
     }
   }
 
-  std::set<std::uintptr_t> written_;  // by address
+  Names written_;
   bool sorts_;
 };
 

@@ -12,18 +12,8 @@
 namespace dohle::registry {
 namespace {
 
-using Parse = Result<std::shared_ptr<const ParsedSchema>> (*)(std::string_view text,
-                                                              std::span<const NamedText> references, bool is_new);
-
-template <typename Schema>
-Result<std::shared_ptr<const ParsedSchema>> parse_as(std::string_view text, std::span<const NamedText> references,
-                                                     bool is_new) {
-  return Schema::parse(text, references, is_new);
-}
-
 constexpr std::array<std::string_view, 3> kTypes = {"AVRO", "JSON", "PROTOBUF"};
-constexpr std::array<Parse, kTypes.size()> kParsers = {parse_as<AvroSchema>, parse_as<JsonSchema>,
-                                                       parse_as<ProtobufSchema>};
+constexpr std::array kParsers = {&AvroSchema::parse, &JsonSchema::parse, &ProtobufSchema::parse};
 
 }  // namespace
 

@@ -1,9 +1,11 @@
 #include "json_schema/addresses.h"
 
 #include <charconv>
+#include <ranges>
 #include <vector>
 
 #include <base/percent.h>
+#include <fmt/format.h>
 
 namespace dohle::registry::json_schema {
 namespace {
@@ -17,20 +19,15 @@ std::size_t scheme_length(std::string_view address) {
 // Without "." and "..".
 std::string tidied(std::string_view path) {
   std::vector<std::string_view> parts;
-  while (true) {
-    const auto slash = path.find('/');
-    const std::string_view part = path.substr(0, slash);
+  for (const auto segment : std::views::split(path, '/')) {
+    const std::string_view part(segment);
     if (part == ".." && !parts.empty() && !parts.back().empty()) {
       parts.pop_back();
     } else if (part != "." && part != "..") {
       parts.push_back(part);
     }
-    if (slash == std::string_view::npos) break;
-    path.remove_prefix(slash + 1);
   }
-  std::string out;
-  for (std::size_t at = 0; at < parts.size(); ++at) out.append(at == 0 ? "" : "/").append(parts[at]);
-  return out;
+  return fmt::format("{}", fmt::join(parts, "/"));
 }
 
 const Json* follow(const Json* json, std::string_view pointer) {

@@ -1,15 +1,17 @@
-#include "json_schema/compatibility.h"
-
+// Whether one JSON Schema accepts all that another one does, by the rules of Confluent's registry.
 #include <algorithm>
 #include <cmath>
 #include <set>
 #include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
+#include <formats/json_schema/json_schema.h>
 
 #include "json_schema/patterns.h"
 
-namespace dohle::registry::json_schema {
+namespace dohle::registry {
+namespace json_schema {
 namespace {
 
 constexpr std::size_t kMaxTold = 100;
@@ -36,13 +38,9 @@ struct Place {
   }
 };
 
-struct Advice {
-  std::string_view to_reader;
-  std::string_view to_writer;
-};
 constexpr Advice kLimits = {"keep it as wide as it was", "keep it as narrow as it was"};
 constexpr Advice kTypes = {"keep the type, or allow both with oneOf", "keep the type"};
-constexpr Advice kProperties = {"keep \"additionalProperties\" as it was", "keep \"additionalProperties\" as it was"};
+constexpr Advice kProperties = {"keep \"additionalProperties\" as it was"};
 constexpr Advice kAdded = {
     "leave the property out, or close the older schema with \"additionalProperties\": false first",
     "keep the property"};
@@ -51,9 +49,6 @@ constexpr Advice kRemoved = {"keep the property, or allow more with \"additional
                              "leave the property out"};
 constexpr Advice kValues = {"keep the values", "add no values"};
 constexpr Advice kParts = {"keep what was allowed", "allow nothing new"};
-
-std::string number_text(double number) { return fmt::format("{}", number); }
-std::string number_text(std::int64_t number) { return fmt::format("{}", number); }
 
 // Whether a times a whole number is b.
 bool divides(double a, double b) {
@@ -104,7 +99,7 @@ class Comparison {
     told_.push_back(
         {std::move(rule),
          fields.empty() ? fmt::format("at {}", place.path()) : fmt::format("property {} (at {})", fields, place.path()),
-         std::move(reader), std::move(writer), std::string(advice.to_reader), std::string(advice.to_writer)});
+         std::move(reader), std::move(writer), advice});
     return false;
   }
 
@@ -168,7 +163,7 @@ class Comparison {
                      const std::optional<Number>& writer, const Place& place) {
     if (!reader || reader == writer) return true;
     const auto text = [&](const std::optional<Number>& limit) {
-      return limit ? fmt::format("{} {}", word, number_text(*limit)) : fmt::format("no {}", word);
+      return limit ? fmt::format("{} {}", word, *limit) : fmt::format("no {}", word);
     };
     const Place here = {&place, word};
     if (!writer) return tell(rule + "_ADDED", here, text(reader), text(writer), kLimits);
@@ -307,15 +302,7 @@ class Comparison {
     const Node* other = at < writer.first_items.size() ? writer.first_items[at] : nullptr;
     if (own != nullptr && other != nullptr) return compare(*own, *other, place);
     const Rest rest = own == nullptr ? rest_of(reader) : rest_of(writer);
-    if (own == nullptr) {
-      if (rest.is_open() || (rest.limit() == nullptr && resolved(*other).kind == Kind::kNothing)) return true;
-      if (rest.limit() == nullptr) {
-        return tell("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", place, "no such item", described(*other), kRemoved);
-      }
-      return try_out(*rest.limit(), *other, place) ||
-             tell("ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", place, described(*rest.limit()),
-                  described(*other), kRemoved);
-    }
+    if (own == nullptr) return rest.is_open() || compare_removed("item", rest.limit(), *other, place);
     if (rest.is_open()) {
       return resolved(*own).kind == Kind::kAnything ||
              tell("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", place, described(*own), "anything", kAdded);
@@ -331,7 +318,7 @@ class Comparison {
       const Place here = {&place, "properties", name, true};
       const auto own = reader.by_name.find(name);
       if (own == reader.by_name.end()) {
-        all &= compare_removed(reader, name, *other, here);
+        all &= rest_of(reader).is_open() || compare_removed("property", limit_for(reader, name), *other, here);
         continue;
       }
       all &= compare(*own->second, *other, here);
@@ -365,14 +352,15 @@ class Comparison {
     return rest_of(rules).limit();
   }
 
-  bool compare_removed(const ObjectRules& reader, const std::string& name, const Node& other, const Place& place) {
-    if (rest_of(reader).is_open()) return true;
-    if (const Node* limit = limit_for(reader, name)) {
-      return try_out(*limit, other, place) || tell("PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL",
-                                                   place, described(*limit), described(other), kRemoved);
+  // `what` is "item" or "property". `limit` is the reader's schema for those that it does not list, or null.
+  bool compare_removed(const std::string& what, const Node* limit, const Node& other, const Place& place) {
+    const std::string rule = ascii_upper(what) + "_REMOVED";
+    if (limit != nullptr) {
+      return try_out(*limit, other, place) || tell(rule + "_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", place,
+                                                   described(*limit), described(other), kRemoved);
     }
     return resolved(other).kind == Kind::kNothing ||
-           tell("PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL", place, "no such property", described(other), kRemoved);
+           tell(rule + "_FROM_CLOSED_CONTENT_MODEL", place, "no such " + what, described(other), kRemoved);
   }
 
   bool compare_added(const ObjectRules& writer, const std::string& name, const Node& own, bool is_required,
@@ -496,16 +484,15 @@ class Comparison {
 };
 
 }  // namespace
+}  // namespace json_schema
 
-Result<std::vector<Conflict>> find_conflicts(const Node& reader, const Node& writer) {
-  Comparison comparison;
-  const bool compatible = comparison.compare(reader, writer, {});
+Result<std::vector<Conflict>> JsonSchema::find_conflicts(const ParsedSchema& writer) const {
+  json_schema::Comparison comparison;
+  const bool compatible = comparison.compare(root(), static_cast<const JsonSchema&>(writer).root(), {});
   if (comparison.is_exhausted()) {
     return fail(Errc::kInvalidRequest, "these two schemas are too complex to be compared");
   }
-  auto told = comparison.take();
-  if (compatible) told.clear();
-  return told;
+  return compatible ? std::vector<Conflict>() : comparison.take();
 }
 
-}  // namespace dohle::registry::json_schema
+}  // namespace dohle::registry

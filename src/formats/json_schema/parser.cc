@@ -1,19 +1,21 @@
-#include "json_schema/parser.h"
-
+// Reads JSON Schemas of all drafts into nodes.
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <base/hash_map.h>
+#include <formats/json_schema/json_schema.h>
 
 #include "json_schema/addresses.h"
 
-namespace dohle::registry::json_schema {
+namespace dohle::registry {
+namespace json_schema {
 namespace {
 
 enum class Draft : std::uint8_t { k4, k6, k7, k2019, k2020 };
@@ -77,21 +79,12 @@ class SchemaReader {
     std::string base;
     std::string place;
   };
-  // While it lives, errors name this place.
-  class Inside {
-   public:
-    Inside(SchemaReader& parser, std::string_view name) : place_(parser.place_), before_(parser.place_.size()) {
-      place_ += '/';
-      place_ += name.substr(0, 100);
-    }
-    ~Inside() { place_.resize(before_); }
-    Inside(const Inside&) = delete;
-    Inside& operator=(const Inside&) = delete;
-
-   private:
-    std::string& place_;
-    std::size_t before_;
-  };
+  // Errors name this place until the result is destroyed.
+  auto enter(std::string_view name) {
+    const std::size_t before = place_.size();
+    place_.append("/").append(name.substr(0, 100));
+    return absl::Cleanup([this, before] { place_.resize(before); });
+  }
 
   [[nodiscard]] std::unexpected<Error> refuse(std::string_view why) const {
     return fail(Errc::kMalformed, fmt::format("{}: {}", place_, why));
@@ -103,27 +96,23 @@ class SchemaReader {
       return json.find(word) != nullptr && (is_new() || std::ranges::find(kNewWords, word) == kNewWords.end());
     });
   }
-  Node& add(Kind kind) {
-    Node& node = nodes_.emplace_back();
-    node.kind = kind;
-    return node;
-  }
+  Node* add(Node node) { return &nodes_.emplace_back(std::move(node)); }
 
-  Node& add_part(Kind kind, std::vector<Node*>& parts) { return *parts.emplace_back(&add(kind)); }
+  Node& add_part(Kind kind, std::vector<Node*>& parts) { return *parts.emplace_back(add({kind})); }
 
   // A schema that is referred to from several places is read once.
   Result<const Node*> read(const Json& json, const std::string& base) {
     const auto place = reinterpret_cast<std::uintptr_t>(&json);
     if (const auto* known = known_.find(place)) return *known;
     if (json.kind() == Json::Kind::kBool) {
-      return known_[place] = &add(json.as_bool() ? Kind::kAnything : Kind::kNothing);
+      return known_[place] = add({json.as_bool() ? Kind::kAnything : Kind::kNothing});
     }
     if (!json.is_object()) return refuse("a schema must be an object, or true or false");
     const std::string id = json.text_of(draft_ == Draft::k4 ? "id" : "$id");
     const std::string own = id.empty() || id.starts_with('#') ? base : resolve_address(base, id);
     std::vector<Node*> parts;
     DOHLE_TRY(read_parts(json, own, parts));
-    Node* out = parts.size() == 1 ? parts.front() : &add(parts.empty() ? Kind::kAnything : Kind::kCombined);
+    Node* out = parts.size() == 1 ? parts.front() : add({parts.empty() ? Kind::kAnything : Kind::kCombined});
     if (parts.size() > 1) out->parts.assign(parts.begin(), parts.end());
     out->source = &json;
     known_[place] = out;
@@ -158,11 +147,11 @@ class SchemaReader {
   }
 
   Result<std::vector<const Node*>> read_list(std::string_view word, const Json& list, const std::string& base) {
-    const Inside inside(*this, word);
+    const auto inside = enter(word);
     if (!list.is_array()) return refuse("it must be a list of schemas");
     std::vector<const Node*> inner;
     for (std::size_t at = 0; at < list.items().size(); ++at) {
-      const Inside item(*this, std::to_string(at));
+      const auto item = enter(std::to_string(at));
       DOHLE_ASSIGN(const Node* one, read(list.items()[at], base));
       inner.push_back(one);
     }
@@ -188,10 +177,9 @@ class SchemaReader {
       if (type->is_string()) {
         parts.push_back(typed.front());
       } else {
-        Node& any = add(Kind::kCombined);
+        Node& any = add_part(Kind::kCombined, parts);
         any.criterion = Node::Criterion::kAny;
         any.parts.assign(typed.begin(), typed.end());
-        parts.push_back(&any);
       }
     }
     // Keywords for other types than those hold where a value happens to have that type.
@@ -227,13 +215,13 @@ class SchemaReader {
   Result<const Node*> read_member(const Json& json, std::string_view word, const std::string& base) {
     const Json* member = json.find(word);
     if (member == nullptr) return nullptr;
-    const Inside inside(*this, word);
+    const auto inside = enter(word);
     return read(*member, base);
   }
 
   Result<Node*> read_type(std::string_view type, const Json& json, const std::string& base) {
-    if (type == "boolean") return &add(Kind::kBoolean);
-    if (type == "null") return &add(Kind::kNull);
+    if (type == "boolean") return add({Kind::kBoolean});
+    if (type == "null") return add({Kind::kNull});
     if (type == "string") return read_string(json);
     if (type == "array") return read_array(json, base);
     if (type == "object") return read_object(json, base);
@@ -291,9 +279,7 @@ class SchemaReader {
       DOHLE_TRY(read_limit(json, "exclusiveMinimum", rules.exclusive_minimum));
       DOHLE_TRY(read_limit(json, "exclusiveMaximum", rules.exclusive_maximum));
     }
-    Node& node = add(Kind::kNumber);
-    node.number = std::make_unique<NumberRules>(rules);
-    return &node;
+    return add({.kind = Kind::kNumber, .number = std::make_unique<NumberRules>(rules)});
   }
 
   Result<Node*> read_string(const Json& json) {
@@ -304,9 +290,7 @@ class SchemaReader {
       if (!pattern->is_string()) return refuse("\"pattern\" must be a regular expression");
       rules.pattern = pattern->as_string();
     }
-    Node& node = add(Kind::kString);
-    node.string = std::make_unique<StringRules>(std::move(rules));
-    return &node;
+    return add({.kind = Kind::kString, .string = std::make_unique<StringRules>(std::move(rules))});
   }
 
   Result<Node*> read_array(const Json& json, const std::string& base) {
@@ -338,9 +322,7 @@ class SchemaReader {
       if (rules.contains != nullptr && !rules.min_contains) rules.min_contains = 1;
       DOHLE_ASSIGN(rules.unevaluated, read_member(json, "unevaluatedItems", base));
     }
-    Node& node = add(Kind::kArray);
-    node.array = std::make_unique<ArrayRules>(std::move(rules));
-    return &node;
+    return add({.kind = Kind::kArray, .array = std::make_unique<ArrayRules>(std::move(rules))});
   }
 
   // Whether there may be more than what is named, and what that has to be.
@@ -361,17 +343,17 @@ class SchemaReader {
   Result<> read_named(const Json& json, std::string_view word, const std::string& base, Take take) {
     const Json* member = json.find(word);
     if (member == nullptr) return {};
-    const Inside inside(*this, word);
+    const auto inside = enter(word);
     if (!member->is_object()) return refuse("it must be an object whose members are schemas");
     for (const Json::Member& one : member->members()) {
-      const Inside named(*this, one.name);
+      const auto named = enter(one.name);
       DOHLE_ASSIGN(const Node* node, read(one.value, base));
       take(one.name, node);
     }
     return {};
   }
 
-  Result<> read_names(const Json& list, std::string_view word, std::set<std::string>& out) const {
+  Result<> read_names(const Json& list, std::string_view word, auto& out) const {
     for (const Json& one : list.items()) {
       if (!one.is_string()) return refuse(fmt::format("\"{}\" must have a list of names", word));
       out.insert(one.as_string());
@@ -383,9 +365,9 @@ class SchemaReader {
     for (const std::string_view word : {"dependencies", "dependentRequired"}) {
       const Json* member = json.find(word);
       if (member == nullptr || is_new() != (word == "dependentRequired")) continue;
-      const Inside inside(*this, word);
+      const auto inside = enter(word);
       for (const Json::Member& one : member->members()) {
-        const Inside named(*this, one.name);
+        const auto named = enter(one.name);
         if (one.value.is_array()) {
           DOHLE_TRY(read_names(one.value, word, rules.needed_properties[one.name]));
         } else {
@@ -410,9 +392,7 @@ class SchemaReader {
                          [&](const std::string& name, const Node* node) { rules.patterns.emplace_back(name, node); }));
     if (const Json* required = json.find("required")) {
       if (!required->is_array()) return refuse("\"required\" must be a list of names");
-      std::set<std::string> names;
-      DOHLE_TRY(read_names(*required, "required", names));
-      rules.required.insert(names.begin(), names.end());
+      DOHLE_TRY(read_names(*required, "required", rules.required));
     }
     DOHLE_TRY(read_rest(json, "additionalProperties", base, rules.allows_more, rules.more_properties));
     DOHLE_TRY(read_needs(json, base, rules));
@@ -422,9 +402,7 @@ class SchemaReader {
     if (is_new()) {
       DOHLE_ASSIGN(rules.unevaluated, read_member(json, "unevaluatedProperties", base));
     }
-    Node& node = add(Kind::kObject);
-    node.object = std::make_unique<ObjectRules>(std::move(rules));
-    return &node;
+    return add({.kind = Kind::kObject, .object = std::make_unique<ObjectRules>(std::move(rules))});
   }
 
   Draft draft_;
@@ -436,17 +414,6 @@ class SchemaReader {
 };
 
 }  // namespace
-
-Result<const Node*> parse(const Json& document, const std::vector<NamedDocument>& references, std::deque<Node>& nodes) {
-  const Draft draft = draft_of(document);
-  const std::string_view id_keyword = draft == Draft::k4 ? "id" : "$id";
-  const std::string id = document.text_of(id_keyword);
-  const std::string base = id.starts_with('#') ? "" : id.substr(0, id.find('#'));
-  Addresses addresses;
-  addresses.add(base, document, id_keyword);
-  for (const auto& [name, json] : references) addresses.add(resolve_address(base, name), *json, id_keyword);
-  return SchemaReader(draft, addresses, nodes).parse(document, base);
-}
 
 const Node& resolved(const Node& node) {
   static const Node kAnything;
@@ -461,40 +428,35 @@ const Node& resolved(const Node& node) {
 
 std::string described(const Node& node) {
   const Node& what = resolved(node);
-  const auto words = [&](std::string_view word) { return fmt::format("{} of {} schemas", word, what.parts.size()); };
-  switch (what.kind) {
-    case Kind::kAnything:
-      return "anything";
-    case Kind::kNothing:
-      return "nothing";
-    case Kind::kBoolean:
-      return "boolean";
-    case Kind::kNull:
-      return "null";
-    case Kind::kNumber:
-      return what.number->is_integer ? "integer" : "number";
-    case Kind::kString:
-      return "string";
-    case Kind::kArray:
-      return "array";
-    case Kind::kObject:
-      return "object";
-    case Kind::kEnum:
-      return "enum";
-    case Kind::kConst:
-      return "const";
-    case Kind::kNot:
-      return "not";
-    case Kind::kCombined:
-      return words(what.criterion == Node::Criterion::kAll   ? "allOf"
-                   : what.criterion == Node::Criterion::kAny ? "anyOf"
-                                                             : "oneOf");
-    case Kind::kConditional:
-      return "if";
-    case Kind::kReference:
-      break;
-  }
-  return "a reference";
+  // In the order of the enumerators.
+  constexpr std::array kKinds{"anything", "nothing", "boolean", "null", "number",      "string", "array",
+                              "object",   "enum",    "const",   "not",  "combination", "if"};
+  constexpr std::array kCriteria{"allOf", "anyOf", "oneOf"};
+  if (what.kind == Kind::kNumber && what.number->is_integer) return "integer";
+  if (what.kind != Kind::kCombined) return kKinds.at(std::to_underlying(what.kind));
+  return fmt::format("{} of {} schemas", kCriteria.at(std::to_underlying(what.criterion)), what.parts.size());
 }
 
-}  // namespace dohle::registry::json_schema
+}  // namespace json_schema
+
+Result<std::shared_ptr<const ParsedSchema>> JsonSchema::parse(std::string_view text,
+                                                              std::span<const NamedText> references, bool /*is_new*/) {
+  std::shared_ptr<JsonSchema> out(new JsonSchema());
+  Json& document = out->documents_.emplace_back();
+  DOHLE_ASSIGN(document, parse_json(text));
+  const json_schema::Draft draft = json_schema::draft_of(document);
+  const std::string_view id_keyword = draft == json_schema::Draft::k4 ? "id" : "$id";
+  const std::string id = document.text_of(id_keyword);
+  const std::string base = id.substr(0, id.find('#'));
+  json_schema::Addresses addresses;
+  addresses.add(base, document, id_keyword);
+  for (const auto& [name, source] : references) {
+    auto json = parse_json(source);
+    if (!json) return fail(Errc::kMalformed, fmt::format("{}: {}", name, json.error().message));
+    addresses.add(json_schema::resolve_address(base, name), out->documents_.emplace_back(std::move(*json)), id_keyword);
+  }
+  DOHLE_ASSIGN(out->root_, json_schema::SchemaReader(draft, addresses, out->nodes_).parse(document, base));
+  return out;
+}
+
+}  // namespace dohle::registry

@@ -29,22 +29,11 @@ bool is_same(const Json& a, const Json& b) {
 }
 
 std::string_view type_of(const Json& value) {
-  switch (value.kind()) {
-    case Json::Kind::kNull:
-      return "null";
-    case Json::Kind::kBool:
-      return "boolean";
-    case Json::Kind::kInteger:
-    case Json::Kind::kNumber:
-      return "number";
-    case Json::Kind::kString:
-      return "string";
-    case Json::Kind::kArray:
-      return "array";
-    case Json::Kind::kObject:
-      return "object";
-  }
-  return "";
+  if (value.is_null()) return "null";
+  if (value.is_string()) return "string";
+  if (value.is_array()) return "array";
+  if (value.is_object()) return "object";
+  return ExactNumber::is_number(value) ? "number" : "boolean";
 }
 
 constexpr std::size_t kShownBytes = 100;
@@ -252,13 +241,7 @@ class Validator {
   }
 
   Result<> check_string(const StringRules& rules, const std::string& value) {
-    const std::int64_t length = count_utf8_characters(value);
-    if (rules.min_length && length < *rules.min_length) {
-      return refuse(fmt::format("{} characters are less than {}", length, *rules.min_length));
-    }
-    if (rules.max_length && length > *rules.max_length) {
-      return refuse(fmt::format("{} characters are more than {}", length, *rules.max_length));
-    }
+    DOHLE_TRY(check_count("characters", count_utf8_characters(value), rules.min_length, rules.max_length));
     if (!rules.pattern) return {};
     const std::optional<bool> matches = is_found(*rules.pattern, value);
     if (!matches) ++skipped_keywords_;

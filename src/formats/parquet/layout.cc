@@ -205,11 +205,10 @@ class LayoutBuilder {
     element.fixed_size = node.fixed_size = static_cast<std::size_t>(schema.size);
     element.annotation = annotation_of(schema);
     node.symbols = schema.symbols;
-    const Json properties = Json::object(schema.properties);
-    at.is_decimal = properties.text_of("logicalType") == "decimal";
+    at.is_decimal = schema.property("logicalType").as_string() == "decimal";
     if (at.is_decimal) {
-      element.scale = properties.integer_of("scale", 0);
-      element.precision = properties.integer_of("precision", 0);
+      element.scale = schema.integer_property("scale", 0);
+      element.precision = schema.integer_property("precision", 0);
       if (element.annotation != kDecimalType || element.precision > kMaxPrecision) {
         return reject(at,
                       fmt::format("it is a decimal of precision {} and scale {}", element.precision, element.scale));

@@ -1,9 +1,20 @@
-#include "protobuf/built_in_files.h"
-
+// The .proto files that Confluent's serializers import without registering them as references.
 #include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
+#include <google/protobuf/any.pb.h>
+#include <google/protobuf/api.pb.h>
+#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/field_mask.pb.h>
+#include <google/protobuf/source_context.pb.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
+#include <google/protobuf/type.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
+#include "protobuf/files.h"
 
 namespace dohle::registry::protobuf {
 namespace {
@@ -69,12 +80,26 @@ constexpr std::array kBuiltInFiles = {
 
 }  // namespace
 
-std::optional<std::string> built_in_source(std::string_view name) {
+namespace pb = google::protobuf;
+
+bool find_known_file(const std::string& name, pb::FileDescriptorProto& out) {
+  for (const pb::Descriptor* one :
+       {pb::FileDescriptorProto::descriptor(), pb::Any::descriptor(), pb::Api::descriptor(), pb::Duration::descriptor(),
+        pb::Empty::descriptor(), pb::FieldMask::descriptor(), pb::SourceContext::descriptor(), pb::Struct::descriptor(),
+        pb::Timestamp::descriptor(), pb::Type::descriptor(), pb::StringValue::descriptor()}) {
+    if (one->file()->name() != name) continue;
+    one->file()->CopyTo(&out);
+    return true;
+  }
   const auto file = std::ranges::find(kBuiltInFiles, name, &BuiltInFile::name);
-  if (file == kBuiltInFiles.end()) return std::nullopt;
+  if (file == kBuiltInFiles.end()) return false;
   std::string package(name.substr(0, name.rfind('/')));
   std::ranges::replace(package, '/', '.');
-  return fmt::format("syntax = \"proto3\"; package {}; {}", package, file->body);
+  auto parsed = read_file(fmt::format("syntax = \"proto3\"; package {}; {}", package, file->body));
+  if (!parsed) return false;
+  out = std::move(*parsed);
+  out.set_name(name);
+  return true;
 }
 
 }  // namespace dohle::registry::protobuf

@@ -1,16 +1,15 @@
-#include "protobuf/compatibility.h"
-
-#include <map>
-#include <optional>
+// Whether messages written with one .proto file can be read with another, by the rules of Confluent's registry.
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
+#include <formats/protobuf/protobuf_schema.h>
 #include <google/protobuf/descriptor.pb.h>
 
-namespace dohle::registry::protobuf {
+namespace dohle::registry {
+namespace protobuf {
 
 namespace pb = google::protobuf;
 
@@ -18,15 +17,10 @@ namespace {
 
 constexpr std::size_t kMaxTold = 100;
 
-struct Advice {
-  std::string_view to_reader;
-  std::string_view to_writer;
-};
-constexpr Advice kType = {"keep the type, or give the field a new number",
-                          "keep the type, or give the field a new number"};
-constexpr Advice kMessage = {"keep the message", "keep the message"};
-constexpr Advice kRequired = {"make it optional", "make it optional"};
-constexpr Advice kOneof = {"leave the fields where they were", "leave the fields where they were"};
+constexpr Advice kType = {"keep the type, or give the field a new number"};
+constexpr Advice kMessage = {"keep the message"};
+constexpr Advice kRequired = {"make it optional"};
+constexpr Advice kOneof = {"leave the fields where they were"};
 
 // Types of one kind are written alike, so that one can be read as another.
 enum class Wire : std::uint8_t { kVarint, kZigzag, kText, kFixed32, kFixed64, kFloat, kDouble, kMap, kMessage };
@@ -83,23 +77,22 @@ std::string_view local_name(const pb::Descriptor& message) {
 
 class Comparison {
  public:
-  void compare_files(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
+  std::vector<Conflict> compare_files(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
     if (reader.package() != writer.package()) {
       tell("PACKAGE_CHANGED", "the package", reader.package().empty() ? "none" : reader.package(),
-           writer.package().empty() ? "none" : writer.package(), {"keep the package", "keep the package"});
+           writer.package().empty() ? "none" : writer.package(), {"keep the package"});
     }
     for (int at = 0; at < writer.message_type_count(); ++at) {
       const pb::Descriptor& other = *writer.message_type(at);
       compare_named(reader.FindMessageTypeByName(other.name()), other);
     }
+    return std::move(told_);
   }
-  [[nodiscard]] std::vector<Conflict> take() { return std::move(told_); }
 
  private:
   void tell(std::string rule, std::string place, std::string reader, std::string writer, Advice advice) {
     if (told_.size() == kMaxTold) return;
-    told_.push_back({std::move(rule), std::move(place), std::move(reader), std::move(writer),
-                     std::string(advice.to_reader), std::string(advice.to_writer)});
+    told_.push_back({std::move(rule), std::move(place), std::move(reader), std::move(writer), advice});
   }
   void tell_field(std::string rule, const pb::FieldDescriptor& field, std::string reader, std::string writer,
                   Advice advice) {
@@ -125,8 +118,7 @@ class Comparison {
       } else if (other.is_required()) {
         tell_field("REQUIRED_FIELD_REMOVED", other, "no such field", described(other), kRequired);
       } else if (const auto* oneof = other.real_containing_oneof(); oneof != nullptr && !is_gone(reader, *oneof)) {
-        tell_field("ONEOF_FIELD_REMOVED", other, "no such field", described(other),
-                   {"keep the field", "keep the field"});
+        tell_field("ONEOF_FIELD_REMOVED", other, "no such field", described(other), {"keep the field"});
       }
     }
     for (int at = 0; at < reader.field_count(); ++at) {
@@ -206,11 +198,10 @@ class Comparison {
 };
 
 }  // namespace
+}  // namespace protobuf
 
-std::vector<Conflict> find_conflicts(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
-  Comparison comparison;
-  comparison.compare_files(reader, writer);
-  return comparison.take();
+Result<std::vector<Conflict>> ProtobufSchema::find_conflicts(const ParsedSchema& writer) const {
+  return protobuf::Comparison().compare_files(file(), static_cast<const ProtobufSchema&>(writer).file());
 }
 
-}  // namespace dohle::registry::protobuf
+}  // namespace dohle::registry

@@ -3,23 +3,11 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <google/protobuf/any.pb.h>
-#include <google/protobuf/api.pb.h>
 #include <google/protobuf/compiler/parser.h>
-#include <google/protobuf/duration.pb.h>
-#include <google/protobuf/empty.pb.h>
-#include <google/protobuf/field_mask.pb.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-#include <google/protobuf/source_context.pb.h>
-#include <google/protobuf/struct.pb.h>
-#include <google/protobuf/timestamp.pb.h>
-#include <google/protobuf/type.pb.h>
-#include <google/protobuf/wrappers.pb.h>
 
 #include <base/base64.h>
-
-#include "protobuf/built_in_files.h"
 
 namespace dohle::registry::protobuf {
 
@@ -94,24 +82,6 @@ Result<pb::FileDescriptorProto> read_file(std::string_view text) {
   const auto bytes = base64_decode(text);
   if (bytes && !bytes->empty() && out.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) return out;
   return fail(Errc::kMalformed, errors.text().empty() ? "it is not a valid .proto file" : errors.text());
-}
-
-bool find_known_file(const std::string& name, pb::FileDescriptorProto& out) {
-  for (const pb::Descriptor* one :
-       {pb::FileDescriptorProto::descriptor(), pb::Any::descriptor(), pb::Api::descriptor(), pb::Duration::descriptor(),
-        pb::Empty::descriptor(), pb::FieldMask::descriptor(), pb::SourceContext::descriptor(), pb::Struct::descriptor(),
-        pb::Timestamp::descriptor(), pb::Type::descriptor(), pb::StringValue::descriptor()}) {
-    if (one->file()->name() != name) continue;
-    one->file()->CopyTo(&out);
-    return true;
-  }
-  const auto source = built_in_source(name);
-  if (!source) return false;
-  auto file = read_file(*source);
-  if (!file) return false;
-  out = std::move(*file);
-  out.set_name(name);
-  return true;
 }
 
 }  // namespace dohle::registry::protobuf

@@ -10,6 +10,8 @@
 
 namespace dohle::registry::protobuf {
 
+inline constexpr const char* kMetaFile = "confluent/meta.proto";
+
 // Types are named as in the text; nothing is looked up. kMalformed names line and column.
 [[nodiscard]] Result<google::protobuf::FileDescriptorProto> read_file(std::string_view text);
 

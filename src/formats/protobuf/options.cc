@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/text_format.h>
 
 namespace dohle::registry::protobuf {
 
@@ -21,12 +22,6 @@ std::vector<const pb::FieldDescriptor*> fields_of(const pb::Message& message, bo
   return out;
 }
 
-std::string list_text(const std::vector<std::string>& items, char open, char close) {
-  std::string lines;
-  for (const std::string& item : items) lines += item + (&item == &items.back() ? "\n" : ",\n");
-  return fmt::format("{}\n{}{}", open, indented(lines), close);
-}
-
 std::string message_text(const pb::Message& message, bool by_name);
 
 // `index` is -1 for a field that does not repeat.
@@ -34,8 +29,6 @@ std::string value_text(const pb::Message& message, const pb::FieldDescriptor& fi
   const pb::Reflection& read = *message.GetReflection();
   const bool many = index >= 0;
   switch (field.cpp_type()) {
-    case pb::FieldDescriptor::CPPTYPE_BOOL:
-      return (many ? read.GetRepeatedBool(message, &field, index) : read.GetBool(message, &field)) ? "true" : "false";
     case pb::FieldDescriptor::CPPTYPE_ENUM:
       return many ? read.GetRepeatedEnum(message, &field, index)->name() : read.GetEnum(message, &field)->name();
     case pb::FieldDescriptor::CPPTYPE_STRING:
@@ -43,20 +36,16 @@ std::string value_text(const pb::Message& message, const pb::FieldDescriptor& fi
     case pb::FieldDescriptor::CPPTYPE_MESSAGE:
       return message_text(many ? read.GetRepeatedMessage(message, &field, index) : read.GetMessage(message, &field),
                           by_name);
-    case pb::FieldDescriptor::CPPTYPE_INT32:
-      return std::to_string(many ? read.GetRepeatedInt32(message, &field, index) : read.GetInt32(message, &field));
-    case pb::FieldDescriptor::CPPTYPE_UINT32:
-      return std::to_string(many ? read.GetRepeatedUInt32(message, &field, index) : read.GetUInt32(message, &field));
-    case pb::FieldDescriptor::CPPTYPE_INT64:
-      return std::to_string(many ? read.GetRepeatedInt64(message, &field, index) : read.GetInt64(message, &field));
-    case pb::FieldDescriptor::CPPTYPE_UINT64:
-      return std::to_string(many ? read.GetRepeatedUInt64(message, &field, index) : read.GetUInt64(message, &field));
     case pb::FieldDescriptor::CPPTYPE_FLOAT:
       return fmt::format("{}", many ? read.GetRepeatedFloat(message, &field, index) : read.GetFloat(message, &field));
     case pb::FieldDescriptor::CPPTYPE_DOUBLE:
       return fmt::format("{}", many ? read.GetRepeatedDouble(message, &field, index) : read.GetDouble(message, &field));
+    default: {  // integers and booleans
+      std::string text;
+      pb::TextFormat::PrintFieldValueToString(message, &field, index, &text);
+      return text;
+    }
   }
-  return "";
 }
 
 std::vector<std::string> values_text(const pb::Message& message, const pb::FieldDescriptor& field, bool by_name) {
@@ -114,6 +103,10 @@ std::string proto_quoted(std::string_view text) {
     }
   }
   return out + "\"";
+}
+
+std::string list_text(const std::vector<std::string>& items, char open, char close) {
+  return fmt::format("{}\n{}{}", open, indented(fmt::format("{}\n", fmt::join(items, ",\n"))), close);
 }
 
 std::string indented(std::string_view text) {

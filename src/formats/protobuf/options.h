@@ -20,6 +20,8 @@ struct OptionText {
 void sort_by_name(std::vector<OptionText>& options);
 // A text in quotes, with what would end it, or its line, escaped.
 [[nodiscard]] std::string proto_quoted(std::string_view text);
+// One indented line for each item. There must be at least one.
+[[nodiscard]] std::string list_text(const std::vector<std::string>& items, char open, char close);
 // Each line two further in.
 [[nodiscard]] std::string indented(std::string_view text);
 

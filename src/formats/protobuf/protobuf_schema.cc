@@ -12,8 +12,6 @@
 #include <google/protobuf/util/json_util.h>
 #include <formats/avro/binary.h>
 
-#include "protobuf/built_in_files.h"
-#include "protobuf/compatibility.h"
 #include "protobuf/files.h"
 #include "protobuf/json_mapping.h"
 #include "protobuf/tags.h"
@@ -179,10 +177,6 @@ std::optional<std::string> ProtobufSchema::formatted(std::string_view format) co
   pb::FileDescriptorProto out;
   impl_->file->CopyTo(&out);
   return base64_encode(as_bytes(out.SerializeAsString()));
-}
-
-Result<std::vector<Conflict>> ProtobufSchema::find_conflicts(const ParsedSchema& writer) const {
-  return protobuf::find_conflicts(*impl_->file, *static_cast<const ProtobufSchema&>(writer).impl_->file);
 }
 
 Result<std::vector<std::uint8_t>> ProtobufSchema::encode(const Json& value) const {

@@ -1,11 +1,13 @@
 #include "protobuf/text.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <google/protobuf/descriptor.h>
@@ -61,9 +63,7 @@ class TextWriter {
   static std::string in_brackets(const std::vector<OptionText>& options) {
     if (options.empty()) return "";
     if (options.size() == 1) return fmt::format(" [{}]", options.front().text);
-    std::string lines;
-    for (const OptionText& option : options) lines += option.text + (&option == &options.back() ? "\n" : ",\n");
-    return fmt::format(" [\n{}]", indented(lines));
+    return " " + list_text(to_vector(options, &OptionText::text), '[', ']');
   }
 
   [[nodiscard]] std::string imports_of(const pb::FileDescriptorProto& file) const {
@@ -93,14 +93,12 @@ class TextWriter {
     for (const auto& range : message.reserved_range()) {
       ranges.emplace_back(range.start(), range_text(range.start(), range.end() - (is_open ? 1 : 0)));
     }
-    std::vector<std::string> names;
-    for (const std::string& name : message.reserved_name()) names.push_back(proto_quoted(name));
+    std::vector<std::string> names = to_vector(message.reserved_name(), proto_quoted);
     if (normalizes_) {
       std::ranges::sort(ranges);
       std::ranges::sort(names);
     }
-    std::vector<std::string> numbers;
-    for (const auto& [first, text] : ranges) numbers.push_back(text);
+    const auto numbers = to_vector(ranges, &std::pair<int, std::string>::second);
     std::string out;
     for (const auto& list : {numbers, names}) {
       if (!list.empty()) out += fmt::format("reserved {};\n", fmt::join(list, normalizes_ ? ";\nreserved " : ", "));
@@ -144,19 +142,16 @@ class TextWriter {
 
   // Those that stand in the text: an optional field of proto3 has one that does not.
   [[nodiscard]] std::vector<int> oneofs_of(const pb::DescriptorProto& message) const {
-    std::vector<std::pair<int, int>> found;  // by the lowest number in them
+    std::multimap<int, int> found;  // by the lowest number in them
     for (int at = 0; at < message.oneof_decl_size(); ++at) {
       int first = -1;
       for (const auto& field : message.field()) {
         if (!is_in_oneof(field) || field.oneof_index() != at) continue;
         first = first < 0 ? field.number() : std::min(first, field.number());
       }
-      if (first >= 0) found.emplace_back(normalizes_ ? first : at, at);
+      if (first >= 0) found.emplace(normalizes_ ? first : at, at);
     }
-    std::ranges::sort(found);
-    std::vector<int> out;
-    for (const auto& [first, at] : found) out.push_back(at);
-    return out;
+    return map_values(found);
   }
 
   // The field that has this type as its group; null for none.
@@ -182,17 +177,14 @@ class TextWriter {
 
   // Of a oneof, or of none: -1.
   std::string fields_text(const pb::DescriptorProto& message, const pb::DescriptorProto& resolved, int oneof) {
-    std::vector<std::pair<int, std::string>> fields;
+    std::multimap<int, std::string> fields;
     for (int at = 0; at < message.field_size(); ++at) {
       const auto& field = message.field(at);
       if ((is_in_oneof(field) ? field.oneof_index() : -1) != oneof) continue;
       if (field.type() == pb::FieldDescriptorProto::TYPE_GROUP) continue;
-      fields.emplace_back(normalizes_ ? field.number() : at, field_text(field, resolved.field(at), &message));
+      fields.emplace(normalizes_ ? field.number() : at, field_text(field, resolved.field(at), &message));
     }
-    std::ranges::sort(fields);
-    std::string out;
-    for (const auto& [place, text] : fields) out += text;
-    return out;
+    return fmt::format("{}", fmt::join(map_values(fields), ""));
   }
 
   [[nodiscard]] std::string label_text(const pb::FieldDescriptorProto& field) const {

@@ -7,8 +7,6 @@
 
 #include <formats/avro/schema.h>
 
-#include "avro/address.h"
-
 namespace dohle::registry::avro {
 
 class CanonicalWriter {
@@ -29,7 +27,7 @@ class CanonicalWriter {
 
  private:
   Json write_named(const Schema& schema) {
-    if (!written_.insert(address_of(schema)).second) return schema.full_name();
+    if (!written_.insert(schema.full_name()).second) return schema.full_name();
     Json out = Json::object();
     out.add("name", schema.full_name());
     out.add("type", schema.is_error ? "error" : name_of(schema.type));
@@ -49,7 +47,7 @@ class CanonicalWriter {
     return out;
   }
 
-  std::set<std::uintptr_t> written_;  // by address
+  std::set<std::string> written_;  // by address
 };
 
 [[nodiscard]] inline std::string canonical_form(const Document& document) {

@@ -50,14 +50,11 @@ bool fits_plain(const avro::Schema& schema, const Json& value) {
 }
 
 bool is_same_type(const avro::Schema& writer, const avro::Schema& reader) {
-  return writer.type == reader.type &&
-         (writer.name == reader.name || std::ranges::count(reader.aliases, writer.full_name()) > 0);
+  return writer.type == reader.type && avro::has_name_of(reader, writer);
 }
 
 bool can_read(const avro::Schema& writer, const avro::Schema& reader) {
-  const auto is_text = [](Type type) { return type == Type::kString || type == Type::kBytes; };
-  const bool is_widened = writer.type >= Type::kInt && writer.type < reader.type && reader.type <= Type::kDouble;
-  return is_same_type(writer, reader) || is_widened || (is_text(writer.type) && is_text(reader.type));
+  return is_same_type(writer, reader) || avro::is_promoted(reader.type, writer.type);
 }
 
 // An array or object with `convert` applied to each of its values.
@@ -207,9 +204,7 @@ class Subschemas {
     if (parts_.empty() || (!value.is_array() && !value.is_object())) return value;
     if (value.is_array()) {
       const Subschemas items = below("items");
-      Json out = Json::array();
-      for (const Json& item : value.items()) out.add(items.prune(item));
-      return out;
+      return Json::array_of(value.items(), [&](const Json& item) { return items.prune(item); });
     }
     Json out = Json::object();
     for (const auto& [name, member] : value.members()) {

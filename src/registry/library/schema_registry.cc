@@ -157,16 +157,12 @@ class SchemaRegistryCore {
   };
 
   static dohle::Result<std::unique_ptr<SchemaRegistryCore>> open(const Settings& settings) {
-    DOHLE_ASSIGN(Options options, read_options(settings));
-    std::unique_ptr<SchemaRegistryCore> out(new SchemaRegistryCore(std::move(options)));
-    dohle::Result<> opened;
+    DOHLE_ASSIGN(const Options options, read_options(settings));
+    std::unique_ptr<SchemaRegistryCore> out(new SchemaRegistryCore(options));
     out->guest_.run([&] {
-      auto connection = RegistryConnection::open(out->guest_.shard(), out->options_.urls, out->options_.login,
-                                                 out->options_.ssl);
-      if (connection) out->connection_.emplace(std::move(*connection));
-      if (!connection) opened = fail(connection.error());
+      out->connection_ = RegistryConnection::open(out->guest_.shard(), options.urls, options.login, options.ssl);
     });
-    DOHLE_TRY(opened);
+    if (!out->connection_) return fail(out->connection_.error());
     return out;
   }
 
@@ -304,7 +300,7 @@ class SchemaRegistryCore {
 
   Options options_;
   runtime::GuestShard guest_{runtime::GuestShard::Drive::kByCaller};
-  std::optional<RegistryConnection> connection_;
+  dohle::Result<RegistryConnection> connection_ = fail(Errc::kClosed);
   std::map<std::string, std::int32_t, std::less<>> written_;  // ids by subject, type and text
   std::map<std::string, Known, std::less<>> known_;  // by SchemaTag::id
   std::map<std::string, std::shared_ptr<const registry::ParsedSchema>> readers_;  // by text and references

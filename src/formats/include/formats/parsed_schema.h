@@ -21,14 +21,19 @@ struct NamedText {
   std::string text;
 };
 
+// How to resolve a conflict, for the author of each schema. Both are literals.
+struct Advice {
+  std::string_view to_reader;
+  std::string_view to_writer = to_reader;
+};
+
 // Why a schema cannot read what another one has written.
 struct Conflict {
   std::string rule;    // as Confluent's registry calls it: "TYPE_MISMATCH"
   std::string place;   // "field customer.zip (at /fields/2/type)"
   std::string reader;  // what is there
   std::string writer;
-  std::string advice_to_reader;  // what whoever changes that schema can do about it
-  std::string advice_to_writer;
+  Advice advice;
 };
 
 class ParsedSchema {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -77,6 +78,9 @@ class RegistryConnection {
   [[nodiscard]] runtime::Task<Result<std::pair<std::int32_t, std::string>>> locate(serde::SchemaTag tag,
                                                                                    std::string subject);
   [[nodiscard]] runtime::Task<Result<bool>> has_version_in(serde::SchemaTag tag, std::string subject);
+  using SeenReferences = std::set<std::pair<std::string, std::int32_t>>;
+  [[nodiscard]] runtime::Task<Result<>> add_referenced(std::vector<SchemaReference> references, SeenReferences& seen,
+                                                       std::vector<NamedText>& texts);
   // From an answer that describes a schema.
   [[nodiscard]] runtime::Task<Result<RegisteredText>> with_references(std::int32_t id, Json answer);
 

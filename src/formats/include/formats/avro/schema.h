@@ -71,8 +71,15 @@ struct Schema {
   [[nodiscard]] std::string full_name() const { return space.empty() ? name : space + "." + name; }
   // "record shop.Order", "int", "union of null and string": for people.
   [[nodiscard]] std::string described() const;
+  // A null Json if it is absent.
+  [[nodiscard]] const Json& property(std::string_view key) const;
+  [[nodiscard]] std::int64_t integer_property(std::string_view key, std::int64_t default_value) const;
 };
 
+// Schema resolution: whether a number or text can be read as another, wider type.
+[[nodiscard]] bool is_promoted(Type reader, Type writer);
+// Names match without their namespaces, as in Avro for Java; an alias has to be the whole name.
+[[nodiscard]] bool has_name_of(const Schema& reader, const Schema& writer);
 // How the JSON encoding of a union names this type.
 [[nodiscard]] std::string union_tag(const Schema& branch);
 // The logical type that a schema's properties name, where it is valid on that type; else the specification has it
