@@ -1,6 +1,7 @@
 #include "data/json_converter.h"
 
 #include <algorithm>
+#include <deque>
 
 #include <connect/json_text.h>
 
@@ -47,15 +48,13 @@ class JsonConverter final : public Converter {
   Result<std::optional<std::string>> from_connect(const SchemaAndValue& data, std::string_view /*topic*/) override {
     if (!data.schema && data.value.is_null()) return std::nullopt;
     std::string out;
-    if (!config_.schemas) {
-      DOHLE_TRY(append_data(out, data.schema.get(), data.value, config_.data));
-      return out;
+    if (config_.schemas) {
+      out = "{\"schema\":";
+      DOHLE_TRY(append_known_schema(out, data.schema));
+      out += ",\"payload\":";
     }
-    out = "{\"schema\":";
-    DOHLE_TRY(append_known_schema(out, data.schema));
-    out += ",\"payload\":";
     DOHLE_TRY(append_data(out, data.schema.get(), data.value, config_.data));
-    out += '}';
+    if (config_.schemas) out += '}';
     return out;
   }
 

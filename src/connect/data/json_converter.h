@@ -1,10 +1,7 @@
 // org.apache.kafka.connect.json.JsonConverter: {"schema":...,"payload":...}, or the payload alone.
 #pragma once
 
-#include <deque>
 #include <memory>
-#include <string>
-#include <utility>
 
 #include <connect/converter.h>
 

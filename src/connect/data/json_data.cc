@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <base/base64.h>
@@ -33,6 +34,10 @@ bool is_in_range(Type type, std::int64_t number) {
     default:
       return type == Type::kInt64;
   }
+}
+
+bool takes_default(const Schema& schema, const JsonDataOptions& options) {
+  return !schema.default_value.is_null() && options.replace_null_with_default;
 }
 
 Result<> append_decimal(std::string& to, const Schema& schema, const Value& value, const JsonDataOptions& options) {
@@ -66,16 +71,17 @@ Result<> append_elements(std::string& to, const Schema& schema, const Value& val
 Result<> append_map(std::string& to, const Schema& schema, const Value& value, const JsonDataOptions& options) {
   const auto* map = value.as<Value::Map>();
   if (map == nullptr) return mismatch(schema);
-  const bool is_object = schema.keys && schema.keys->type == Type::kString;
+  const bool is_object = has_text_keys(schema, options);
   to += is_object ? '{' : '[';
   bool first = true;
   for (const auto& [key, held] : *map) {
     if (!std::exchange(first, false)) to += ',';
-    if (!is_object) to += '[';
+    if (!is_object) to += options.is_json_schema ? "{\"key\":" : "[";
     DOHLE_TRY(append_data(to, schema.keys.get(), key, options));
     to += is_object ? ':' : ',';
+    if (!is_object && options.is_json_schema) to += "\"value\":";
     DOHLE_TRY(append_data(to, schema.values.get(), held, options));
-    if (!is_object) to += ']';
+    if (!is_object) to += options.is_json_schema ? '}' : ']';
   }
   to += is_object ? '}' : ']';
   return {};
@@ -84,12 +90,21 @@ Result<> append_map(std::string& to, const Schema& schema, const Value& value, c
 Result<> append_struct(std::string& to, const Schema& schema, const Value& value, const JsonDataOptions& options) {
   const auto* fields = value.as<Value::Struct>();
   if (fields == nullptr || fields->fields.size() != schema.fields.size()) return mismatch(schema);
+  if (options.is_json_schema && schema.is(kJsonUnion)) {
+    const auto set = std::ranges::find_if_not(fields->fields, &Value::is_null);
+    if (set == fields->fields.end()) return append_data(to, nullptr, Value(), options);
+    return append_data(to, schema.fields[set - fields->fields.begin()].schema.get(), *set, options);
+  }
   to += '{';
+  bool first = true;
   for (std::size_t i = 0; i < schema.fields.size(); ++i) {
-    if (i > 0) to += ',';
+    const Schema* type = schema.fields[i].schema.get();
+    const bool may_omit = options.is_json_schema && !type->optional && !takes_default(*type, options);
+    if (may_omit && fields->fields[i].is_null()) continue;
+    if (!std::exchange(first, false)) to += ',';
     append_json_string(to, schema.fields[i].name);
     to += ':';
-    if (auto done = append_data(to, schema.fields[i].schema.get(), fields->fields[i], options); !done) {
+    if (auto done = append_data(to, type, fields->fields[i], options); !done) {
       return fail(done.error().code, fmt::format("{}: {}", schema.fields[i].name, done.error().message));
     }
   }
@@ -185,8 +200,19 @@ Result<Value> read_elements(const Schema& schema, Value json, const JsonDataOpti
   return json;
 }
 
+// The key or value of a map's entry, which each dialect finds in its own way. Null if the entry is malformed.
+Value* entry_part(Value& entry, std::size_t index, std::string_view name, const JsonDataOptions& options) {
+  if (!options.is_json_schema) {
+    auto* pair = entry.as<Value::List>();
+    return pair != nullptr && pair->size() == 2 ? &(*pair)[index] : nullptr;
+  }
+  auto* members = entry.as<Value::Map>();
+  Value::Entry* member = members == nullptr ? nullptr : find_by(*members, &Value::Entry::key, Value(name));
+  return member == nullptr ? nullptr : &member->value;
+}
+
 Result<Value> read_map(const Schema& schema, Value json, const JsonDataOptions& options) {
-  if (schema.keys && schema.keys->type == Type::kString) {
+  if (has_text_keys(schema, options)) {
     auto* map = json.as<Value::Map>();
     if (map == nullptr) return mismatch(schema);
     for (auto& entry : *map) {
@@ -198,16 +224,55 @@ Result<Value> read_map(const Schema& schema, Value json, const JsonDataOptions& 
   if (pairs == nullptr) return mismatch(schema);
   Value::Map out;
   for (Value& element : *pairs) {
-    auto* pair = element.as<Value::List>();
-    if (pair == nullptr || pair->size() != 2) return mismatch(schema);
-    DOHLE_ASSIGN(Value key, read_data(schema.keys.get(), std::move((*pair)[0]), options));
-    DOHLE_ASSIGN(Value held, read_data(schema.values.get(), std::move((*pair)[1]), options));
+    Value* key_json = entry_part(element, 0, "key", options);
+    Value* value_json = entry_part(element, 1, "value", options);
+    if (key_json == nullptr || value_json == nullptr) {
+      return options.is_json_schema ? fail(Errc::kMalformed, "a map's entry has no key and value") : mismatch(schema);
+    }
+    DOHLE_ASSIGN(Value key, read_data(schema.keys.get(), std::move(*key_json), options));
+    DOHLE_ASSIGN(Value held, read_data(schema.values.get(), std::move(*value_json), options));
     out.push_back({std::move(key), std::move(held)});
   }
   return Value(std::move(out));
 }
 
+// How many fields of a struct, including nested ones, an object has.
+std::size_t matching_fields(const Schema& schema, const Value& json) {
+  std::size_t out = 0;
+  for (const Field& field : schema.fields) {
+    if (const Value* held = json.find(field.name)) out += 1 + matching_fields(*field.schema, *held);
+  }
+  return out;
+}
+
+bool can_be_read_as(Type type, const Value& json) {
+  if (json.as<std::int64_t>() != nullptr) return type <= Type::kFloat64;
+  if (json.as<Decimal>() != nullptr) return type == Type::kFloat32 || type == Type::kFloat64;
+  if (json.as<bool>() != nullptr) return type == Type::kBoolean;
+  if (json.as<std::string>() != nullptr) return type == Type::kString || type == Type::kBytes;
+  return type == Type::kMap || (type == Type::kArray && json.as<Value::List>() != nullptr);
+}
+
+Result<Value> read_union(const Schema& schema, Value json, const JsonDataOptions& options) {
+  std::size_t best = 0;
+  std::size_t best_score = 0;
+  for (std::size_t at = 0; at < schema.fields.size(); ++at) {
+    const Schema& type = *schema.fields[at].schema;
+    const std::size_t score = can_be_read_as(type.type, json) ? SIZE_MAX : matching_fields(type, json);
+    if (score > best_score) {
+      best_score = score;
+      best = at;
+    }
+  }
+  if (best_score == 0) return fail(Errc::kMalformed, "a value matches none of the types that its schema allows");
+  DOHLE_TRY(RecordBudget::charge_values(schema.fields.size()));
+  Value::Struct out{Value::List(schema.fields.size())};
+  DOHLE_ASSIGN(out.fields[best], read_data(schema.fields[best].schema.get(), std::move(json), options));
+  return Value(std::move(out));
+}
+
 Result<Value> read_struct(const Schema& schema, Value json, const JsonDataOptions& options) {
+  if (options.is_json_schema && schema.is(kJsonUnion)) return read_union(schema, std::move(json), options);
   auto* map = json.as<Value::Map>();
   if (map == nullptr) return mismatch(schema);
   DOHLE_TRY(RecordBudget::charge_values(schema.fields.size()));
@@ -218,6 +283,10 @@ Result<Value> read_struct(const Schema& schema, Value json, const JsonDataOption
     const bool is_next = next < map->size() && *(*map)[next].key.as<std::string>() == field.name;
     const auto is_named = [&](const Value::Entry& entry) { return *entry.key.as<std::string>() == field.name; };
     const auto held = is_next ? map->begin() + static_cast<std::ptrdiff_t>(next++) : std::ranges::find_if(*map, is_named);
+    if (held == map->end() && options.is_json_schema && !takes_default(*field.schema, options)) {
+      out.fields.emplace_back();
+      continue;
+    }
     auto value = read_data(field.schema.get(), held == map->end() ? Value() : std::move(held->value), options);
     if (!value) return fail(value.error().code, fmt::format("{}: {}", field.name, value.error().message));
     out.fields.push_back(std::move(*value));
@@ -227,20 +296,25 @@ Result<Value> read_struct(const Schema& schema, Value json, const JsonDataOption
 
 }  // namespace
 
+bool has_text_keys(const Schema& map, const JsonDataOptions& options) {
+  return map.keys && map.keys->type == Type::kString && !(options.is_json_schema && map.keys->optional);
+}
+
 Result<> append_data(std::string& to, const Schema* schema, const Value& value, const JsonDataOptions& options) {
   if (schema == nullptr) {
     append_json(to, value);
     return {};
   }
   if (value.is_null()) {
-    if (!schema->default_value.is_null() && options.replace_null_with_default) {
-      return append_data(to, schema, schema->default_value, options);
+    if (takes_default(*schema, options)) return append_data(to, schema, schema->default_value, options);
+    if (!schema->optional && !options.is_json_schema) {
+      return fail(Errc::kMalformed, "there is no value, and the schema does not allow that");
     }
-    if (!schema->optional) return fail(Errc::kMalformed, "there is no value, and the schema does not allow that");
     to += "null";
     return {};
   }
-  if (schema->is(kDecimal)) return append_decimal(to, *schema, value, options);
+  const bool is_decimal = schema->is(kDecimal) && (schema->type < Type::kArray || !options.is_json_schema);
+  if (is_decimal) return append_decimal(to, *schema, value, options);
   switch (schema->type) {
     case Type::kArray:
       return append_elements(to, *schema, value, options);
@@ -256,7 +330,7 @@ Result<> append_data(std::string& to, const Schema* schema, const Value& value, 
 Result<Value> read_data(const Schema* schema, Value json, const JsonDataOptions& options) {
   if (schema == nullptr) return without_decimals(std::move(json));
   if (json.is_null()) {
-    if (!schema->default_value.is_null() && options.replace_null_with_default) {
+    if (takes_default(*schema, options)) {
       DOHLE_TRY(RecordBudget::charge_expansion(schema, schema->default_value));
       return schema->default_value;
     }
@@ -281,10 +355,8 @@ Result<Value> read_data(const Schema* schema, Value json, const JsonDataOptions&
     case Type::kStruct:
       return read_struct(*schema, std::move(json), options);
     case Type::kBoolean:
-      if (json.as<bool>() == nullptr) return mismatch(*schema);
-      return json;
     case Type::kString:
-      if (json.as<std::string>() == nullptr) return mismatch(*schema);
+      if (!can_be_read_as(schema->type, json)) return mismatch(*schema);
       return json;
   }
   return mismatch(*schema);

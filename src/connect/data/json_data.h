@@ -1,4 +1,4 @@
-// Schemas and values in the JSON that Kafka's JsonConverter has for them.
+// Schemas and values in the JSON of Kafka's JsonConverter, and values in that of Confluent's JsonSchemaConverter.
 #pragma once
 
 #include <string>
@@ -11,7 +11,16 @@ namespace dohle::connect {
 struct JsonDataOptions {
   bool replace_null_with_default = true;
   bool numeric_decimals = false;  // decimal.format=NUMERIC; else their bytes in base64
+  // JsonSchemaConverter's dialect: it has unions, a required field may be absent, and an entry of a map without text
+  // keys is {"key":...,"value":...} instead of an array of two.
+  bool is_json_schema = false;
 };
+
+// In that dialect, a struct that stands for a value of one of several types: each field is one of them.
+inline constexpr std::string_view kJsonUnion = "io.confluent.connect.json.OneOf";
+
+// Whether a map is a JSON object. Otherwise it is an array of entries.
+[[nodiscard]] bool has_text_keys(const Schema& map, const JsonDataOptions& options);
 
 // {"type":"int32","optional":false}. The default value is checked against its schema.
 [[nodiscard]] Result<> append_schema(std::string& to, const Schema& schema, const JsonDataOptions& options);

@@ -8,11 +8,10 @@
 #include <fmt/ranges.h>
 
 #include "data/java_text.h"
+#include "data/text_values.h"
 
 namespace dohle::connect {
 namespace {
-
-constexpr std::int64_t kDayMs = 86'400'000;
 
 std::string struct_text(const Schema* schema, const Value::List& fields) {
   std::vector<std::string> parts;
@@ -21,12 +20,6 @@ std::string struct_text(const Schema* schema, const Value::List& fields) {
     parts.push_back(schema->fields[i].name + "=" + to_text({schema->fields[i].schema, fields[i]}));
   }
   return fmt::format("Struct{{{}}}", fmt::join(parts, ","));
-}
-
-std::string integer_text(const Schema* schema, std::int64_t number) {
-  if (schema != nullptr && schema->is(kDate)) return java_date(number * kDayMs);
-  if (schema != nullptr && (schema->is(kTime) || schema->is(kTimestamp))) return java_date(number);
-  return std::to_string(number);
 }
 
 }  // namespace
@@ -93,7 +86,8 @@ std::string to_text(const SchemaAndValue& data) {
   const Schema* schema = data.schema.get();
   const Value& value = data.value;
   if (const auto* text = value.as<std::string>()) return *text;
-  if (const auto* integer = value.as<std::int64_t>()) return integer_text(schema, *integer);
+  if (const auto moment = moment_of(schema, value)) return java_date(*moment);
+  if (const auto* integer = value.as<std::int64_t>()) return std::to_string(*integer);
   if (const auto* truth = value.as<bool>()) return *truth ? "true" : "false";
   if (const auto* number = value.as<double>()) {
     return schema != nullptr && schema->type == Type::kFloat32 ? java_float(*number) : java_double(*number);

@@ -7,6 +7,7 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include "data/java_text.h"
 #include "data/text_syntax.h"
 
 namespace dohle::connect {
@@ -258,6 +259,12 @@ class Reader {
 };
 
 }  // namespace
+
+std::string java_date(std::int64_t ms) {
+  const absl::CivilSecond time = utc_time(ms);
+  return fmt::format("{} {} {:02} {:02}:{:02}:{:02} UTC {}", text_of(time, 0, 'E', kShort),
+                     text_of(time, 0, 'M', kShort), time.day(), time.hour(), time.minute(), time.second(), time.year());
+}
 
 std::string DatePattern::Piece::format(absl::CivilSecond time, std::int64_t millis) const {
   return letter == 0 ? text : text_of(time, millis, letter, count);

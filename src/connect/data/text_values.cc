@@ -142,13 +142,13 @@ class CommonSchema {
   }
   [[nodiscard]] const SchemaRef& get() const { return schema_; }
 
-  // What an element is by that schema; nothing where it cannot be that.
-  [[nodiscard]] std::optional<Value> align(Value value) const {
-    if (value.is_null()) return std::nullopt;
+  // Converts an element to the common schema, if there is one. False for a null, which that schema does not allow.
+  [[nodiscard]] bool align(Value& value) const {
+    if (!schema_) return true;
     const auto* whole = value.as<std::int64_t>();
-    if (whole == nullptr || !is_number(schema_->type)) return value;
-    if (schema_->type == Type::kFloat32) return Value(double{static_cast<float>(*whole)});
-    return schema_->type == Type::kFloat64 ? Value(static_cast<double>(*whole)) : value;
+    if (whole != nullptr && schema_->type == Type::kFloat32) value = double{static_cast<float>(*whole)};
+    if (whole != nullptr && schema_->type == Type::kFloat64) value = static_cast<double>(*whole);
+    return !value.is_null();
   }
 
  private:
@@ -234,24 +234,14 @@ class TextReader {
       if (!element) return std::nullopt;
       common.add(*element);
       elements.push_back(std::move(element->value));
-      const std::size_t begin = tokens_.place();
-      if (tokens_.take("]")) {
-        tokens_.go_back(begin);
-      } else if (!tokens_.take(",")) {
-        return std::nullopt;
-      }
+      if (tokens_.take("]")) return finished(common, std::move(elements));
+      if (!tokens_.take(",")) return std::nullopt;
     }
     return std::nullopt;
   }
 
   static std::optional<SchemaAndValue> finished(const CommonSchema& common, Value::List elements) {
-    if (common.get()) {
-      for (Value& element : elements) {
-        auto aligned = common.align(std::move(element));
-        if (!aligned) return std::nullopt;
-        element = *std::move(aligned);
-      }
-    }
+    if (!std::ranges::all_of(elements, [&](Value& element) { return common.align(element); })) return std::nullopt;
     return SchemaAndValue{std::make_shared<const Schema>(Schema{.type = Type::kArray, .values = common.get()}),
                           std::move(elements)};
   }
@@ -284,10 +274,7 @@ class TextReader {
                                                 Value::Map entries) {
     Schema schema{.type = Type::kMap, .keys = keys.get(), .values = keys.get() ? values.get() : SchemaRef()};
     for (Value::Entry& entry : entries) {
-      auto key = schema.keys ? keys.align(std::move(entry.key)) : std::move(entry.key);
-      auto value = schema.values ? values.align(std::move(entry.value)) : std::move(entry.value);
-      if (!key || !value) return std::nullopt;
-      entry = {*std::move(key), *std::move(value)};
+      if (schema.keys && !(keys.align(entry.key) && values.align(entry.value))) return std::nullopt;
     }
     return SchemaAndValue{std::make_shared<const Schema>(std::move(schema)), std::move(entries)};
   }
@@ -296,23 +283,9 @@ class TextReader {
   Tokens tokens_;
 };
 
-void append(std::string& to, const SchemaAndValue& data, bool is_inner);
-
 void append_quoted(std::string& to, std::string_view text, bool is_inner) {
   if (is_inner) return append_backslash_quoted(to, text);
   to += text;
-}
-
-void append_struct(std::string& to, const Schema& schema, const Value::List& fields) {
-  to += '{';
-  for (std::size_t i = 0; i < std::min(fields.size(), schema.fields.size()); ++i) {
-    if (i > 0) to += ',';
-    append_quoted(to, schema.fields[i].name, true);
-    to += ':';
-    const SchemaRef& field = schema.fields[i].schema;
-    append(to, {field, fields[i].is_null() && field ? field->default_value : fields[i]}, true);
-  }
-  to += '}';
 }
 
 void append(std::string& to, const SchemaAndValue& data, bool is_inner) {
@@ -325,7 +298,15 @@ void append(std::string& to, const SchemaAndValue& data, bool is_inner) {
   } else if (const auto moment = moment_of(schema, data.value)) {
     to += moment_text(*moment);
   } else if (const auto* fields = data.value.as<Value::Struct>(); fields != nullptr && schema != nullptr) {
-    append_struct(to, *schema, fields->fields);
+    to += '{';
+    for (std::size_t i = 0; i < std::min(fields->fields.size(), schema->fields.size()); ++i) {
+      if (i > 0) to += ',';
+      append_backslash_quoted(to, schema->fields[i].name);
+      to += ':';
+      const SchemaRef& field = schema->fields[i].schema;
+      append(to, {field, fields->fields[i].is_null() && field ? field->default_value : fields->fields[i]}, true);
+    }
+    to += '}';
   } else if (const auto* list = data.value.as<Value::List>()) {
     to += '[';
     for (std::size_t i = 0; i < list->size(); ++i) {
@@ -350,10 +331,8 @@ void append(std::string& to, const SchemaAndValue& data, bool is_inner) {
 }  // namespace
 
 SchemaAndValue parse_text_value(std::string_view text) {
-  SchemaAndValue whole{schema_of(Type::kString), text};
-  if (text.empty()) return whole;
-  auto out = TextReader(text).read(false, 0);
-  return out ? *std::move(out) : whole;
+  if (auto out = TextReader(text).read(false, 0)) return *std::move(out);
+  return {schema_of(Type::kString), text};
 }
 
 std::string text_value(const SchemaAndValue& data) {

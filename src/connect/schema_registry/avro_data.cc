@@ -1,6 +1,7 @@
 #include "schema_registry/avro_data.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -14,8 +15,9 @@ namespace dohle::connect {
 namespace {
 
 // The fields of kAnything, in their order.
-enum class Anything : std::uint8_t { kBoolean, kBytes, kDouble, kFloat, kInt, kLong, kString, kArray, kMap };
-constexpr std::size_t kAnythings = 9;
+constexpr std::array kAnythingFields{avro::Type::kBoolean, avro::Type::kBytes, avro::Type::kDouble,
+                                     avro::Type::kFloat,   avro::Type::kInt,   avro::Type::kLong,
+                                     avro::Type::kString,  avro::Type::kArray, avro::Type::kMap};
 
 class Writer {
  public:
@@ -25,9 +27,11 @@ class Writer {
     if (value.is_null()) return put_null(as, schema);
     if (schema.type == Type::kStruct && schema.is(kAvroUnion)) return put_union(as, schema, value);
     if (as.type == avro::Type::kUnion) {
-      DOHLE_ASSIGN(const std::size_t at, branch_for(as, schema, value));
-      avro::append_long(to_, static_cast<std::int64_t>(at));
-      return put(*as.branches[at], schema, value);
+      const auto branch =
+          std::ranges::find_if(as.branches, [&](const avro::Schema* one) { return can_have(*one, schema, value); });
+      if (branch == as.branches.end()) return refuse(as, schema);
+      avro::append_long(to_, branch - as.branches.begin());
+      return put(**branch, schema, value);
     }
     switch (as.type) {
       case avro::Type::kArray:
@@ -43,20 +47,19 @@ class Writer {
 
   // Without a schema: a record with a field for each type, of which one is set.
   Result<> put_anything(const Value& value) {
-    std::size_t field = kAnythings;
-    const auto is = [&](Anything one) { field = static_cast<std::size_t>(one); };
-    if (value.as<bool>() != nullptr) is(Anything::kBoolean);
-    if (value.as<Value::Octets>() != nullptr) is(Anything::kBytes);
-    if (value.as<double>() != nullptr) is(Anything::kDouble);
-    if (value.as<std::int64_t>() != nullptr) is(Anything::kLong);
-    if (value.as<std::string>() != nullptr) is(Anything::kString);
-    if (value.as<Value::List>() != nullptr) is(Anything::kArray);
-    if (value.as<Value::Map>() != nullptr) is(Anything::kMap);
-    if (field == kAnythings && !value.is_null())
+    avro::Type type = avro::Type::kNull;
+    if (value.as<bool>() != nullptr) type = avro::Type::kBoolean;
+    if (value.as<Value::Octets>() != nullptr) type = avro::Type::kBytes;
+    if (value.as<double>() != nullptr) type = avro::Type::kDouble;
+    if (value.as<std::int64_t>() != nullptr) type = avro::Type::kLong;
+    if (value.as<std::string>() != nullptr) type = avro::Type::kString;
+    if (value.as<Value::List>() != nullptr) type = avro::Type::kArray;
+    if (value.as<Value::Map>() != nullptr) type = avro::Type::kMap;
+    if (type == avro::Type::kNull && !value.is_null())
       return fail(Errc::kMalformed, "a value without a schema has a type that needs one");
-    for (std::size_t at = 0; at < kAnythings; ++at) {
-      avro::append_long(to_, at == field ? 1 : 0);
-      if (at == field) DOHLE_TRY(put_plain(value));
+    for (const avro::Type field : kAnythingFields) {
+      avro::append_long(to_, field == type ? 1 : 0);
+      if (field == type) DOHLE_TRY(put_plain(value));
     }
     return {};
   }
@@ -118,13 +121,6 @@ class Writer {
     return put(**branch, *field.schema, *set);
   }
 
-  // The first type that can have it.
-  Result<std::size_t> branch_for(const avro::Schema& as, const Schema& schema, const Value& value) const {
-    for (std::size_t at = 0; at < as.branches.size(); ++at) {
-      if (can_have(*as.branches[at], schema, value)) return at;
-    }
-    return refuse(as, schema);
-  }
   [[nodiscard]] bool can_have(const avro::Schema& as, const Schema& schema, const Value& value) const {
     const bool is_bytes = schema.type == Type::kBytes;
     switch (as.type) {
@@ -295,21 +291,6 @@ class Reader {
   Result<Value> take(const avro::Schema& as, const Schema& schema) {
     DOHLE_TRY(spend());
     switch (as.type) {
-      case avro::Type::kNull:
-        return Value();
-      case avro::Type::kBoolean:
-        return value_of(reader_.take_bool());
-      case avro::Type::kInt:
-      case avro::Type::kLong:
-        return value_of(reader_.take_long());
-      case avro::Type::kFloat:
-        return value_of(Result<double>(reader_.take_float()));
-      case avro::Type::kDouble:
-        return value_of(reader_.take_double());
-      case avro::Type::kString: {
-        DOHLE_ASSIGN(const Bytes text, reader_.take_counted());
-        return Value(as_text(text));
-      }
       case avro::Type::kEnum: {
         DOHLE_ASSIGN(const std::size_t at, reader_.take_index(as.symbols.size()));
         DOHLE_TRY(RecordBudget::charge(as.symbols[at].size()));
@@ -340,34 +321,29 @@ class Reader {
       }
       case avro::Type::kUnion:
         return take_branch(as, schema);
+      default:
+        return take_plain(as.type, 0);
     }
-    return fail(Errc::kMalformed, "an invalid type");
   }
 
   static Result<Value> bytes_value(const Schema& schema, Bytes bytes) {
     if (!schema.is(kDecimal)) return Value(Value::Octets{std::string(as_text(bytes))});
-    DOHLE_ASSIGN(Decimal decimal, Decimal::from_unscaled(bytes, schema.scale()));
-    return Value(std::move(decimal));
+    return Decimal::from_unscaled(bytes, schema.scale());
   }
 
   Result<Value> take_anything(std::size_t depth) {
     if (depth > dohle::kMaxJsonDepth) return fail(Errc::kMalformed, "the value is nested too deeply");
     DOHLE_TRY(spend());
     Value out;
-    for (std::size_t at = 0; at < kAnythings; ++at) {
+    for (const avro::Type field : kAnythingFields) {
       DOHLE_ASSIGN(const std::size_t is_set, reader_.take_index(2));
       if (is_set == 0) continue;
-      DOHLE_ASSIGN(out, take_plain(static_cast<Anything>(at), depth));
+      DOHLE_ASSIGN(out, take_plain(field, depth));
     }
     return out;
   }
 
  private:
-  template <typename T>
-  static Result<Value> value_of(const Result<T>& taken) {
-    if (!taken) return std::unexpected(taken.error());
-    return Value(*taken);
-  }
   // Some values take no bytes.
   Result<> spend() {
     if (values_left_ == 0) return fail(Errc::kMalformed, "the value is too large");
@@ -375,32 +351,34 @@ class Reader {
     return RecordBudget::charge_values(1);
   }
 
-  Result<Value> take_plain(Anything type, std::size_t depth) {
+  // A primitive, or the array or map of a kAnything.
+  Result<Value> take_plain(avro::Type type, std::size_t depth) {
     const auto take_inner = [&] { return take_anything(depth + 1); };
     switch (type) {
-      case Anything::kBoolean:
-        return value_of(reader_.take_bool());
-      case Anything::kDouble:
-        return value_of(reader_.take_double());
-      case Anything::kFloat:
-        return value_of(Result<double>(reader_.take_float()));
-      case Anything::kInt:
-      case Anything::kLong:
-        return value_of(reader_.take_long());
-      case Anything::kBytes: {
+      case avro::Type::kBoolean:
+        return reader_.take_bool();
+      case avro::Type::kDouble:
+        return reader_.take_double();
+      case avro::Type::kFloat:
+        return Result<double>(reader_.take_float());
+      case avro::Type::kInt:
+      case avro::Type::kLong:
+        return reader_.take_long();
+      case avro::Type::kBytes: {
         DOHLE_ASSIGN(const Bytes bytes, reader_.take_counted());
         return Value(Value::Octets{std::string(as_text(bytes))});
       }
-      case Anything::kString: {
+      case avro::Type::kString: {
         DOHLE_ASSIGN(const Bytes text, reader_.take_counted());
         return Value(as_text(text));
       }
-      case Anything::kArray:
+      case avro::Type::kArray:
         return take_list(take_inner);
-      case Anything::kMap:
+      case avro::Type::kMap:
         return take_pairs(take_inner, take_inner);
+      default:
+        return Value();
     }
-    return fail(Errc::kMalformed, "an invalid type");
   }
 
   template <typename Take>
@@ -423,18 +401,13 @@ class Reader {
   }
 
   Result<Value> take_map(const avro::Schema& as, const Schema& schema) {
-    Value::Map out;
     std::set<std::string_view> seen;  // of the record's bytes
-    bool repeats = false;
-    DOHLE_TRY(each_item([&]() -> Result<> {
+    const auto take_key = [&]() -> Result<Value> {
       DOHLE_ASSIGN(const Bytes key, reader_.take_counted());
-      DOHLE_ASSIGN(Value held, take(*as.items, *schema.values));
-      repeats |= !seen.insert(as_text(key)).second;
-      out.push_back({as_text(key), std::move(held)});
-      return {};
-    }));
-    if (repeats) return fail(Errc::kMalformed, "a map has a duplicate key");
-    return Value(std::move(out));
+      if (!seen.insert(as_text(key)).second) return fail(Errc::kMalformed, "a map has a duplicate key");
+      return as_text(key);
+    };
+    return take_pairs(take_key, [&] { return take(*as.items, *schema.values); });
   }
 
   Result<Value> take_pairs(const auto& take_key, const auto& take_value) {

@@ -1,6 +1,7 @@
 #include "schema_registry/avro_schemas.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <utility>
@@ -11,6 +12,7 @@
 
 #include "data/java_text.h"
 #include "data/record_budget.h"
+#include "schema_registry/schema_mapping.h"
 
 namespace dohle::connect {
 
@@ -39,10 +41,12 @@ constexpr const char* kAnythingSchema =
     R"({"name":"map","type":["null",{"type":"array","items":{"type":"record","name":"MapEntry","fields":[)"
     R"({"name":"key","type":"Anything"},{"name":"value","type":"Anything"}]}}],"default":null}]})";
 
-const std::string* parameter(const Schema& schema, std::string_view name) {
-  const auto at = std::ranges::find(schema.parameters, name, &std::pair<std::string, std::string>::first);
-  return at == schema.parameters.end() ? nullptr : &at->second;
-}
+// Avro's primitive types, in the order of Connect's Type.
+constexpr std::array kAvroPrimitives{"int", "int", "int", "long", "float", "double", "boolean", "string", "bytes"};
+// Connect's types, in the order of avro::Type after kNull.
+constexpr std::array kConnectTypes{Type::kBoolean, Type::kInt32, Type::kInt64,  Type::kFloat32,
+                                   Type::kFloat64, Type::kBytes, Type::kString, Type::kStruct,
+                                   Type::kString,  Type::kArray, Type::kMap,    Type::kBytes};
 
 std::optional<std::int64_t> number(const std::string* text) {
   if (text == nullptr) return std::nullopt;
@@ -63,14 +67,10 @@ class ToAvro {
 
   Result<Json> write(const Schema& schema) {
     if (schema.type == Type::kStruct && schema.is(kAvroUnion)) return write_union(schema);
-    if (schema.type == Type::kStruct && schema.optional) {
-      DOHLE_ASSIGN(Json record, write(required(schema)));
-      return Json::array({"null", std::move(record)});
-    }
     DOHLE_ASSIGN(Json out, write_named_once(schema));
     if (!schema.optional) return out;
-    // A default has the type of the first branch.
-    if (schema.default_value.is_null()) return Json::array({"null", std::move(out)});
+    // A default has the type of the first branch, but the union of a struct always begins with null.
+    if (schema.default_value.is_null() || schema.type == Type::kStruct) return Json::array({"null", std::move(out)});
     return Json::array({std::move(out), "null"});
   }
 
@@ -80,7 +80,7 @@ class ToAvro {
     const bool has_name = schema.name && (schema.type == Type::kStruct || is_enum(schema) || is_fixed(schema) ||
                                           (schema.type == Type::kMap && has_entry_records(schema, options_)));
     if (!has_name) return write_type(schema);
-    const std::string name = full_name(is_enum(schema) ? *parameter(schema, kEnum) : *schema.name);
+    const std::string name = full_name(is_enum(schema) ? *find_schema_parameter(schema, kEnum) : *schema.name);
     const Schema plain = required(schema);
     if (const auto known = written_.find(name); known != written_.end()) {
       if (known->second == plain) {
@@ -95,47 +95,22 @@ class ToAvro {
 
   Result<Json> write_type(const Schema& schema) {
     Json out = Json::object();
-    std::string_view narrow;
-    switch (schema.type) {
-      case Type::kInt8:
-      case Type::kInt16:
-        narrow = schema.type == Type::kInt8 ? "int8" : "int16";
-        [[fallthrough]];
-      case Type::kInt32:
-        out.add("type", "int");
-        break;
-      case Type::kInt64:
-        out.add("type", "long");
-        break;
-      case Type::kFloat32:
-        out.add("type", "float");
-        break;
-      case Type::kFloat64:
-        out.add("type", "double");
-        break;
-      case Type::kBoolean:
-        out.add("type", "boolean");
-        break;
-      case Type::kString:
-        add_string(out, schema);
-        break;
-      case Type::kBytes:
-        add_bytes(out, schema);
-        break;
-      case Type::kArray: {
-        if (!schema.values) return fail(Errc::kMalformed, "an array has no element schema");
-        DOHLE_ASSIGN(Json items, write(*schema.values));
-        out.add("type", "array").add("items", std::move(items));
-        break;
-      }
-      case Type::kMap:
-        DOHLE_TRY(add_map(out, schema));
-        break;
-      case Type::kStruct:
-        DOHLE_TRY(add_record(out, schema));
-        break;
+    if (is_enum(schema)) {
+      add_enum(out, schema);
+    } else if (schema.type == Type::kBytes) {
+      add_bytes(out, schema);
+    } else if (schema.type == Type::kArray) {
+      if (!schema.values) return fail(Errc::kMalformed, "an array has no element schema");
+      DOHLE_ASSIGN(Json items, write(*schema.values));
+      out.add("type", "array").add("items", std::move(items));
+    } else if (schema.type == Type::kMap) {
+      DOHLE_TRY(add_map(out, schema));
+    } else if (schema.type == Type::kStruct) {
+      DOHLE_TRY(add_record(out, schema));
+    } else {
+      out.add("type", kAvroPrimitives[std::to_underlying(schema.type)]);
     }
-    if (options_.metadata) DOHLE_TRY(add_metadata(out, schema, narrow));
+    if (options_.metadata) DOHLE_TRY(add_metadata(out, schema));
     if (const std::string_view logical = logical_type(schema); !logical.empty()) out.add("logicalType", logical);
     for (const auto& [key, value] : schema.parameters) {
       if (key.starts_with("avro") && out.find(key) == nullptr) out.add(key, value);
@@ -144,21 +119,15 @@ class ToAvro {
   }
 
   [[nodiscard]] bool is_enum(const Schema& schema) const {
-    return options_.enhanced && schema.type == Type::kString && parameter(schema, kEnum) != nullptr;
+    return options_.enhanced && schema.type == Type::kString && find_schema_parameter(schema, kEnum) != nullptr;
   }
   static bool is_fixed(const Schema& schema) {
-    return schema.type == Type::kBytes && schema.name && number(parameter(schema, kFixedSize)).value_or(-1) >= 0;
+    return schema.type == Type::kBytes && schema.name &&
+           number(find_schema_parameter(schema, kFixedSize)).value_or(-1) >= 0;
   }
 
   [[nodiscard]] std::string full_name(std::string_view name) const {
-    std::string out;
-    while (true) {
-      const auto dot = name.find('.');
-      out += avro_name(name.substr(0, dot), options_);
-      if (dot == std::string_view::npos) return out;
-      out += '.';
-      name.remove_prefix(dot + 1);
-    }
+    return scrubbed_full_name(name, avro_name, options_);
   }
 
   // Types without a name get one that says where they come from.
@@ -170,33 +139,29 @@ class ToAvro {
     to.add("namespace", dot == std::string::npos ? "" : full.substr(0, dot));
   }
 
-  void add_string(Json& to, const Schema& schema) {
-    if (!is_enum(schema)) {
-      to.add("type", "string");
-      return;
-    }
+  void add_enum(Json& to, const Schema& schema) {
     to.add("type", "enum");
-    add_name(to, *parameter(schema, kEnum));
+    add_name(to, *find_schema_parameter(schema, kEnum));
     const std::string last = schema.name ? schema.name->substr(schema.name->rfind('.') + 1) : "ConnectDefault";
-    if (const auto* doc = parameter(schema, std::string(kEnumDoc) + last)) to.add("doc", *doc);
+    if (const auto* doc = find_schema_parameter(schema, std::string(kEnumDoc) + last)) to.add("doc", *doc);
     Json symbols = Json::array();
     const std::string prefix = std::string(kEnum) + ".";
     for (const auto& [key, value] : schema.parameters) {
       if (key.starts_with(prefix)) symbols.add(key.substr(prefix.size()));
     }
     to.add("symbols", std::move(symbols));
-    if (const auto* symbol = parameter(schema, std::string(kEnumDefault) + last)) to.add("default", *symbol);
+    if (const auto* word = find_schema_parameter(schema, std::string(kEnumDefault) + last)) to.add("default", *word);
   }
 
   void add_bytes(Json& to, const Schema& schema) {
     to.add("type", is_fixed(schema) ? "fixed" : "bytes");
     if (is_fixed(schema)) {
       add_name(to, schema.name);
-      to.add("size", *number(parameter(schema, kFixedSize)));
+      to.add("size", *number(find_schema_parameter(schema, kFixedSize)));
     }
     if (!schema.is(kDecimal)) return;
     to.add("scale", std::int64_t{schema.scale()});
-    to.add("precision", number(parameter(schema, kPrecision)).value_or(kUsualPrecision));
+    to.add("precision", number(find_schema_parameter(schema, kPrecision)).value_or(kUsualPrecision));
   }
 
   Result<> add_map(Json& to, const Schema& schema) {
@@ -228,11 +193,11 @@ class ToAvro {
   Result<> add_record(Json& to, const Schema& schema) {
     to.add("type", "record");
     add_name(to, schema.name);
-    if (const auto* doc = parameter(schema, kRecordDoc)) to.add("doc", *doc);
+    if (const auto* doc = find_schema_parameter(schema, kRecordDoc)) to.add("doc", *doc);
     Json fields = Json::array();
     for (const Field& field : schema.fields) {
       if (!field.schema) return fail(Errc::kMalformed, fmt::format("the field {} has no schema", field.name));
-      const auto* doc = parameter(schema, std::string(kFieldDoc) + field.name);
+      const auto* doc = find_schema_parameter(schema, std::string(kFieldDoc) + field.name);
       if (auto done = add_field(fields, avro_name(field.name, options_), *field.schema, doc); !done) {
         return fail(done.error().code, fmt::format("{}: {}", field.name, done.error().message));
       }
@@ -269,7 +234,7 @@ class ToAvro {
     return out;
   }
 
-  Result<> add_metadata(Json& to, const Schema& schema, std::string_view narrow) {
+  Result<> add_metadata(Json& to, const Schema& schema) {
     if (schema.doc) to.add("connect.doc", *schema.doc);
     if (schema.version) to.add("connect.version", std::int64_t{*schema.version});
     Json parameters = Json::object();
@@ -277,12 +242,12 @@ class ToAvro {
       if (key != kFieldDefault) parameters.add(key, value);
     }
     if (!parameters.members().empty()) to.add("connect.parameters", std::move(parameters));
-    if (!schema.default_value.is_null() && parameter(schema, kFieldDefault) == nullptr) {
+    if (!schema.default_value.is_null() && find_schema_parameter(schema, kFieldDefault) == nullptr) {
       DOHLE_ASSIGN(Json value, default_of(schema, schema.default_value));
       to.add("connect.default", std::move(value));
     }
     if (schema.name) to.add("connect.name", *schema.name);
-    if (!narrow.empty()) to.add("connect.type", narrow);
+    if (schema.type <= Type::kInt16) to.add("connect.type", schema.type == Type::kInt8 ? "int8" : "int16");
     return {};
   }
 
@@ -351,43 +316,33 @@ class FromAvro {
                   fmt::format("{} contains itself, which Connect's data cannot have here", schema.described()));
     }
     open_.push_back(&schema);
-    auto out = read_type(schema, optional);
+    DOHLE_ASSIGN(Schema out, read_type(schema, optional));
     open_.pop_back();
-    if (!out) return std::unexpected(out.error());
-    DOHLE_TRY(RecordBudget::charge_schema(*out));
-    return known_.emplace(place, std::make_shared<const Schema>(std::move(*out))).first->second;
+    DOHLE_TRY(RecordBudget::charge_schema(out));
+    return known_[place] = std::make_shared<const Schema>(std::move(out));
   }
 
  private:
   Result<Schema> read_type(const avro::Schema& schema, bool optional) {
     if (schema.type == avro::Type::kUnion) return read_union(schema, optional);
-    Schema out;
+    if (schema.type == avro::Type::kNull) return fail(Errc::kMalformed, "Connect has no type for null alone");
+    Schema out{.type = kConnectTypes[std::to_underlying(schema.type) - 1], .optional = optional};
     DOHLE_TRY(read_kind(out, schema));
+    if (const Json& version = schema.property("connect.version"); version.is_integer() && !out.version) {
+      out.version = static_cast<std::int32_t>(std::clamp<std::int64_t>(version.as_integer(), 0, INT32_MAX));
+    }
     if (options_.metadata) {
-      if (const Json* doc = property(schema, "connect.doc"); doc != nullptr && doc->is_string()) {
-        out.doc = doc->as_string();
-      }
-    }
-    const Json* version = property(schema, "connect.version");
-    if (version != nullptr && version->is_integer() && !out.version) {
-      out.version = static_cast<std::int32_t>(std::clamp<std::int64_t>(version->as_integer(), 0, INT32_MAX));
-    }
-    if (const Json* parameters = property(schema, "connect.parameters"); parameters != nullptr && options_.metadata) {
-      for (const Json::Member& member : parameters->members()) set(out, member.name, text_of(member.value));
+      if (const Json& doc = schema.property("connect.doc"); doc.is_string()) out.doc = doc.as_string();
+      for (const auto& [name, value] : schema.property("connect.parameters").members()) set(out, name, text_of(value));
     }
     for (const Json::Member& member : schema.properties) {
       if (member.name.starts_with("avro")) set(out, member.name, text_of(member.value));
     }
-    if (const Json* value = property(schema, "connect.default")) set_default(out, *value);
+    if (const Json& value = schema.property("connect.default"); !value.is_null()) set_default(out, value);
     read_name(out, schema);
-    out.optional = optional;
     return out;
   }
 
-  static const Json* property(const avro::Schema& schema, std::string_view name) {
-    const auto at = std::ranges::find(schema.properties, name, &Json::Member::name);
-    return at == schema.properties.end() ? nullptr : &at->value;
-  }
   static std::string text_of(const Json& json) { return json.is_string() ? json.as_string() : json.dump(); }
   static void set(Schema& schema, std::string_view key, std::string value) {
     const auto at = std::ranges::find(schema.parameters, key, &std::pair<std::string, std::string>::first);
@@ -403,63 +358,28 @@ class FromAvro {
   }
 
   Result<> read_kind(Schema& out, const avro::Schema& schema) {
-    const Json* named = property(schema, "logicalType");
-    const std::string logical = named != nullptr && named->is_string() ? named->as_string() : "";
-    switch (schema.type) {
-      case avro::Type::kNull:
-        return fail(Errc::kMalformed, "Connect has no type for null alone");
-      case avro::Type::kBoolean:
-        out.type = Type::kBoolean;
-        return {};
-      case avro::Type::kInt:
-        out.type = Type::kInt32;
-        if (logical == "date") become(out, kDate);
-        if (logical == "time-millis") become(out, kTime);
-        if (const Json* narrow = property(schema, "connect.type"); narrow != nullptr && logical.empty()) {
-          if (*narrow == Json("int8")) out.type = Type::kInt8;
-          if (*narrow == Json("int16")) out.type = Type::kInt16;
-        }
-        return {};
-      case avro::Type::kLong:
-        out.type = Type::kInt64;
-        if (logical == "timestamp-millis") become(out, kTimestamp);
-        return {};
-      case avro::Type::kFloat:
-        out.type = Type::kFloat32;
-        return {};
-      case avro::Type::kDouble:
-        out.type = Type::kFloat64;
-        return {};
-      case avro::Type::kString:
-        out.type = Type::kString;
-        return {};
-      case avro::Type::kEnum:
-        read_enum(out, schema);
-        return {};
-      case avro::Type::kBytes:
-      case avro::Type::kFixed:
-        out.type = Type::kBytes;
-        if (logical == "decimal") read_decimal(out, schema);
-        if (schema.type == avro::Type::kFixed) set(out, kFixedSize, std::to_string(schema.size));
-        return {};
-      case avro::Type::kArray:
-        return read_array(out, schema);
-      case avro::Type::kMap: {
-        out.type = Type::kMap;
-        out.keys = schema_of(Type::kString);
-        DOHLE_ASSIGN(out.values, read(*schema.items, false));
-        return {};
-      }
-      case avro::Type::kRecord:
-        return read_record(out, schema);
-      case avro::Type::kUnion:
-        break;
+    const Json& named = schema.property("logicalType");
+    const std::string logical = named.is_string() ? named.as_string() : "";
+    if (out.type == Type::kInt32 && logical == "date") become(out, kDate);
+    if (out.type == Type::kInt32 && logical == "time-millis") become(out, kTime);
+    if (out.type == Type::kInt64 && logical == "timestamp-millis") become(out, kTimestamp);
+    if (out.type == Type::kBytes && logical == "decimal") read_decimal(out, schema);
+    if (out.type == Type::kInt32 && logical.empty()) {
+      if (schema.property("connect.type") == Json("int8")) out.type = Type::kInt8;
+      if (schema.property("connect.type") == Json("int16")) out.type = Type::kInt16;
     }
-    return fail(Errc::kMalformed, "an invalid type");
+    if (schema.type == avro::Type::kFixed) set(out, kFixedSize, std::to_string(schema.size));
+    if (schema.type == avro::Type::kEnum) read_enum(out, schema);
+    if (schema.type == avro::Type::kArray) return read_array(out, schema);
+    if (schema.type == avro::Type::kRecord) return read_record(out, schema);
+    if (schema.type == avro::Type::kMap) {
+      out.keys = schema_of(Type::kString);
+      DOHLE_ASSIGN(out.values, read(*schema.items, false));
+    }
+    return {};
   }
 
   void read_enum(Schema& out, const avro::Schema& schema) const {
-    out.type = Type::kString;
     if (schema.doc && options_.metadata) set(out, std::string(kEnumDoc) + schema.name, *schema.doc);
     if (schema.default_symbol && options_.metadata) {
       set(out, std::string(kEnumDefault) + schema.name, *schema.default_symbol);
@@ -471,44 +391,36 @@ class FromAvro {
 
   static void read_decimal(Schema& out, const avro::Schema& schema) {
     become(out, kDecimal);
-    const auto member = [&](std::string_view name, std::int64_t otherwise) {
-      const Json* found = property(schema, name);
-      return found != nullptr && found->is_integer() ? found->as_integer() : otherwise;
-    };
-    const std::int64_t scale = std::clamp<std::int64_t>(member("scale", 0), -Decimal::kMaxScale, Decimal::kMaxScale);
-    set(out, "scale", std::to_string(scale));
-    if (const std::int64_t precision = member("precision", kUsualPrecision); precision != kUsualPrecision) {
-      set(out, kPrecision, std::to_string(precision));
-    }
+    const std::int64_t scale = schema.integer_property("scale", 0);
+    set(out, "scale", std::to_string(std::clamp<std::int64_t>(scale, -Decimal::kMaxScale, Decimal::kMaxScale)));
+    const std::int64_t precision = schema.integer_property("precision", kUsualPrecision);
+    if (precision != kUsualPrecision) set(out, kPrecision, std::to_string(precision));
   }
 
   Result<> read_array(Schema& out, const avro::Schema& schema) {
     const avro::Schema& items = *schema.items;
-    const Json* internal = property(items, "connect.internal.type");
     const bool has_entries = items.type == avro::Type::kRecord && items.fields.size() == 2 &&
                              items.fields[0].name == "key" && items.fields[1].name == "value" &&
                              (items.full_name() == fmt::format("{}.MapEntry", kNamespace) ||
-                              (internal != nullptr && *internal == Json("MapEntry")));
+                              items.property("connect.internal.type") == Json("MapEntry"));
     if (has_entries) {
       out.type = Type::kMap;
       DOHLE_ASSIGN(out.keys, read(*items.fields[0].type, false));
       DOHLE_ASSIGN(out.values, read(*items.fields[1].type, false));
       return {};
     }
-    out.type = Type::kArray;
     DOHLE_ASSIGN(out.values, read(items, false));
     return {};
   }
 
   Result<> read_record(Schema& out, const avro::Schema& schema) {
-    out.type = Type::kStruct;
     if (schema.doc && options_.metadata) set(out, kRecordDoc, *schema.doc);
     for (const avro::Field& field : schema.fields) {
       if (field.doc && options_.metadata) out.parameters.emplace_back(std::string(kFieldDoc) + field.name, *field.doc);
       DOHLE_ASSIGN(SchemaRef type, read(*field.type, false));
       if (field.default_value && field.type->type != avro::Type::kUnion) {
         Schema own = *type;
-        const bool is_new = property(*field.type, "connect.default") == nullptr;
+        const bool is_new = find_by(field.type->properties, &Json::Member::name, "connect.default") == nullptr;
         if (is_new && options_.metadata) set(own, kFieldDefault, "true");
         set_default(own, *field.default_value);
         type = std::make_shared<const Schema>(std::move(own));
@@ -609,10 +521,8 @@ class FromAvro {
 
   static void read_name(Schema& out, const avro::Schema& schema) {
     if (out.name) return;
-    const Json* own = property(schema, "connect.name");
-    std::string name = own != nullptr && own->is_string() ? own->as_string()
-                       : avro::is_named(schema.type)      ? schema.full_name()
-                                                          : "";
+    const Json& own = schema.property("connect.name");
+    std::string name = own.is_string() ? own.as_string() : schema.full_name();  // empty for a type without a name
     if (!name.empty() && !name.starts_with(kDefaultName)) out.name = std::move(name);
   }
 
@@ -631,9 +541,8 @@ Result<std::string> to_avro_schema(const Schema* schema, const AvroOptions& opti
 
 Result<SchemaRef> from_avro_schema(const avro::Schema& schema, std::int32_t version, const AvroOptions& options) {
   if (schema.type == avro::Type::kRecord && schema.full_name() == kAnything) return SchemaRef();
-  FromAvro reader(options);
   // The version belongs to the whole schema, not to the types in it.
-  DOHLE_ASSIGN(const SchemaRef out, reader.read(schema, false));
+  DOHLE_ASSIGN(const SchemaRef out, FromAvro(options).read(schema, false));
   if (version == 0 || out->version) return out;
   Schema versioned = *out;
   versioned.version = version;
@@ -641,21 +550,7 @@ Result<SchemaRef> from_avro_schema(const avro::Schema& schema, std::int32_t vers
 }
 
 std::string avro_name(std::string_view name, const AvroOptions& options) {
-  if (!options.scrubs_names) return std::string(name);
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  const auto is_letter = [](char c) { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_'; };
-  std::string out;
-  for (const char c : name) {
-    // What a URL has as it is, or as "+", takes one character; the rest takes "%C3" and becomes "_C3".
-    if (is_letter(c) || is_digit(c)) {
-      out += c;
-    } else if (std::string_view(" .-*").contains(c)) {
-      out += '_';
-    } else {
-      out += fmt::format("_{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return !out.empty() && is_digit(out.front()) ? "x" + out : out;
+  return options.scrubs_names ? scrubbed_name(name, "0123456789") : std::string(name);
 }
 
 std::string branch_field(const avro::Schema& branch, const AvroOptions& options) {

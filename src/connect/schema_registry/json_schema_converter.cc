@@ -36,8 +36,8 @@ class JsonSchemaFormat final : public SchemaFormat {
   }
   Result<Value> read(const registry::ParsedSchema& as, const SchemaRef& schema, Bytes bytes) override {
     if (validates_) DOHLE_TRY(check(as, as_text(bytes)));
-    DOHLE_ASSIGN(const Value json, parse_json(as_text(bytes), Fractions::kExact));
-    return read_json_value(*schema, json);
+    DOHLE_ASSIGN(Value json, parse_json(as_text(bytes), Fractions::kExact));
+    return read_json_value(*schema, std::move(json));
   }
 
  private:

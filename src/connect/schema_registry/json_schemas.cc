@@ -12,6 +12,7 @@
 
 #include "schema_registry/json_values.h"
 #include "data/record_budget.h"
+#include "schema_registry/schema_mapping.h"
 
 namespace dohle::connect {
 
@@ -46,9 +47,7 @@ class ToJsonSchema {
     if (schema.type == Type::kStruct && schema.is(kJsonUnion)) {
       DOHLE_TRY(add_union(out, schema));
     } else if (schema.optional && wraps_optional) {
-      Schema required = schema;
-      required.optional = false;
-      DOHLE_ASSIGN(Json inner, write(required));
+      DOHLE_ASSIGN(Json inner, write(schema, {}, false));
       out.add("oneOf", Json::array({Json::object().add("type", "null"), std::move(inner)}));
     } else {
       DOHLE_TRY(add_type(out, schema));
@@ -71,15 +70,15 @@ class ToJsonSchema {
 
   Result<> add_type(Json& to, const Schema& schema) {
     const auto word = std::ranges::find(kTypeWords, schema.type, &TypeWord::type);
-    const bool is_enum = schema.type == Type::kString && has_parameter(schema, kEnum);
+    const bool is_enum = schema.type == Type::kString && find_schema_parameter(schema, kEnum) != nullptr;
     const bool is_numeric = schema.is(kDecimal) && options_.numeric_decimals;
     if (is_enum) {
       to.add("enum", symbols_of(schema));
     } else if (word != kTypeWords.end()) {
       to.add("type", is_numeric ? "number" : word->json);
     } else {
-      to.add("type",
-             schema.type == Type::kArray || (schema.type == Type::kMap && !has_text_keys(schema)) ? "array" : "object");
+      const bool is_object = schema.type == Type::kStruct || has_text_keys(schema, kJsonSchemaDialect);
+      to.add("type", is_object ? "object" : "array");
     }
     if (schema.name) to.add("title", *schema.name);
     if (schema.doc) to.add("description", *schema.doc);
@@ -100,10 +99,6 @@ class ToJsonSchema {
     return add_contents(to, schema);
   }
 
-  static bool has_parameter(const Schema& schema, std::string_view name) {
-    return std::ranges::find(schema.parameters, name, &std::pair<std::string, std::string>::first) !=
-           schema.parameters.end();
-  }
   static Json symbols_of(const Schema& schema) {
     Json out = Json::array();
     const std::string prefix = std::string(kEnum) + ".";
@@ -121,7 +116,7 @@ class ToJsonSchema {
     if (!schema.values || (schema.type == Type::kMap && !schema.keys)) {
       return fail(Errc::kMalformed, "an array or a map has no schema for its contents");
     }
-    if (schema.type == Type::kMap && !has_text_keys(schema)) {
+    if (schema.type == Type::kMap && !has_text_keys(schema, kJsonSchemaDialect)) {
       Json properties = Json::object();
       DOHLE_ASSIGN(Json key, write(*schema.keys, 0));
       DOHLE_ASSIGN(Json value, write(*schema.values, 1));
@@ -164,15 +159,15 @@ class FromJsonSchema {
                                                 registry::json_schema::described(node), node.text_of("title")));
     }
     open_.push_back(&node);
-    auto out = node.kind == Kind::kCombined ? read_combination(node, optional) : read_type(node, optional);
+    DOHLE_ASSIGN(Schema out, read_type(node, optional));
     open_.pop_back();
-    if (!out) return std::unexpected(out.error());
-    DOHLE_TRY(RecordBudget::charge_schema(*out));
-    return known_.emplace(place, std::make_shared<const Schema>(std::move(*out))).first->second;
+    DOHLE_TRY(RecordBudget::charge_schema(out));
+    return known_[place] = std::make_shared<const Schema>(std::move(out));
   }
 
  private:
   Result<Schema> read_type(const Node& node, bool optional) {
+    if (node.kind == Kind::kCombined) return read_combination(node, optional);
     Schema out;
     DOHLE_TRY(read_kind(out, node));
     add_words(out, node);
@@ -272,7 +267,7 @@ class FromJsonSchema {
   // Of all these objects together.
   Result<> read_struct(Schema& out, const std::vector<const Node*>& objects) {
     out.type = Type::kStruct;
-    std::vector<std::pair<std::pair<std::int64_t, std::size_t>, Field>> fields;  // by their index, then by their place
+    std::multimap<std::int64_t, Field> fields;  // by connect.index, or else by position
     for (const Node* object : objects) {
       for (const auto& [name, property] : object->object->properties) {
         if (std::ranges::any_of(fields, [&](const auto& field) { return field.second.name == name; })) continue;
@@ -280,14 +275,11 @@ class FromJsonSchema {
         auto type = read(*property, optional);
         if (!type) return fail(type.error().code, fmt::format("{}: {}", name, type.error().message));
         const Json* index = property->find("connect.index");
-        const std::size_t place = fields.size();
         const bool has_index = index != nullptr && index->is_integer();
-        fields.push_back(
-            {{has_index ? index->as_integer() : static_cast<std::int64_t>(place), place}, {name, std::move(*type)}});
+        fields.emplace(has_index ? index->as_integer() : std::ssize(fields), Field{name, std::move(*type)});
       }
     }
-    std::ranges::sort(fields, {}, [](const auto& field) { return field.first; });
-    for (auto& field : fields) out.fields.push_back(std::move(field.second));
+    out.fields = map_values(fields);
     return {};
   }
 
@@ -318,9 +310,8 @@ class FromJsonSchema {
     std::vector<const Node*> seen;
     collect(node, objects, seen);
     if (!objects.empty()) {
-      Schema out;
+      Schema out{.optional = optional};
       DOHLE_TRY(read_struct(out, objects));
-      out.optional = optional;
       return out;
     }
     const auto part = [&](Kind kind) -> const Node* {
@@ -361,8 +352,7 @@ Result<std::string> to_json_schema(const Schema& schema, const JsonSchemaOptions
 }
 
 Result<SchemaRef> from_json_schema(const Node& schema, std::int32_t version, const JsonSchemaOptions& options) {
-  FromJsonSchema reader(options);
-  DOHLE_ASSIGN(const SchemaRef out, reader.read(schema, false));
+  DOHLE_ASSIGN(const SchemaRef out, FromJsonSchema(options).read(schema, false));
   if (version == 0 || out->version) return out;
   Schema versioned = *out;
   versioned.version = version;

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include <base/result.h>
 #include <connect/schema.h>
@@ -18,9 +17,6 @@ struct JsonSchemaOptions {
   bool flattens_singletons = true;        // flatten.singleton.unions
   bool replaces_nulls = true;             // a null in a field becomes its default, unless ignore.default.for.nullables
 };
-
-// A struct that stands for a value of one of several types: each field is one of them.
-inline constexpr std::string_view kJsonUnion = "io.confluent.connect.json.OneOf";
 
 // The text of a JSON Schema.
 [[nodiscard]] Result<std::string> to_json_schema(const Schema& schema, const JsonSchemaOptions& options);

@@ -3,19 +3,20 @@
 
 #include <string>
 
-#include <base/result.h>
-#include <connect/schema.h>
-
+#include "data/json_data.h"
 #include "schema_registry/json_schemas.h"
 
 namespace dohle::connect {
 
-[[nodiscard]] Result<> append_json_value(std::string& to, const Schema& schema, const Value& value,
-                                         const JsonSchemaOptions& options);
-// `json` was parsed with exact fractions.
-[[nodiscard]] Result<Value> read_json_value(const Schema& schema, const Value& json);
+inline constexpr JsonDataOptions kJsonSchemaDialect{.is_json_schema = true};
 
-// Else a map is a list of objects with a key and a value.
-[[nodiscard]] bool has_text_keys(const Schema& map);
+[[nodiscard]] inline Result<> append_json_value(std::string& to, const Schema& schema, const Value& value,
+                                                const JsonSchemaOptions& options) {
+  return append_data(to, &schema, value, {options.replaces_nulls, options.numeric_decimals, true});
+}
+// `json` was parsed with exact fractions.
+[[nodiscard]] inline Result<Value> read_json_value(const Schema& schema, Value json) {
+  return read_data(&schema, std::move(json), kJsonSchemaDialect);
+}
 
 }  // namespace dohle::connect

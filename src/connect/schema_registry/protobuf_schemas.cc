@@ -14,6 +14,7 @@
 #include <google/protobuf/unknown_field_set.h>
 
 #include "data/record_budget.h"
+#include "schema_registry/schema_mapping.h"
 
 namespace dohle::connect {
 
@@ -52,31 +53,14 @@ constexpr std::array kWrapperTypes = {
     Wrapper{"BytesValue", "bytes", Type::kBytes}};
 
 std::string parameter(const Schema& schema, std::string_view name) {
-  const auto at = std::ranges::find(schema.parameters, name, &std::pair<std::string, std::string>::first);
-  return at == schema.parameters.end() ? "" : at->second;
+  const std::string* value = find_schema_parameter(schema, name);
+  return value == nullptr ? "" : *value;
 }
 
+// Empty for an array, a map or a struct.
 std::string_view scalar_of(Type type) {
-  switch (type) {
-    case Type::kInt8:
-    case Type::kInt16:
-    case Type::kInt32:
-      return "int32";
-    case Type::kInt64:
-      return "int64";
-    case Type::kFloat32:
-      return "float";
-    case Type::kFloat64:
-      return "double";
-    case Type::kBoolean:
-      return "bool";
-    case Type::kString:
-      return "string";
-    case Type::kBytes:
-      return "bytes";
-    default:
-      return "";
-  }
+  const Wrapper* wrapper = find_by(kWrapperTypes, &Wrapper::as, std::max(type, Type::kInt32));
+  return wrapper == nullptr ? "" : wrapper->scalar;
 }
 
 std::string_view wrapper_of(std::string_view scalar) {
@@ -102,7 +86,9 @@ class ToProto {
     DOHLE_ASSIGN(const std::string message,
                  message_text(proto_name(full.substr(dot == std::string::npos ? 0 : dot + 1), options_), root));
     std::string out = "syntax = \"proto3\";\n";
-    if (dot != std::string::npos) out += fmt::format("package {};\n", package_name(full.substr(0, dot)));
+    if (dot != std::string::npos) {
+      out += fmt::format("package {};\n", scrubbed_full_name(full.substr(0, dot), proto_name, options_));
+    }
     for (const std::string_view file : imports_) out += fmt::format("import \"{}\";\n", file);
     return out + message;
   }
@@ -126,16 +112,6 @@ class ToProto {
   std::string local_name(const Schema& schema) {
     const std::string full = name_or_default(schema);
     return proto_name(full.substr(full.rfind('.') + 1), options_);
-  }
-  [[nodiscard]] std::string package_name(std::string_view space) const {
-    std::string out;
-    while (true) {
-      const std::size_t dot = space.find('.');
-      out += proto_name(space.substr(0, dot), options_);
-      if (dot == std::string_view::npos) return out;
-      out += '.';
-      space.remove_prefix(dot + 1);
-    }
   }
 
   static bool is_union(const Schema& schema) { return schema.name && schema.name->starts_with(kProtobufUnion); }
@@ -250,10 +226,7 @@ class ToProto {
     std::string out;
     bool begins = true;
     for (const char c : name) {
-      const bool is_small = c >= 'a' && c <= 'z';
-      const bool is_large = c >= 'A' && c <= 'Z';
-      if (c != '_')
-        out += static_cast<char>(begins && is_small ? c - 'a' + 'A' : !begins && is_large ? c - 'A' + 'a' : c);
+      if (c != '_') out += begins ? ascii_upper({&c, 1}) : ascii_lower({&c, 1});
       begins = c == '_';
     }
     return out + "Entry";
@@ -281,24 +254,21 @@ class ToProto {
 std::map<std::string, std::string> hints_of(const pb::FieldDescriptor& field) {
   constexpr int kMeta = 1088;
   std::map<std::string, std::string> out;
-  const pb::FieldOptions& options = field.options();
-  const auto each = [](const pb::UnknownFieldSet& fields, int number, const auto& visit) {
+  const auto each = [](const std::string& message, int number, const auto& visit) {
+    pb::UnknownFieldSet fields;
+    fields.ParseFromString(message);
     for (int at = 0; at < fields.field_count(); ++at) {
       const pb::UnknownField& one = fields.field(at);
       if (one.number() == number && one.type() == pb::UnknownField::TYPE_LENGTH_DELIMITED)
         visit(one.length_delimited());
     }
   };
-  each(options.GetReflection()->GetUnknownFields(options), kMeta, [&](const std::string& meta) {
-    pb::UnknownFieldSet entries;
-    entries.ParseFromString(meta);
-    each(entries, 2, [&](const std::string& entry) {
+  each(field.options().SerializePartialAsString(), kMeta, [&](const std::string& meta) {
+    each(meta, 2, [&](const std::string& entry) {
       std::string key;
       std::string value;
-      pb::UnknownFieldSet pair;
-      pair.ParseFromString(entry);
-      each(pair, 1, [&](const std::string& text) { key = text; });
-      each(pair, 2, [&](const std::string& text) { value = text; });
+      each(entry, 1, [&](const std::string& text) { key = text; });
+      each(entry, 2, [&](const std::string& text) { value = text; });
       out[key] = value;
     });
   });
@@ -372,28 +342,14 @@ class FromProto {
   }
 
   Result<Schema> read_field(const pb::FieldDescriptor& field) {
-    switch (field.type()) {
-      case FieldType::TYPE_ENUM:
-        return read_enum(*field.enum_type());
-      case FieldType::TYPE_MESSAGE:
-      case FieldType::TYPE_GROUP: {
-        DOHLE_ASSIGN(Schema out, read_message(field));
-        out.optional = true;
-        return out;
-      }
-      case FieldType::TYPE_FLOAT:
-        return Schema{.type = Type::kFloat32};
-      case FieldType::TYPE_DOUBLE:
-        return Schema{.type = Type::kFloat64};
-      case FieldType::TYPE_BOOL:
-        return Schema{.type = Type::kBoolean};
-      case FieldType::TYPE_STRING:
-        return Schema{.type = Type::kString};
-      case FieldType::TYPE_BYTES:
-        return Schema{.type = Type::kBytes};
-      default:
-        return read_integer(field);
+    if (field.type() == FieldType::TYPE_ENUM) return read_enum(*field.enum_type());
+    if (field.cpp_type() == FieldType::CPPTYPE_MESSAGE) {
+      DOHLE_ASSIGN(Schema out, read_message(field));
+      out.optional = true;
+      return out;
     }
+    const Wrapper* wrapper = find_by(kWrapperTypes, &Wrapper::scalar, field.type_name());
+    return wrapper == nullptr || wrapper->as <= Type::kInt64 ? read_integer(field) : Schema{.type = wrapper->as};
   }
 
   static Schema read_integer(const pb::FieldDescriptor& field) {
@@ -502,20 +458,7 @@ Result<SchemaRef> from_message_type(const pb::Descriptor& type, std::int32_t ver
 }
 
 std::string proto_name(std::string_view name, const ProtobufOptions& options) {
-  if (!options.scrubs_names) return std::string(name);
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  const auto is_letter = [](char c) { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); };
-  std::string out;
-  for (const char c : name) {
-    // What a URL has as it is, or as "+", takes one character; the rest takes "%C3" and becomes "_C3".
-    if (is_letter(c) || is_digit(c) || std::string_view("_ .-*").contains(c)) {
-      out += is_letter(c) || is_digit(c) ? c : '_';
-    } else {
-      out += fmt::format("_{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  const bool begins_well = out.empty() || is_letter(out.front());
-  return begins_well ? out : "x" + out;
+  return options.scrubs_names ? scrubbed_name(name, "0123456789_") : std::string(name);
 }
 
 std::string_view wrapper_name(Type type) {

@@ -19,6 +19,8 @@ using FieldType = pb::FieldDescriptor;
 namespace {
 
 constexpr std::int64_t kMsADay = 86'400'000;
+constexpr std::int64_t kMsASecond = 1000;
+constexpr std::int64_t kSecondsAMinute = 60;
 constexpr std::int64_t kNanosAMs = 1'000'000;
 
 std::int64_t floor_div(std::int64_t a, std::int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
@@ -26,80 +28,42 @@ std::int64_t floor_div(std::int64_t a, std::int64_t b) { return a / b - (a % b <
 std::unexpected<Error> mismatch(const pb::FieldDescriptor& field) {
   return fail(Errc::kMalformed, fmt::format("a value does not fit the type {}", field.type_name()));
 }
-Error inside(Error error, std::string_view field) {
-  error.message = fmt::format("{}: {}", field, error.message);
-  return error;
+
+template <typename T>
+using Setter = void (pb::Reflection::*)(pb::Message*, const pb::FieldDescriptor*, T) const;
+
+// Sets a singular field, or adds to a repeated one.
+template <typename T>
+Result<> set_or_add(pb::Message& to, const pb::FieldDescriptor& field, Setter<T> set, Setter<T> add, auto value) {
+  (to.GetReflection()->*(field.is_repeated() ? add : set))(&to, &field, static_cast<T>(std::move(value)));
+  return {};
 }
 
-// One field of a message, whether it is set or added to.
-class Place {
- public:
-  Place(pb::Message& message, const pb::FieldDescriptor& field) : message_(&message), field_(&field) {}
+Result<> put_integer(pb::Message& to, const pb::FieldDescriptor& field, std::int64_t number) {
+  switch (field.cpp_type()) {
+    case FieldType::CPPTYPE_INT32:
+      if (!std::in_range<std::int32_t>(number)) return mismatch(field);
+      return set_or_add(to, field, &pb::Reflection::SetInt32, &pb::Reflection::AddInt32, number);
+    case FieldType::CPPTYPE_UINT32:
+      if (!std::in_range<std::uint32_t>(number)) return mismatch(field);
+      return set_or_add(to, field, &pb::Reflection::SetUInt32, &pb::Reflection::AddUInt32, number);
+    case FieldType::CPPTYPE_INT64:
+      return set_or_add(to, field, &pb::Reflection::SetInt64, &pb::Reflection::AddInt64, number);
+    case FieldType::CPPTYPE_UINT64:  // Connect has no unsigned numbers
+      return set_or_add(to, field, &pb::Reflection::SetUInt64, &pb::Reflection::AddUInt64, number);
+    default:
+      return mismatch(field);
+  }
+}
 
-  [[nodiscard]] const pb::FieldDescriptor& field() const { return *field_; }
-  [[nodiscard]] pb::Message& submessage() const {
-    return *(field_->is_repeated() ? reflection().AddMessage(message_, field_)
-                                   : reflection().MutableMessage(message_, field_));
-  }
-  void put_text(std::string text) const {
-    if (field_->is_repeated()) return reflection().AddString(message_, field_, std::move(text));
-    reflection().SetString(message_, field_, std::move(text));
-  }
-  void put_enum(int number) const {
-    if (field_->is_repeated()) return reflection().AddEnumValue(message_, field_, number);
-    reflection().SetEnumValue(message_, field_, number);
-  }
-  void put_double(double number) const {
-    const bool is_float = field_->cpp_type() == FieldType::CPPTYPE_FLOAT;
-    if (field_->is_repeated()) {
-      return is_float ? reflection().AddFloat(message_, field_, static_cast<float>(number))
-                      : reflection().AddDouble(message_, field_, number);
-    }
-    is_float ? reflection().SetFloat(message_, field_, static_cast<float>(number))
-             : reflection().SetDouble(message_, field_, number);
-  }
-  void put_bool(bool truth) const {
-    if (field_->is_repeated()) return reflection().AddBool(message_, field_, truth);
-    reflection().SetBool(message_, field_, truth);
-  }
-  // False where it does not fit.
-  [[nodiscard]] bool put_integer(std::int64_t number) const {
-    const bool repeats = field_->is_repeated();
-    switch (field_->cpp_type()) {
-      case FieldType::CPPTYPE_INT32: {
-        if (!std::in_range<std::int32_t>(number)) return false;
-        const auto small = static_cast<std::int32_t>(number);
-        repeats ? reflection().AddInt32(message_, field_, small) : reflection().SetInt32(message_, field_, small);
-        return true;
-      }
-      case FieldType::CPPTYPE_UINT32: {
-        if (!std::in_range<std::uint32_t>(number)) return false;
-        const auto small = static_cast<std::uint32_t>(number);
-        repeats ? reflection().AddUInt32(message_, field_, small) : reflection().SetUInt32(message_, field_, small);
-        return true;
-      }
-      case FieldType::CPPTYPE_INT64:
-        repeats ? reflection().AddInt64(message_, field_, number) : reflection().SetInt64(message_, field_, number);
-        return true;
-      case FieldType::CPPTYPE_UINT64: {
-        const auto bits = static_cast<std::uint64_t>(number);  // Connect has no unsigned numbers
-        repeats ? reflection().AddUInt64(message_, field_, bits) : reflection().SetUInt64(message_, field_, bits);
-        return true;
-      }
-      default:
-        return false;
-    }
-  }
-
- private:
-  [[nodiscard]] const pb::Reflection& reflection() const { return *message_->GetReflection(); }
-  pb::Message* message_;
-  const pb::FieldDescriptor* field_;
-};
+pb::Message& submessage(pb::Message& to, const pb::FieldDescriptor& field) {
+  const pb::Reflection& reflection = *to.GetReflection();
+  return *(field.is_repeated() ? reflection.AddMessage(&to, &field) : reflection.MutableMessage(&to, &field));
+}
 
 void set_part(pb::Message& message, const char* name, std::int64_t number) {
   const pb::FieldDescriptor* field = message.GetDescriptor()->FindFieldByName(name);
-  if (field != nullptr && !field->is_repeated() && number != 0) (void)Place(message, *field).put_integer(number);
+  if (field != nullptr && !field->is_repeated() && number != 0) (void)put_integer(message, *field, number);
 }
 
 Result<> fill_decimal(pb::Message& to, const Decimal& number) {
@@ -107,15 +71,13 @@ Result<> fill_decimal(pb::Message& to, const Decimal& number) {
   if (bytes == nullptr || bytes->type() != FieldType::TYPE_BYTES || bytes->is_repeated()) {
     return fail(Errc::kMalformed, fmt::format("{} cannot hold a decimal", to.GetDescriptor()->full_name()));
   }
-  Place(to, *bytes).put_text(number.unscaled());
+  to.GetReflection()->SetString(&to, bytes, number.unscaled());
   set_part(to, "precision", static_cast<std::int64_t>(number.precision()));
   set_part(to, "scale", number.scale());
   return {};
 }
 
 Result<> fill_time(pb::Message& to, const Schema& schema, std::int64_t number) {
-  constexpr std::int64_t kMsASecond = 1000;
-  constexpr std::int64_t kSecondsAMinute = 60;
   if (schema.is(kTimestamp)) {
     const std::int64_t seconds = floor_div(number, kMsASecond);
     set_part(to, "seconds", seconds);
@@ -145,8 +107,9 @@ class Filler {
   Result<> fill(pb::Message& to, const Schema& schema, const Value& value) const {
     const auto* decimal = value.as<Decimal>();
     if (is_wrapper(*to.GetDescriptor())) {
-      const Place place(to, *to.GetDescriptor()->field(0));
-      return decimal == nullptr ? put(place, schema, value) : put(place, schema, Value::Octets{decimal->unscaled()});
+      const pb::FieldDescriptor& field = *to.GetDescriptor()->field(0);
+      if (decimal != nullptr) return put(to, field, schema, Value::Octets{decimal->unscaled()});
+      return put(to, field, schema, value);
     }
     if (decimal != nullptr) return fill_decimal(to, *decimal);
     if (schema.is(kDate) || schema.is(kTime) || schema.is(kTimestamp)) {
@@ -160,7 +123,7 @@ class Filler {
     }
     for (std::size_t at = 0; at < schema.fields.size(); ++at) {
       if (auto done = fill_field(to, schema.fields[at], fields->fields[at]); !done) {
-        return std::unexpected(inside(std::move(done.error()), schema.fields[at].name));
+        return fail(done.error().code, fmt::format("{}: {}", schema.fields[at].name, done.error().message));
       }
     }
     return {};
@@ -184,7 +147,7 @@ class Filler {
     if (place == nullptr) {
       return fail(Errc::kMalformed, fmt::format("message {} has no such field", to.GetDescriptor()->full_name()));
     }
-    if (!place->is_repeated()) return put(Place(to, *place), *field.schema, value);
+    if (!place->is_repeated()) return put(to, *place, *field.schema, value);
     return field.schema->type == Type::kMap ? fill_map(to, *place, *field.schema, value)
                                             : fill_list(to, *place, *field.schema, value);
   }
@@ -195,7 +158,7 @@ class Filler {
     if (list == nullptr || !schema.values) return mismatch(place);
     for (const Value& element : *list) {
       if (element.is_null()) return fail(Errc::kMalformed, "a null in an array, which Protobuf cannot have");
-      DOHLE_TRY(put(Place(to, place), *schema.values, element));
+      DOHLE_TRY(put(to, place, *schema.values, element));
     }
     return {};
   }
@@ -204,45 +167,42 @@ class Filler {
     const auto* map = value.as<Value::Map>();
     if (map == nullptr || !is_map(place)) return mismatch(place);
     for (const auto& [key, held] : *map) {
-      pb::Message& entry = Place(to, place).submessage();
+      pb::Message& entry = submessage(to, place);
       DOHLE_TRY(fill_field(entry, {"key", schema.keys}, key));
       DOHLE_TRY(fill_field(entry, {"value", schema.values}, held));
     }
     return {};
   }
 
-  Result<> put(const Place& place, const Schema& schema, const Value& value) const {
-    const pb::FieldDescriptor& field = place.field();
-    switch (field.cpp_type()) {
-      case FieldType::CPPTYPE_MESSAGE:
-        return fill(place.submessage(), schema, value);
-      case FieldType::CPPTYPE_ENUM:
-        return put_enum(place, value);
-      case FieldType::CPPTYPE_BOOL:
-        if (const auto* truth = value.as<bool>()) return place.put_bool(*truth), Result<>();
-        return mismatch(field);
-      case FieldType::CPPTYPE_FLOAT:
-      case FieldType::CPPTYPE_DOUBLE:
-        if (const auto* number = value.as<double>()) return place.put_double(*number), Result<>();
-        if (const auto* whole = value.as<std::int64_t>()) {
-          return place.put_double(static_cast<double>(*whole)), Result<>();
-        }
-        return mismatch(field);
-      case FieldType::CPPTYPE_STRING: {
-        const auto* text = value.as<std::string>();
-        const auto* octets = value.as<Value::Octets>();
-        if (field.type() == FieldType::TYPE_STRING ? text == nullptr : octets == nullptr) return mismatch(field);
-        return place.put_text(text != nullptr ? *text : octets->bytes), Result<>();
-      }
-      default: {
-        const auto* number = value.as<std::int64_t>();
-        return number != nullptr && place.put_integer(*number) ? Result<>() : mismatch(field);
-      }
+  Result<> put(pb::Message& to, const pb::FieldDescriptor& field, const Schema& schema, const Value& value) const {
+    using pb::Reflection;
+    if (field.cpp_type() == FieldType::CPPTYPE_MESSAGE) return fill(submessage(to, field), schema, value);
+    const FieldType::Type type = field.type();
+    if (type == FieldType::TYPE_ENUM) return put_enum(to, field, value);
+    if (const auto* integer = value.as<std::int64_t>()) {
+      const bool is_fraction = type == FieldType::TYPE_FLOAT || type == FieldType::TYPE_DOUBLE;
+      return is_fraction ? put(to, field, schema, static_cast<double>(*integer)) : put_integer(to, field, *integer);
     }
+    if (const auto* text = value.as<std::string>(); text != nullptr && type == FieldType::TYPE_STRING) {
+      return set_or_add(to, field, &Reflection::SetString, &Reflection::AddString, *text);
+    }
+    if (const auto* octets = value.as<Value::Octets>(); octets != nullptr && type == FieldType::TYPE_BYTES) {
+      return set_or_add(to, field, &Reflection::SetString, &Reflection::AddString, octets->bytes);
+    }
+    if (const auto* truth = value.as<bool>(); truth != nullptr && type == FieldType::TYPE_BOOL) {
+      return set_or_add(to, field, &Reflection::SetBool, &Reflection::AddBool, *truth);
+    }
+    if (const auto* number = value.as<double>(); number != nullptr && type == FieldType::TYPE_FLOAT) {
+      return set_or_add(to, field, &Reflection::SetFloat, &Reflection::AddFloat, *number);
+    }
+    if (const auto* number = value.as<double>(); number != nullptr && type == FieldType::TYPE_DOUBLE) {
+      return set_or_add(to, field, &Reflection::SetDouble, &Reflection::AddDouble, *number);
+    }
+    return mismatch(field);
   }
 
-  static Result<> put_enum(const Place& place, const Value& value) {
-    const pb::EnumDescriptor& type = *place.field().enum_type();
+  static Result<> put_enum(pb::Message& to, const pb::FieldDescriptor& field, const Value& value) {
+    const pb::EnumDescriptor& type = *field.enum_type();
     const auto* text = value.as<std::string>();
     const auto* number = value.as<std::int64_t>();
     const pb::EnumValueDescriptor* found = text != nullptr ? type.FindValueByName(*text)
@@ -250,8 +210,7 @@ class Filler {
                                                ? type.FindValueByNumber(static_cast<int>(*number))
                                                : nullptr;
     if (found == nullptr) return fail(Errc::kMalformed, fmt::format("enum {} has no such value", type.full_name()));
-    place.put_enum(found->number());
-    return {};
+    return set_or_add(to, field, &pb::Reflection::SetEnumValue, &pb::Reflection::AddEnumValue, found->number());
   }
 
   const ProtobufOptions& options_;
@@ -285,25 +244,18 @@ class Reader {
     const pb::OneofDescriptor& oneof = *message.GetDescriptor()->oneof_decl(place);
     const pb::FieldDescriptor* set = message.GetReflection()->GetOneofFieldDescriptor(message, &oneof);
     const std::size_t first = to.fields.size();
-    const Schema& parts = options_.flattens_unions ? schema : *schema.fields.at(first).schema;
-    Value value;
-    const std::size_t index = set == nullptr ? 0 : static_cast<std::size_t>(set->index_in_oneof());
-    if (set != nullptr) {
-      const std::size_t at = options_.flattens_unions ? first + index : index;
-      DOHLE_ASSIGN(value, value_at(message, *set, -1, *parts.fields.at(at).schema));
-    }
+    to.fields.resize(first + (options_.flattens_unions ? static_cast<std::size_t>(oneof.field_count()) : 1));
+    if (set == nullptr) return {};
+    const auto index = static_cast<std::size_t>(set->index_in_oneof());
     if (options_.flattens_unions) {
-      to.fields.resize(first + static_cast<std::size_t>(oneof.field_count()));
-      if (set != nullptr) to.fields[first + index] = std::move(value);
-    } else if (set == nullptr) {
-      to.fields.emplace_back();
-    } else {
-      DOHLE_TRY(RecordBudget::charge_values(parts.fields.size()));
-      Value::Struct one;
-      one.fields.resize(parts.fields.size());
-      one.fields.at(index) = std::move(value);
-      to.fields.emplace_back(std::move(one));
+      DOHLE_ASSIGN(to.fields[first + index], value_at(message, *set, -1, *schema.fields.at(first + index).schema));
+      return {};
     }
+    const std::vector<Field>& members = schema.fields.at(first).schema->fields;
+    DOHLE_TRY(RecordBudget::charge_values(members.size()));
+    Value::Struct one{Value::List(members.size())};
+    DOHLE_ASSIGN(one.fields.at(index), value_at(message, *set, -1, *members.at(index).schema));
+    to.fields[first] = std::move(one);
     return {};
   }
 
@@ -404,14 +356,10 @@ class Reader {
       return fail(Errc::kMalformed, "a decimal has no value");
     }
     const std::string unscaled = message.GetReflection()->GetString(message, bytes);
-    DOHLE_ASSIGN(Decimal out,
-                 Decimal::from_unscaled(as_bytes(unscaled), static_cast<std::int32_t>(part(message, "scale"))));
-    return Value(std::move(out));
+    return Decimal::from_unscaled(as_bytes(unscaled), static_cast<std::int32_t>(part(message, "scale")));
   }
 
   static Result<Value> read_time(const pb::Message& message, const Schema& schema) {
-    constexpr std::int64_t kMsASecond = 1000;
-    constexpr std::int64_t kSecondsAMinute = 60;
     const std::int64_t seconds = part(message, "seconds");
     const std::int64_t ms = part(message, "nanos") / kNanosAMs;
     if (schema.is(kTimestamp)) {

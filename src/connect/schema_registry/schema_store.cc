@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/trim.h>
 #include <fmt/format.h>
@@ -32,11 +33,6 @@ constexpr std::array<std::string_view, 13> kCommon = {
     "schemas.cache.size"};
 constexpr std::size_t kMaxChosen = 10'000;
 
-std::string text_at(const PropertyMap& settings, std::string_view key) {
-  const auto at = settings.find(key);
-  return at == settings.end() ? "" : at->second;
-}
-
 // What a registry refuses will not be taken later: it is the record that is wrong.
 Error explained(Error error, std::string_view what) {
   if (!is_worth_another_try(error)) error.code = Errc::kMalformed;
@@ -54,7 +50,7 @@ Task<void> keep(Task<Result<T>> task, std::optional<Result<T>>* into) {
 Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, const ConfigKeys& own) {
   Config config;
   config.is_key = is_key;
-  config.urls = text_at(settings, "schema.registry.url");
+  config.urls = find_or(settings, "schema.registry.url");
   if (config.urls.empty())
     return fail(Errc::kInvalidConfig, "schema.registry.url is missing: expected http://host:port");
   // Here, so that a wrong one is told before a record comes.
@@ -68,13 +64,13 @@ Result<SchemaStore> SchemaStore::from(const PropertyMap& settings, bool is_key, 
   DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   const char* strict = config.fixed_id >= 0 ? "id.compatibility.strict" : "latest.compatibility.strict";
   DOHLE_TRY(read_keys(settings, {config_key(strict, config.is_strict)}, kUntrimmed));
-  const std::string strategy = text_at(settings, is_key ? "key.subject.name.strategy" : "value.subject.name.strategy");
+  const std::string strategy = find_or(settings, is_key ? "key.subject.name.strategy" : "value.subject.name.strategy");
   if (!strategy.empty()) {
     DOHLE_ASSIGN(config.subjects, serde::read_subject_name_strategy(strategy));
   }
-  if (text_at(settings, "basic.auth.credentials.source") == "USER_INFO") {
-    config.login = text_at(settings, "basic.auth.user.info");
-    if (config.login.empty()) config.login = text_at(settings, "schema.registry.basic.auth.user.info");
+  if (find_or(settings, "basic.auth.credentials.source") == "USER_INFO") {
+    config.login = find_or(settings, "basic.auth.user.info");
+    if (config.login.empty()) config.login = find_or(settings, "schema.registry.basic.auth.user.info");
   }
   config.ssl = registry::registry_ssl_settings(settings);
   for (const auto& [key, value] : settings) {
@@ -91,17 +87,12 @@ Result<> SchemaStore::open() {
     log::warn("connect", "Settings of a converter that have no effect: {}", fmt::join(config_.without_effect, ", "));
   }
   auto connection = std::make_unique<Connection>();
-  Result<> opened;
   connection->guest.run([&] {
-    auto client = RegistryClient::open(connection->guest.shard(), config_.urls, config_.login, config_.ssl);
-    if (client) {
-      connection->client.emplace(std::move(*client));
-    } else {
-      opened = fail(client.error());
-    }
+    connection->client = RegistryClient::open(connection->guest.shard(), config_.urls, config_.login, config_.ssl);
   });
-  if (opened) connection_ = std::move(connection);
-  return opened;
+  if (!connection->client) return fail(connection->client.error());
+  connection_ = std::move(connection);
+  return {};
 }
 
 template <typename Ask>
@@ -158,13 +149,10 @@ Result<bool> SchemaStore::is_registered(const std::string& subject, const Parsed
 Result<RegisteredSchema> SchemaStore::choose(const std::string& subject, const Parsed& schema) {
   const RegistryClient::Question question{subject, std::string(schema->type()), schema->text(config_.normalizes),
                                           config_.normalizes};
-  if (config_.registers) {
-    DOHLE_ASSIGN(const std::int32_t id,
-                 wait_for([&](RegistryClient& client) { return client.register_schema(question); }));
-    return RegisteredSchema{id, schema};
-  }
-  if (!config_.takes_latest && config_.fixed_id < 0) {
-    DOHLE_ASSIGN(const std::int32_t id, wait_for([&](RegistryClient& client) { return client.look_up(question); }));
+  if (config_.registers || (!config_.takes_latest && config_.fixed_id < 0)) {
+    DOHLE_ASSIGN(const std::int32_t id, wait_for([&](RegistryClient& client) {
+                   return config_.registers ? client.register_schema(question) : client.look_up(question);
+                 }));
     return RegisteredSchema{id, schema};
   }
   DOHLE_ASSIGN(const RegisteredSchema other, wait_for([&](RegistryClient& client) {

@@ -56,7 +56,7 @@ class SchemaStore {
   };
   struct Connection {
     runtime::GuestShard guest{runtime::GuestShard::Drive::kByCaller};
-    std::optional<registry::RegistryClient> client;
+    Result<registry::RegistryClient> client = fail(Errc::kClosed);
   };
   explicit SchemaStore(Config config) : config_(std::move(config)) {}
 

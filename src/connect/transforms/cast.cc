@@ -157,16 +157,11 @@ class Cast final : public PartTransform {
       DOHLE_ASSIGN(data.value, cast_value(data.schema.get(), data.value, *whole_));
     } else {
       DOHLE_ASSIGN(const Value::Struct* from, struct_of(data));
-      Value::Struct to;
-      for (std::size_t i = 0; i < data.schema->fields.size(); ++i) {
-        const Field& field = data.schema->fields[i];
-        Value value = field_of(*data.schema, *from, i, with_defaults_);
-        if (const auto type = cast_of(field.name)) {
-          DOHLE_ASSIGN(value, cast_value(field.schema.get(), value, *type));
-        }
-        DOHLE_TRY(put_field(to, schema->fields[i], std::move(value)));
-      }
-      data.value = std::move(to);
+      const auto cast_field = [&](const Field& field, const Value& value) {
+        const auto type = cast_of(field.name);
+        return type ? cast_value(field.schema.get(), value, *type) : value;
+      };
+      DOHLE_ASSIGN(data.value, convert_fields(*data.schema, *from, cast_field));
     }
     data.schema = std::move(schema);
     return {};

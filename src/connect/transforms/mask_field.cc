@@ -23,8 +23,7 @@ Result<Value> nothing_like(const Value& value, const Schema* schema, std::string
   if (value.as<Value::Map>() != nullptr) return Value::Map();
   if (value.as<Decimal>() != nullptr) {
     const std::string zero(1, '\0');
-    DOHLE_ASSIGN(Decimal out, Decimal::from_unscaled(as_bytes(zero), schema == nullptr ? 0 : schema->scale()));
-    return out;
+    return Decimal::from_unscaled(as_bytes(zero), schema == nullptr ? 0 : schema->scale());
   }
   return cannot(field, "");
 }
@@ -49,16 +48,10 @@ class MaskField final : public PartTransform {
       return {};
     }
     DOHLE_ASSIGN(const Value::Struct* from, struct_of(data));
-    Value::Struct out;
-    for (std::size_t i = 0; i < data.schema->fields.size(); ++i) {
-      const Field& field = data.schema->fields[i];
-      Value value = field_of(*data.schema, *from, i, with_defaults_);
-      if (std::ranges::find(fields_, field.name) != fields_.end()) {
-        DOHLE_ASSIGN(value, masked(value, field.schema.get(), field.name));
-      }
-      DOHLE_TRY(put_field(out, field, std::move(value)));
-    }
-    data.value = std::move(out);
+    const auto mask = [&](const Field& field, const Value& value) {
+      return std::ranges::count(fields_, field.name) > 0 ? masked(value, field.schema.get(), field.name) : value;
+    };
+    DOHLE_ASSIGN(data.value, convert_fields(*data.schema, *from, mask));
     return {};
   }
 
@@ -72,10 +65,7 @@ class MaskField final : public PartTransform {
     if (number && !is_time) {
       if (value.as<double>() != nullptr) return number->to_double();
       if (value.as<Decimal>() != nullptr) return *number;
-      if (value.as<std::int64_t>() != nullptr) {
-        DOHLE_ASSIGN(const std::int64_t whole, number->to_int64());
-        return whole;
-      }
+      if (value.as<std::int64_t>() != nullptr) return number->to_int64();
     }
     return cannot(field, fmt::format(" with '{}'", replacement_));
   }

@@ -76,7 +76,7 @@ class TimestampConverter final : public PartTransform {
     DOHLE_ASSIGN(SchemaRef schema, schemas_.get(data.schema, [&](const Schema& from) { return schema_for(from); }));
     if (!data.value.is_null()) {
       DOHLE_ASSIGN(const Value::Struct* from, struct_of(data));
-      DOHLE_ASSIGN(data.value, convert_field(*data.schema, *schema, *from));
+      DOHLE_ASSIGN(data.value, convert_field(*data.schema, *from));
     }
     data.schema = std::move(schema);
     return {};
@@ -105,21 +105,15 @@ class TimestampConverter final : public PartTransform {
       if (field.name == field_) field.schema = target_schema(field.schema->optional);
     }
     if (const auto* otherwise = from.default_value.as<Value::Struct>()) {
-      DOHLE_ASSIGN(out.default_value, convert_field(from, out, *otherwise));
+      DOHLE_ASSIGN(out.default_value, convert_field(from, *otherwise));
     }
     return out;
   }
 
-  [[nodiscard]] Result<Value> convert_field(const Schema& from, const Schema& to, const Value::Struct& fields) const {
-    Value::Struct out;
-    for (std::size_t i = 0; i < from.fields.size(); ++i) {
-      Value value = field_of(from, fields, i, with_defaults_);
-      if (from.fields[i].name == field_) {
-        DOHLE_ASSIGN(value, convert(from.fields[i].schema.get(), value));
-      }
-      DOHLE_TRY(put_field(out, to.fields[i], std::move(value)));
-    }
-    return out;
+  [[nodiscard]] Result<Value::Struct> convert_field(const Schema& schema, const Value::Struct& fields) const {
+    return convert_fields(schema, fields, [&](const Field& field, const Value& value) {
+      return field.name == field_ ? convert(field.schema.get(), value) : value;
+    });
   }
 
   [[nodiscard]] Result<Value> convert(const Schema* schema, const Value& value) const {

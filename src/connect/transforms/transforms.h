@@ -38,6 +38,16 @@ class PartTransform : public Transform {
   // `data` is that part of the record.
   [[nodiscard]] virtual Result<> change(SchemaAndValue& data, Record& record) = 0;
 
+  // Copies a struct, with the defaults of nulls if they are wanted. `convert(field, value)` returns each new value.
+  Result<Value::Struct> convert_fields(const Schema& schema, const Value::Struct& from, const auto& convert) const {
+    Value::Struct out;
+    for (std::size_t i = 0; i < schema.fields.size(); ++i) {
+      DOHLE_ASSIGN(Value value, convert(schema.fields[i], field_of(schema, from, i, with_defaults_)));
+      DOHLE_TRY(put_field(out, schema.fields[i], std::move(value)));
+    }
+    return out;
+  }
+
   bool with_defaults_ = true;  // replace.null.with.default
   SchemaCache schemas_;
 
