@@ -139,6 +139,14 @@ TEST(ProtobufSchemas, IgnoreADecimalScaleThatIsNotANumber) {
             "it was taken");
 }
 
+TEST(ProtobufSchemas, RejectAnUnknownScalarTypeInAWrapper) {
+  const Schema field{.optional = true, .parameters = {{"io.confluent.connect.protobuf.Type", "text"}}};
+  const Schema row{.type = Type::kStruct, .fields = {{"x", std::make_shared<const Schema>(field)}}};
+  const auto text = to_proto_file(row, {.wraps_nullables = true});
+  ASSERT_FALSE(text);
+  EXPECT_EQ(text.error().message, "x: text is not a scalar type");
+}
+
 TEST(ProtobufSchemas, SayWhatConnectCannotHave) {
   EXPECT_THAT(why("syntax = \"proto3\"; message Node { string name = 1; Node next = 2; }"), HasSubstr("itself"));
   const Schema list{.type = Type::kArray, .values = schema_of(Type::kInt32)};

@@ -63,12 +63,14 @@ std::string_view scalar_of(Type type) {
   return wrapper == nullptr ? "" : wrapper->scalar;
 }
 
+// Empty if `scalar` is not a scalar type.
 std::string_view wrapper_of(std::string_view scalar) {
   if (scalar == "fixed32") return "UInt32Value";
   if (scalar == "fixed64") return "UInt64Value";
   if (scalar.starts_with("s") && scalar.ends_with("32")) return "Int32Value";
   if (scalar.starts_with("s") && scalar.ends_with("64")) return "Int64Value";
-  return std::ranges::find(kWrapperTypes, scalar, &Wrapper::scalar)->type;
+  const Wrapper* wrapper = find_by(kWrapperTypes, &Wrapper::scalar, scalar);
+  return wrapper == nullptr ? "" : wrapper->type;
 }
 
 class ToProto {
@@ -195,6 +197,7 @@ class ToProto {
     if (!options_.wraps_nullables || !schema.optional || (in_oneof && parameter(schema, kWrapped) != "true")) {
       return scalar;
     }
+    if (wrapper_of(scalar).empty()) return fail(Errc::kMalformed, fmt::format("{:.100} is not a scalar type", scalar));
     imports_.insert(kWrappers);
     return fmt::format("google.protobuf.{}", wrapper_of(scalar));
   }
@@ -461,10 +464,7 @@ std::string proto_name(std::string_view name, const ProtobufOptions& options) {
   return options.scrubs_names ? scrubbed_name(name, "0123456789_") : std::string(name);
 }
 
-std::string_view wrapper_name(Type type) {
-  const std::string_view scalar = scalar_of(type);
-  return scalar.empty() ? "" : wrapper_of(scalar);
-}
+std::string_view wrapper_name(Type type) { return wrapper_of(scalar_of(type)); }
 
 bool is_wrapper(const pb::Descriptor& type) {
   return type.file()->package() == "google.protobuf" && type.containing_type() == nullptr &&
