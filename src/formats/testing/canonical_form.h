@@ -1,7 +1,6 @@
 // Avro's Parsing Canonical Form, by which tests compare a parsed schema with that of another implementation.
 #pragma once
 
-#include <cstdint>
 #include <set>
 #include <string>
 
@@ -47,7 +46,7 @@ class CanonicalWriter {
     return out;
   }
 
-  std::set<std::string> written_;  // by address
+  std::set<std::string> written_;  // full names
 };
 
 [[nodiscard]] inline std::string canonical_form(const Document& document) {
