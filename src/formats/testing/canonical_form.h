@@ -1,13 +1,10 @@
 // Avro's Parsing Canonical Form, by which tests compare a parsed schema with that of another implementation.
 #pragma once
 
-#include <cstdint>
 #include <set>
 #include <string>
 
 #include <formats/avro/schema.h>
-
-#include "avro/address.h"
 
 namespace dohle::registry::avro {
 
@@ -29,7 +26,7 @@ class CanonicalWriter {
 
  private:
   Json write_named(const Schema& schema) {
-    if (!written_.insert(address_of(schema)).second) return schema.full_name();
+    if (!written_.insert(schema.full_name()).second) return schema.full_name();
     Json out = Json::object();
     out.add("name", schema.full_name());
     out.add("type", schema.is_error ? "error" : name_of(schema.type));
@@ -49,7 +46,7 @@ class CanonicalWriter {
     return out;
   }
 
-  std::set<std::uintptr_t> written_;  // by address
+  std::set<std::string> written_;  // full names
 };
 
 [[nodiscard]] inline std::string canonical_form(const Document& document) {
