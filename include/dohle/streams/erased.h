@@ -145,7 +145,7 @@ enum class Stateless : std::uint8_t {
 using KeyEquality = bool (*)(const void*, const void*);
 
 // A DataType without an id stands for the type of the input.
-StreamNode* add_stream(DslGraph& dsl, const std::string& name, SourceDefinition source);
+StreamNode* add_stream(DslGraph& dsl, const std::string& name, const SourceDefinition& source);
 StreamNode* add_stateless(StreamNode& input, Stateless kind, const FunctionPtr& function, const DataType& key,
                           const DataType& value, const Named& named);
 StreamNode* add_merge(StreamNode& input, StreamNode& other, const Named& named);

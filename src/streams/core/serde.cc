@@ -25,8 +25,7 @@ class WindowedCodec final : public Codec {
     FieldReader fields(bytes);
     const auto start_ms = fields.last_number<std::int64_t>();
     const std::int64_t end_ms = is_session() ? fields.last_number<std::int64_t>() : add_ms(start_ms, size_ms_);
-    Box key;
-    key_->read(topic, fields.rest(), key);
+    const Deserialized key(*key_, topic, fields.rest());
     access_.make(key.get(), {start_ms, end_ms}, out);
   }
   [[nodiscard]] std::size_t window_size() const override { return is_session() ? 16 : 8; }

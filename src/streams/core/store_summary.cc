@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <base/bytes.h>
+#include <base/collections.h>
 #include <base/crc32c.h>
 
 namespace dohle::v1::streams::detail {
@@ -82,9 +83,9 @@ PlannedStore plan_store(const TopologyPlan& plan, const StoreDefinition& definit
   summary.value_type = type_number(definition.value);
   // The rows of a join do not depend on its window.
   if (!definition.retain_duplicates) summary.window_size_ms = definition.window_size_ms;
-  if (const auto rule = plan.graph.window_rules().find(store.name); rule != plan.graph.window_rules().end()) {
-    summary.window_kind = rule->second.kind;
-    summary.window_step_ms = rule->second.step_ms;
+  if (const WindowRule* rule = find_or_null(plan.graph.window_rules, store.name)) {
+    summary.window_kind = rule->kind;
+    summary.window_step_ms = rule->step_ms;
     summary.emits_on_close = definition.time_index ? 1 : 0;
   }
   return store;

@@ -8,6 +8,8 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
+#include "core/try.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 

@@ -76,7 +76,7 @@ std::vector<std::size_t> TopologyGraph::sources_matching(std::string_view topic)
 // The DSL's numbers have ten digits.
 bool TopologyGraph::is_generated_name(const std::string& name) const {
   const auto has_number = [](const std::string& text) { return text.contains("-000000"); };
-  return has_number(name) && std::ranges::none_of(given_names_, [&](const std::string& given) {
+  return has_number(name) && std::ranges::none_of(given_names, [&](const std::string& given) {
            return has_number(given) && name.starts_with(given);
          });
 }
@@ -86,8 +86,9 @@ void TopologyGraph::set_matched_topics(std::size_t source, std::vector<std::stri
 }
 
 void TopologyGraph::add_processor(const std::string& name, ProcessorFactory factory,
-                                  const std::vector<std::string>& parents) {
+                                  const std::vector<std::string>& parents, const std::vector<std::string>& stores) {
   add_node({.name = name, .factory = std::move(factory)}, parents);
+  for (const std::string& store : stores) connect(name, store);
 }
 
 void TopologyGraph::add_sink(const std::string& name, SinkDefinition sink, const std::vector<std::string>& parents) {
@@ -248,7 +249,7 @@ void Topology::connect_processor_and_state_stores(const std::string& processor,
   for (const std::string& store : stores) graph_->connect(processor, store);
 }
 
-void Topology::set_exception_handlers(ExceptionHandlers handlers) { graph_->set_handlers(std::move(handlers)); }
+void Topology::set_exception_handlers(ExceptionHandlers handlers) { graph_->handlers = std::move(handlers); }
 
 Result<> Topology::validate() const { return graph_->validate(); }
 

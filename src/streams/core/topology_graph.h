@@ -13,6 +13,8 @@
 #include <base/topic_name.h>
 #include <dohle/streams/topology.h>
 
+#include "core/try.h"
+
 namespace dohle::v1::streams::detail {
 
 struct NodeDefinition {
@@ -42,7 +44,8 @@ struct WindowRule {
 class TopologyGraph {
  public:
   void add_source(const std::string& name, SourceDefinition source);
-  void add_processor(const std::string& name, ProcessorFactory factory, const std::vector<std::string>& parents);
+  void add_processor(const std::string& name, ProcessorFactory factory, const std::vector<std::string>& parents,
+                     const std::vector<std::string>& stores = {});
   void add_sink(const std::string& name, SinkDefinition sink, const std::vector<std::string>& parents);
   void add_store(const StoreDefinition& store);
   void connect(const std::string& processor, const std::string& store);
@@ -54,35 +57,32 @@ class TopologyGraph {
   void copartition(const std::set<std::string>& nodes) { copartitioned_.push_back(nodes); }
   // The store holds the records of `source` as they are, and is restored from its topic.
   void use_source_as_changelog(const std::string& store, const SourceDefinition& source);
-  // The store holds the last record of each key of an input, so reading that input again leaves it as it is.
-  void mark_source_table(const std::string& store) { source_tables_.insert(store); }
-  void set_window_rules(std::map<std::string, WindowRule> by_store) { window_rules_ = std::move(by_store); }
-  // The names of stores and repartitions that the application has chosen, which may look like generated ones.
-  void set_given_names(std::set<std::string> names) { given_names_ = std::move(names); }
-  void mark_optimized() { is_optimized_ = true; }
-  void set_handlers(ExceptionHandlers handlers) { handlers_ = std::move(handlers); }
   void fail(std::string message);
 
   [[nodiscard]] const std::vector<NodeDefinition>& nodes() const { return nodes_; }
   [[nodiscard]] const std::map<std::string, StoreDefinition>& stores() const { return stores_; }
   [[nodiscard]] bool is_global_store(const std::string& name) const { return global_stores_.contains(name); }
-  [[nodiscard]] bool is_source_table(const std::string& store) const { return source_tables_.contains(store); }
   [[nodiscard]] const std::map<std::string, std::int32_t>& repartition_topics() const { return repartition_topics_; }
   // Sets of topics, which may overlap. Repartition topics get the prefix.
   [[nodiscard]] std::vector<std::set<std::string>> copartition_groups(const std::string& internal_prefix) const;
   // The nodes of each sub-topology, in the order they were added. Its index is its id.
   [[nodiscard]] std::vector<std::vector<std::size_t>> node_groups() const;
   [[nodiscard]] Result<> validate() const;
-  [[nodiscard]] const std::map<std::string, WindowRule>& window_rules() const { return window_rules_; }
   // Whether the name of a store or repartition topic has a number that the DSL has drawn.
   [[nodiscard]] bool is_generated_name(const std::string& name) const;
-  [[nodiscard]] bool is_optimized() const { return is_optimized_; }
-  [[nodiscard]] const ExceptionHandlers& handlers() const { return handlers_; }
   // The source nodes whose pattern matches the whole of `topic`.
   [[nodiscard]] std::vector<std::size_t> sources_matching(std::string_view topic) const;
   [[nodiscard]] bool has_patterns() const { return !patterns_.empty(); }
   // Makes a source with a pattern read these topics.
   void set_matched_topics(std::size_t source, std::vector<std::string> topics);
+
+  // Stores that hold the last record of each key of an input, so that reading that input again leaves them unchanged.
+  std::set<std::string> source_tables;
+  std::map<std::string, WindowRule> window_rules;  // by store
+  // The names of stores and repartitions that the application has chosen, which may look like generated ones.
+  std::set<std::string> given_names;
+  ExceptionHandlers handlers;
+  bool is_optimized = false;
 
  private:
   bool add_node(NodeDefinition node, const std::vector<std::string>& parents);
@@ -92,16 +92,11 @@ class TopologyGraph {
   std::map<std::string, std::size_t> index_;
   std::map<std::string, StoreDefinition> stores_;
   std::set<std::string> global_stores_;
-  std::set<std::string> source_tables_;
   std::set<std::string> source_topics_;
   std::map<std::string, std::int32_t> repartition_topics_;
   std::vector<std::set<std::string>> copartitioned_;
   std::map<std::size_t, JavaRegex> patterns_;  // by source node
-  std::map<std::string, WindowRule> window_rules_;
-  std::set<std::string> given_names_;
-  ExceptionHandlers handlers_;
   std::optional<Error> error_;
-  bool is_optimized_ = false;
 };
 
 // The order in which a java.util.HashSet, created with `capacity`, iterates after these insertions.

@@ -163,7 +163,7 @@ Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topolo
 
   const Result<Optimizations> optimizations = Optimizations::parse(settings);
   if (!optimizations) return optimizations.error();
-  if (optimizations->any() && !topology.graph().is_optimized()) {
+  if (optimizations->any() && !topology.graph().is_optimized) {
     dohle::log::warn("streams", "The setting topology.optimization has no effect unless it is passed to build()");
   }
 

@@ -232,7 +232,7 @@ class Comparison {
                          store.name),
              Condition::kUnreadRecords, store.topic);
     }
-    if (plan_.graph.is_source_table(store.name)) return;
+    if (plan_.graph.source_tables.contains(store.name)) return;
     report(
         Severity::kError,
         fmt::format("Store {} has state, but the group has no committed offsets for some of its input, which could be "

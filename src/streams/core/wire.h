@@ -56,6 +56,16 @@ inline void deserialize(const Codec& codec, std::string_view topic, Bytes bytes,
   codec.read(topic, bytes.text(), out);
 }
 
+// The object that bytes hold, or null. It may view the bytes.
+class Deserialized {
+ public:
+  Deserialized(const Codec& codec, std::string_view topic, Bytes bytes) { deserialize(codec, topic, bytes, box_); }
+  [[nodiscard]] const void* get() const { return box_.get(); }
+
+ private:
+  Box box_;
+};
+
 template <typename T>
 void append_number(std::string& out, T value) {
   std::uint8_t bytes[sizeof(T)];

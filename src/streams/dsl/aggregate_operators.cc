@@ -27,63 +27,6 @@ class Counting final : public Function {
   bool is_merger_;
 };
 
-class StreamAggregate final : public TableUpdater {
- public:
-  StreamAggregate(Aggregation aggregation, TableOutput output)
-      : TableUpdater(std::move(output)), aggregation_(std::move(aggregation)) {}
-
-  void process_raw(const RawRecord& record) override {
-    if (record.key == nullptr || record.value == nullptr) return drop_null(record);
-    const Serialized key = key_in(*writer_.store(), record.key);
-    const Loaded stored(*writer_.store(), key.text());
-    Computed initial;
-    Computed added;
-    const void* before = stored.get() != nullptr ? stored.get() : initial_aggregate(aggregation_, initial);
-    const void* after = fold(aggregation_, *aggregation_.adder, record.key, record.value, before, added);
-    const std::int64_t timestamp_ms = std::max(record.timestamp_ms, stored.timestamp_ms());
-    writer_.write(key.text(), {}, {record.key, after, timestamp_ms, record.headers, before});
-  }
-
- private:
-  Aggregation aggregation_;
-};
-
-// Reads ChangeBytes from a repartition topic.
-class TableAggregate final : public TableUpdater {
- public:
-  TableAggregate(Aggregation aggregation, CodecPtr value, TableOutput output)
-      : TableUpdater(std::move(output)), aggregation_(std::move(aggregation)), value_(std::move(value)) {}
-
-  void process_raw(const RawRecord& record) override {
-    if (record.key == nullptr || record.value == nullptr) fail_record("A table update needs a key and a value");
-    const ChangeBytes change = ChangeBytes::decode(*static_cast<const std::string_view*>(record.value));
-    Box new_value;
-    Box old_value;
-    deserialize(*value_, *task().origin.topic, change.new_value, new_value);
-    deserialize(*value_, *task().origin.topic, change.old_value, old_value);
-
-    const Serialized key = key_in(*writer_.store(), record.key);
-    const Loaded stored(*writer_.store(), key.text());
-    Computed subtracted;
-    Computed initial;
-    Computed added;
-    const void* aggregate = stored.get();
-    if (aggregate != nullptr && old_value.get() != nullptr) {
-      aggregate = fold(aggregation_, *aggregation_.subtractor, record.key, old_value.get(), aggregate, subtracted);
-    }
-    if (new_value.get() != nullptr) {
-      if (aggregate == nullptr) aggregate = initial_aggregate(aggregation_, initial);
-      aggregate = fold(aggregation_, *aggregation_.adder, record.key, new_value.get(), aggregate, added);
-    }
-    const std::int64_t timestamp_ms = std::max(record.timestamp_ms, stored.timestamp_ms());
-    writer_.write(key.text(), {}, {record.key, aggregate, timestamp_ms, record.headers, stored.get()});
-  }
-
- private:
-  Aggregation aggregation_;
-  CodecPtr value_;
-};
-
 }  // namespace
 
 Aggregation count_aggregation() {
@@ -92,11 +35,39 @@ Aggregation count_aggregation() {
 }
 
 ProcessorFactory stream_aggregate(const Aggregation& aggregation, const TableOutput& output) {
-  return factory_of<StreamAggregate>(aggregation, output);
+  return table_updater(output, [=](const TableWriter& writer, const RawRecord& record) {
+    if (record.key == nullptr || record.value == nullptr) return writer.node().drop_null(record);
+    const Serialized key = writer.store()->key_bytes(record.key);
+    const Loaded before(*writer.store(), key.text());
+    add_to_aggregate(aggregation, writer, record, key.text(), {}, before.get(), before.timestamp_ms());
+  });
 }
 
+// Reads ChangeBytes from a repartition topic.
 ProcessorFactory table_aggregate(const Aggregation& aggregation, const DataType& value, const TableOutput& output) {
-  return factory_of<TableAggregate>(aggregation, value.codec, output);
+  return table_updater(output, [=](const TableWriter& writer, const RawRecord& record) {
+    if (record.key == nullptr || record.value == nullptr) fail_record("A table update needs a key and a value");
+    const ChangeBytes change = ChangeBytes::decode(*static_cast<const std::string_view*>(record.value));
+    const std::string& topic = *writer.node().task().origin.topic;
+    const Deserialized new_value(*value.codec, topic, change.new_value);
+    const Deserialized old_value(*value.codec, topic, change.old_value);
+
+    const Serialized key = writer.store()->key_bytes(record.key);
+    const Loaded stored(*writer.store(), key.text());
+    Computed subtracted;
+    Computed initial;
+    Computed added;
+    const void* aggregate = stored.get();
+    if (aggregate != nullptr && old_value.get() != nullptr) {
+      aggregate = fold(aggregation, *aggregation.subtractor, record.key, old_value.get(), aggregate, subtracted);
+    }
+    if (new_value.get() != nullptr) {
+      if (aggregate == nullptr) aggregate = initial_aggregate(aggregation, initial);
+      aggregate = fold(aggregation, *aggregation.adder, record.key, new_value.get(), aggregate, added);
+    }
+    const std::int64_t timestamp_ms = std::max(record.timestamp_ms, stored.timestamp_ms());
+    writer.write(key.text(), {}, {record.key, aggregate, timestamp_ms, record.headers, stored.get()});
+  });
 }
 
 }  // namespace dohle::v1::streams::detail

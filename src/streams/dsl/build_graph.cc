@@ -9,8 +9,6 @@
 #include <dohle/streams/builder.h>
 #include <fmt/format.h>
 
-#include "dsl/build_optimizations.h"
-
 namespace dohle::v1::streams {
 namespace detail {
 namespace {
@@ -39,13 +37,6 @@ void write_steps(const std::deque<Step>& steps, TopologyGraph& graph) {
 }
 
 }  // namespace
-
-std::vector<std::string> Step::parent_names() const {
-  std::vector<std::string> names;
-  names.reserve(parents.size());
-  for (const Step* parent : parents) names.push_back(parent->name);
-  return names;
-}
 
 bool TableNode::send_old_values(bool force) {
   return was_asked_for_old_values = was_asked_for_old_values || prepare_old_values(force);
@@ -96,18 +87,24 @@ Step* DslGraph::add_processor(std::string name, std::vector<Step*> parents, Proc
                               std::vector<std::string> stores) {
   return add_step(std::move(name), std::move(parents),
                   [factory = std::move(factory), stores = std::move(stores)](TopologyGraph& graph, const Step& step) {
-                    graph.add_processor(step.name, factory, step.parent_names());
-                    for (const std::string& store : stores) graph.connect(step.name, store);
+                    graph.add_processor(step.name, factory, step.parent_names(), stores);
                   });
 }
 
 Step* DslGraph::add_table_processor(std::string name, std::vector<Step*> parents, const TableNode& table,
-                                    std::function<ProcessorFactory(const TableOutput&)> factory) {
+                                    std::function<ProcessorFactory(const TableOutput&)> factory,
+                                    const std::vector<std::string>& stores) {
   return add_step(std::move(name), std::move(parents),
-                  [&table, factory = std::move(factory)](TopologyGraph& graph, const Step& step) {
+                  [&table, stores, factory = std::move(factory)](TopologyGraph& graph, const Step& step) {
                     graph.add_processor(step.name, factory(table.output), step.parent_names());
                     if (!table.output.store.empty()) graph.connect(step.name, table.output.store);
+                    for (const std::string& store : stores) graph.connect(step.name, store);
                   });
+}
+
+Flow DslGraph::add_source(const std::string& name, const SourceDefinition& source) {
+  const auto write = [source](TopologyGraph& graph, const Step& step) { graph.add_source(step.name, source); };
+  return {this, add_step(name, {}, write), name, source.key, source.value, {name}};
 }
 
 Step* DslGraph::add_bytes_topic(std::vector<Step*> parents, const std::string& sink_name,
@@ -120,39 +117,32 @@ Step* DslGraph::add_bytes_topic(std::vector<Step*> parents, const std::string& s
   return add_step(source_name, std::move(parents), write);
 }
 
-Topology DslGraph::build(const Settings& settings) const {
-  Topology topology;
-  TopologyGraph& graph = topology.graph();
+Result<> DslGraph::write_to(TopologyGraph& graph, const Settings& settings) const {
+  if (error_) return Error{ErrorCode::kStreamsInvalidTopology, *error_};
   const Result<Optimizations> wanted = Optimizations::parse(settings);
-  if (error_ || !wanted) {
-    graph.fail(error_ ? *error_ : wanted.error().message);
-    return topology;
-  }
+  if (!wanted) return wanted.error();
   StepGraph copy{steps_, copartitioned_};
   std::vector<Step*> by_order(next_order_);
   for (Step& step : copy.steps) by_order[step.order] = &step;
   for (Step& step : copy.steps) {
     for (Step*& parent : step.parents) parent = by_order[parent->order];
   }
-  if (const Result<> merged = wanted->merges_repartition_topics ? merge_repartitions(copy) : Result<>(); !merged) {
-    graph.fail(merged.error().message);
-    return topology;
-  }
+  if (wanted->merges_repartition_topics) STREAMS_TRY(merge_repartitions(copy));
   if (wanted->has_single_store_self_joins) use_single_store_self_joins(copy);
-  if (wanted->any()) graph.mark_optimized();
 
-  graph.set_window_rules(window_rules);
-  graph.set_given_names(given_names);
+  graph.is_optimized = wanted->any();
+  graph.window_rules = window_rules;
+  graph.given_names = given_names;
   for (const StoreDefinition& store : stores_) graph.add_store(store);
-  for (const auto& [table, source] : source_tables_) {
+  for (const auto& [table, source] : source_tables) {
     const std::string& store = table->output.store;
     if (store.empty()) continue;
-    graph.mark_source_table(store);
+    graph.source_tables.insert(store);
     if (wanted->reuses_source_topics) graph.use_source_as_changelog(store, source);
   }
   for (const auto& sources : copy.copartitioned) graph.copartition(sources);
   write_steps(copy.steps, graph);
-  return topology;
+  return {};
 }
 
 DataType inherit(const DataType& wanted, const DataType& inherited) {
@@ -236,7 +226,13 @@ void StreamsBuilder::add_raw_global_store(const StoreBuilder& store, const std::
                  });
 }
 
-Topology StreamsBuilder::build() const { return dsl_->build({}); }
-Topology StreamsBuilder::build(const Settings& settings) const { return dsl_->build(settings); }
+Topology StreamsBuilder::build() const { return build({}); }
+
+Topology StreamsBuilder::build(const Settings& settings) const {
+  Topology topology;
+  const Result<> written = dsl_->write_to(topology.graph(), settings);
+  if (!written) topology.graph().fail(written.error().message);
+  return topology;
+}
 
 }  // namespace dohle::v1::streams

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "core/task_config.h"
 #include "core/topology_graph.h"
 #include "dsl/operators.h"
@@ -37,7 +39,7 @@ struct Step {
   std::string topic = {};       // of a repartition
   Writer write_self_join = {};  // of a stream-stream join, whose parents are the writers of its two stores
 
-  [[nodiscard]] std::vector<std::string> parent_names() const;
+  [[nodiscard]] std::vector<std::string> parent_names() const { return to_vector(parents, &Step::name); }
 };
 
 // The output of an operator.
@@ -96,9 +98,12 @@ class DslGraph {
   // A processor that is connected to `stores`.
   Step* add_processor(std::string name, std::vector<Step*> parents, ProcessorFactory factory,
                       std::vector<std::string> stores = {});
-  // The processor that writes `table`, and is connected to its store. `factory` gets the final TableOutput.
+  // The processor that writes `table`, and is connected to its store and `stores`. `factory` gets the final output.
   Step* add_table_processor(std::string name, std::vector<Step*> parents, const TableNode& table,
-                            std::function<ProcessorFactory(const TableOutput&)> factory);
+                            std::function<ProcessorFactory(const TableOutput&)> factory,
+                            const std::vector<std::string>& stores = {});
+  // The output of a new source node.
+  [[nodiscard]] Flow add_source(const std::string& name, const SourceDefinition& source);
   // A sink to a repartition topic, and a source that reads its values as bytes. The step has the source's name.
   Step* add_bytes_topic(std::vector<Step*> parents, const std::string& sink_name, const std::string& source_name,
                         SinkDefinition sink);
@@ -106,9 +111,6 @@ class DslGraph {
   void reuse(Step& step) { step.order = next_order_++; }
   void add_store(StoreDefinition store) { stores_.push_back(std::move(store)); }
   void copartition(std::set<std::string> sources) { copartitioned_.push_back(std::move(sources)); }
-  void add_source_table(const TableNode& table, SourceDefinition source) {
-    source_tables_.emplace_back(&table, std::move(source));
-  }
   void fail(std::string message);
   // Fails unless `flow` belongs to this builder.
   void require_own(const Flow& flow);
@@ -120,9 +122,10 @@ class DslGraph {
   GroupNode& new_group(const Flow& flow) { return groups_.emplace_back(GroupNode{flow}); }
   SplitNode& new_split(const StreamNode& input) { return splits_.emplace_back(SplitNode{input}); }
 
-  [[nodiscard]] Topology build(const Settings& settings) const;
+  [[nodiscard]] Result<> write_to(TopologyGraph& graph, const Settings& settings) const;
 
   std::map<std::set<std::string>, StreamNode*> streams_by_topics;
+  std::vector<std::pair<const TableNode*, SourceDefinition>> source_tables;
   // For TopologyGraph's members of these names.
   std::map<std::string, WindowRule> window_rules;
   std::set<std::string> given_names;
@@ -137,7 +140,6 @@ class DslGraph {
   std::deque<SplitNode> splits_;
   std::vector<StoreDefinition> stores_;
   std::vector<std::set<std::string>> copartitioned_;
-  std::vector<std::pair<const TableNode*, SourceDefinition>> source_tables_;
   std::optional<std::string> error_;
 };
 
@@ -161,5 +163,16 @@ void keep_null_keys_upstream(const Step& join);
 // A table that takes the records of `input` as updates, and gets its store only when it needs one.
 TableNode& add_table_source(const Flow& input, const std::string& name, const StoreDefinition& store,
                             bool is_queryable);
+
+// A copy of a builder's steps, which can be rewritten. A step without a writer has been removed.
+struct StepGraph {
+  std::deque<Step> steps;
+  std::vector<std::set<std::string>> copartitioned;
+};
+
+// Replaces all repartitions that follow from one change of the key with a single one, right after that change.
+[[nodiscard]] Result<> merge_repartitions(StepGraph& graph);
+// Lets a stream that is joined with itself use one store.
+void use_single_store_self_joins(StepGraph& graph);
 
 }  // namespace dohle::v1::streams::detail

@@ -122,8 +122,7 @@ StreamNode* add_stream_join(StreamNode& left_input, StreamNode& right_input, con
   };
   Step* merge = dsl.add_step(dsl.name_or_generate(name, "KSTREAM-MERGE-", "-merge"), {left_step, right_step}, write);
   merge->write_self_join = [side](TopologyGraph& graph, const Step& step) {
-    graph.add_processor(step.name, self_join(side), step.parent_names());
-    graph.connect(step.name, side.left_store);
+    graph.add_processor(step.name, self_join(side), step.parent_names(), {side.left_store});
   };
   if (join.kind != kInner) keep_null_keys_upstream(*merge);
   return &dsl.new_stream(join_output(left, &right, merge, join), false);
@@ -190,13 +189,13 @@ TableNode* add_table_join(TableNode& left, TableNode& right, const Join& join, M
   table.view = [=] { return store.name.empty() ? joined_view(join, left_view, right_view) : store_view(store); };
   step->write = [=, &left, &right, &table](TopologyGraph& graph, const Step& /*step*/) {
     const bool sends_old = table.output.sends_old_values;
-    graph.add_processor(left_name, table_join(join, true, right_view, {"", sends_old, left.is_versioned}), {left.name});
+    graph.add_processor(left_name, table_join(join, true, right_view, {"", sends_old, left.is_versioned}), {left.name},
+                        right_view.stores);
     graph.add_processor(right_name, table_join(join, false, left_view, {"", sends_old, right.is_versioned}),
-                        {right.name});
-    graph.add_processor(name, factory_of<TableUpdater>(table.output), {left_name, right_name});
+                        {right.name}, left_view.stores);
+    const auto write = [](const TableWriter& writer, const RawRecord& update) { writer.write(update); };
+    graph.add_processor(name, table_updater(table.output, write), {left_name, right_name});
     if (!store.name.empty()) graph.connect(name, store.name);
-    for (const std::string& read : right_view.stores) graph.connect(left_name, read);
-    for (const std::string& read : left_view.stores) graph.connect(right_name, read);
   };
   return &table;
 }

@@ -1,10 +1,11 @@
-#include "dsl/build_optimizations.h"
-
+// The rewrites of `topology.optimization`. Their results must be Java's, since instances share the internal topics.
 #include <algorithm>
 #include <functional>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "dsl/build_graph.h"
 
 namespace dohle::v1::streams::detail {
 namespace {

@@ -31,7 +31,7 @@ StreamNode* with_role(StreamNode* stream, Step::Role role) {
 }  // namespace
 
 // Streams of the same topics share the source node of the first.
-StreamNode* add_stream(DslGraph& dsl, const std::string& name, SourceDefinition source) {
+StreamNode* add_stream(DslGraph& dsl, const std::string& name, const SourceDefinition& source) {
   const std::string node = dsl.name_or_generate(name, "KSTREAM-SOURCE-");
   std::set<std::string> topics(source.topics.begin(), source.topics.end());
   if (source.pattern) topics.insert("/" + *source.pattern);  // no topic name has a slash
@@ -46,11 +46,7 @@ StreamNode* add_stream(DslGraph& dsl, const std::string& name, SourceDefinition 
     }
     return &dsl.new_stream(*first, false);
   }
-  Flow output{&dsl, nullptr, node, source.key, source.value, {node}};
-  output.step = dsl.add_step(node, {}, [source = std::move(source)](TopologyGraph& graph, const Step& step) {
-    graph.add_source(step.name, source);
-  });
-  return first = &dsl.new_stream(output, false);
+  return first = &dsl.new_stream(dsl.add_source(node, source), false);
 }
 
 StreamNode* add_stateless(StreamNode& input, Stateless kind, const FunctionPtr& function, const DataType& key,

@@ -10,8 +10,9 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-// A table that is computed from `input` row by row, without its step. It has a view only if it has a store.
-TableNode& new_derived_table(TableNode& input, Materialization& options, const Named& named, std::string_view prefix) {
+// A table that is computed from `input` row by row.
+TableNode* add_derived_table(TableNode& input, const RowOperation& operation, Materialization options,
+                             const Named& named, std::string_view prefix) {
   DslGraph& dsl = *input.dsl;
   dsl.reject_retention(options);
   StoreDefinition& store = options.store;
@@ -25,16 +26,18 @@ TableNode& new_derived_table(TableNode& input, Materialization& options, const N
   table.value = store.value = inherit(store.value, input.value);
   table.queryable_name = store.name;
   table.is_versioned = options.is_given ? store.kind == StoreKind::kVersioned : input.is_versioned;
-  table.output = {store.name, false, input.is_versioned};
-  if (has_store) {
-    dsl.add_store(store);
-    table.view = [store] { return store_view(store); };
-  }
+  // Old values let a filter omit tombstones, so it uses them if they cost no store.
+  const bool is_filter = operation.kind != Stateless::kMapValues;
+  table.output = {store.name, is_filter && input.send_old_values(false), input.is_versioned};
+  if (has_store) dsl.add_store(store);
+  table.view = [=, &input] { return has_store ? store_view(store) : computed_view(operation, input.view()); };
   table.prepare_old_values = [&table, &input, has_store](bool force) {
     if (has_store || input.send_old_values(force)) table.output.sends_old_values = true;
     return table.output.sends_old_values;
   };
-  return table;
+  const auto factory = [operation](const TableOutput& output) { return table_operator(operation, output); };
+  table.step = dsl.add_table_processor(table.name, {input.step}, table, factory, operation.stores);
+  return &table;
 }
 
 }  // namespace
@@ -75,14 +78,12 @@ TableNode* add_table(DslGraph& dsl, const std::string& name, SourceDefinition so
   const bool is_queryable = dsl.name_store(store, source.topics.front() + "-");
   const std::string source_name = dsl.name_or_generate(name, "KSTREAM-SOURCE-", "-source");
   const std::string table_name = dsl.name_or_generate(name, "KTABLE-SOURCE-");
-  Flow input{&dsl, nullptr, source_name, source.key, source.value, {source_name}};
   if (!is_global) {
-    input.step = dsl.add_step(
-        source_name, {}, [source](TopologyGraph& graph, const Step& step) { graph.add_source(step.name, source); });
-    TableNode& table = add_table_source(input, table_name, store, is_queryable);
-    dsl.add_source_table(table, std::move(source));
+    TableNode& table = add_table_source(dsl.add_source(source_name, source), table_name, store, is_queryable);
+    dsl.source_tables.emplace_back(&table, std::move(source));
     return &table;
   }
+  Flow input{&dsl, nullptr, source_name, source.key, source.value, {source_name}};
   input.step = dsl.add_step(table_name, {}, [=, source = std::move(source)](TopologyGraph& graph, const Step& step) {
     graph.add_global_store(store, source_name, source, step.name, table_source({store.name}));
   });
@@ -107,27 +108,14 @@ TableNode* add_to_table(StreamNode& input, Materialization options, const Named&
 
 TableNode* add_table_operator(TableNode& input, Stateless kind, const FunctionPtr& function, Materialization options,
                               const Named& named) {
-  const bool is_filter = kind != Stateless::kMapValues;
-  TableNode& table = new_derived_table(input, options, named, is_filter ? "KTABLE-FILTER-" : "KTABLE-MAPVALUES-");
-  // Old values let a filter omit tombstones, so it uses them if they cost no store.
-  table.output.sends_old_values = is_filter && input.send_old_values(false);
-  if (!table.view) table.view = [=, &input] { return computed_view(kind, function, input.view()); };
-  table.step = input.dsl->add_table_processor(table.name, {input.step}, table, [=](const TableOutput& output) {
-    return table_operator(kind, function, output);
-  });
-  return &table;
+  const std::string_view prefix = kind == Stateless::kMapValues ? "KTABLE-MAPVALUES-" : "KTABLE-FILTER-";
+  return add_derived_table(input, {kind, function}, std::move(options), named, prefix);
 }
 
 TableNode* add_table_transform(TableNode& input, const TransformerFactory& factory,
                                const std::vector<std::string>& stores, Materialization options, const Named& named) {
-  TableNode& table = new_derived_table(input, options, named, "KTABLE-TRANSFORMVALUES-");
-  if (!table.view) table.view = [=, &input] { return transformed_view(factory, stores, input.view()); };
-  table.step = input.dsl->add_step(table.name, {input.step}, [=, &table](TopologyGraph& graph, const Step& step) {
-    graph.add_processor(step.name, table_transform(factory, table.output), step.parent_names());
-    if (!table.output.store.empty()) graph.connect(step.name, table.output.store);
-    for (const std::string& store : stores) graph.connect(step.name, store);
-  });
-  return &table;
+  const RowOperation operation{.transformer = factory, .stores = stores};
+  return add_derived_table(input, operation, std::move(options), named, "KTABLE-TRANSFORMVALUES-");
 }
 
 TableNode* add_suppress(TableNode& input, const Suppressed& suppressed, const WindowedAccess* access) {

@@ -10,7 +10,7 @@ TableView store_view(const StoreDefinition& definition, const WindowedAccess* ac
     return [&store = node.store(name), access, reading](const void* key, std::int64_t as_of_ms, ValueReceiver receive) {
       const Window at = access != nullptr ? access->window(key) : Window{as_of_ms, as_of_ms};
       Loaded value;
-      value.load(store, key_in(store, access != nullptr ? access->key(key) : key).text(), at, reading);
+      value.load(store, store.key_bytes(access != nullptr ? access->key(key) : key).text(), at, reading);
       const bool is_session = value.get() != nullptr && store.definition().kind == StoreKind::kSession;
       receive(value.get(), is_session ? at.end_ms : value.timestamp_ms());
     };
@@ -33,24 +33,20 @@ void TableWriter::open(TaskNode& node, const TableOutput& output, const Windowed
 }
 
 void TableWriter::write(std::string_view key, Window window, RawRecord update) const {
-  const PutResult result = store_->write(key, window, value_in(*store_, update.value).bytes(), update.timestamp_ms);
+  const PutResult result = store_->write(key, window, store_->value_bytes(update.value).bytes(), update.timestamp_ms);
   if (result == PutResult::kExpired || !forwards_at_once_) return;
   update.is_latest = result == PutResult::kLatest;
   forward(update, window);
 }
 
 void TableWriter::write(const RawRecord& update) const {
-  store_ != nullptr ? write(key_in(*store_, update.key).text(), {}, update) : forward(update, {});
+  store_ != nullptr ? write(store_->key_bytes(update.key).text(), {}, update) : forward(update, {});
 }
 
 void TableWriter::forward_stored(const StoreUpdate& update, std::int64_t timestamp_ms) const {
-  const std::string& topic = store_->changelog_topic();
-  Box key;
-  Box value;
-  Box old_value;
-  store_->key_codec().read(topic, update.key.key, key);
-  deserialize(store_->value_codec(), topic, update.value, value);
-  if (sends_old_values_) deserialize(store_->value_codec(), topic, update.old_value, old_value);
+  const Deserialized key = store_->key_from(update.key.key);
+  const Deserialized value = store_->value_from(update.value);
+  const Deserialized old_value = store_->value_from(sends_old_values_ ? update.old_value : Bytes());
   forward({key.get(), value.get(), timestamp_ms, node_->task().record->headers, old_value.get()}, update.key.window);
 }
 

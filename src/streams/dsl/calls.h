@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
 #include <dohle/streams/erased.h>
 
 #include "task/task_node.h"
@@ -47,19 +48,7 @@ bool for_each_mapped(const Function& mapper, const void* key, const void* value,
 
 // A reference to a function that receives a table's value, or null, and its timestamp. The value lives on the stack of
 // the lookup, along with the bytes and objects that it was computed from.
-class ValueReceiver {
- public:
-  template <typename F>
-  ValueReceiver(const F& function)
-      : function_(&function), call_([](const void* target, const void* value, std::int64_t timestamp_ms) {
-          (*static_cast<const F*>(target))(value, timestamp_ms);
-        }) {}
-  void operator()(const void* value, std::int64_t timestamp_ms) const { call_(function_, value, timestamp_ms); }
-
- private:
-  const void* function_;
-  void (*call_)(const void*, const void*, std::int64_t);
-};
+using ValueReceiver = absl::FunctionRef<void(const void* value, std::int64_t timestamp_ms)>;
 
 // Calls the receiver exactly once. Only a versioned table looks at `as_of_ms`.
 using TableLookup = std::function<void(const void* key, std::int64_t as_of_ms, ValueReceiver receive)>;
@@ -98,13 +87,6 @@ class Loaded {
   Box box_;
 };
 
-[[nodiscard]] inline Serialized key_in(const StateStore& store, const void* key) {
-  return {store.key_codec(), store.changelog_topic(), key};
-}
-[[nodiscard]] inline Serialized value_in(const StateStore& store, const void* value) {
-  return {store.value_codec(), store.changelog_topic(), value};
-}
-
 // What the operator that writes a table is to do with its updates.
 struct TableOutput {
   std::string store = {};  // empty: the table has none
@@ -117,6 +99,7 @@ class TableWriter {
  public:
   void open(TaskNode& node, const TableOutput& output, const WindowedAccess* access = nullptr, bool forwards = true);
 
+  [[nodiscard]] TaskNode& node() const { return *node_; }
   [[nodiscard]] StateStore* store() const { return store_; }
   // `update.key` is the key without its window, and `key` its bytes in the store.
   void write(std::string_view key, Window window, RawRecord update) const;
@@ -135,23 +118,36 @@ class TableWriter {
   bool forwards_at_once_ = true;
 };
 
-// Writes the updates that it receives to a table without windows. Subclasses compute the updates first.
-class TableUpdater : public Operator {
- public:
-  explicit TableUpdater(TableOutput output) : output_(std::move(output)) {}
-  void init() override { writer_.open(node(), output_); }
-  void process_raw(const RawRecord& update) override { writer_.write(update); }
-
- protected:
-  TableOutput output_;
-  TableWriter writer_;
-};
-
 // A factory of operators that are constructed from copies of `arguments`.
 template <typename T, typename... Arguments>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the factory keeps them
 [[nodiscard]] ProcessorFactory factory_of(Arguments... arguments) {
   return [=]() -> std::unique_ptr<RawProcessor> { return std::unique_ptr<RawProcessor>(new T(arguments...)); };
+}
+
+// A factory of operators without state of their own, which call `process(node, record)`.
+template <typename Process>
+[[nodiscard]] ProcessorFactory node_operator(const Process& process) {
+  struct Adapter final : Operator {
+    explicit Adapter(Process function) : target(std::move(function)) {}
+    void process_raw(const RawRecord& record) override { target(node(), record); }
+    Process target;
+  };
+  return factory_of<Adapter>(process);
+}
+
+// The same for operators that update a table without windows. They call `process(writer, record)`.
+template <typename Process>
+[[nodiscard]] ProcessorFactory table_updater(const TableOutput& output, const Process& process) {
+  struct Adapter final : Operator {
+    Adapter(TableOutput options, Process function) : table(std::move(options)), target(std::move(function)) {}
+    void init() override { writer.open(node(), table); }
+    void process_raw(const RawRecord& record) override { target(writer, record); }
+    TableOutput table;
+    Process target;
+    TableWriter writer;
+  };
+  return factory_of<Adapter>(output, process);
 }
 
 }  // namespace dohle::v1::streams::detail

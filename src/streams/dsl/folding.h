@@ -1,6 +1,8 @@
-// The steps of an aggregation, alike for count, reduce and aggregate. Each returns a pointer into `out` or to one of
+// The steps of an aggregation, alike for count, reduce and aggregate. A returned pointer points into `out` or to one of
 // its arguments. A reduction starts from null.
 #pragma once
+
+#include <algorithm>
 
 #include "dsl/calls.h"
 
@@ -22,6 +24,16 @@ namespace dohle::v1::streams::detail {
   if (!aggregation.merger) return fold(aggregation, *aggregation.adder, key, second, first, out);
   out.compute(*aggregation.merger, key, first, second);
   return out.was_called() ? out.get() : second;
+}
+
+// Writes `before` plus the record as the aggregate of `key` and `window`. Null stands for the initial aggregate.
+inline void add_to_aggregate(const Aggregation& aggregation, const TableWriter& writer, const RawRecord& record,
+                             std::string_view key, Window window, const void* before, std::int64_t before_ms) {
+  Computed initial;
+  Computed added;
+  if (before == nullptr) before = initial_aggregate(aggregation, initial);
+  const void* after = fold(aggregation, *aggregation.adder, record.key, record.value, before, added);
+  writer.write(key, window, {record.key, after, std::max(record.timestamp_ms, before_ms), record.headers, before});
 }
 
 [[nodiscard]] inline bool takes_null_values(const Aggregation& aggregation) {

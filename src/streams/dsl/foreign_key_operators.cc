@@ -57,8 +57,7 @@ class ForeignKeyOperator final : public Operator {
       append_value_hash(out, Serialized(*join_.left_value.codec, hash_topic_, left_value).text());
   }
   void respond(const Subscription& subscription, Bytes value, std::int64_t timestamp_ms) const {
-    Box key;
-    join_.left_key.codec->read(primary_key_topic_, subscription.primary_key, key);
+    const Deserialized key(*join_.left_key.codec, primary_key_topic_, subscription.primary_key);
     const Scratch encoded;
     SubscriptionResponse{subscription.hash, value}.encode(*encoded);
     const RoutedBytes response{*encoded, subscription.primary_partition};
@@ -138,8 +137,7 @@ class ForeignKeyOperator final : public Operator {
       const Scratch hash;
       append_hash(*hash, left);
       if (*hash != response.hash) return drop(DropReason::kStaleResponse);
-      Box right;
-      deserialize(*join_.right_value.codec, response_topic_, response.value, right);
+      const Deserialized right(*join_.right_value.codec, response_topic_, response.value);
       Computed joined;
       if (left != nullptr && (right.get() != nullptr || join_.join.kind == kLeft)) {
         joined.compute(*join_.join.joiner, record.key, left, right.get());

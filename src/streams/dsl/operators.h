@@ -21,8 +21,15 @@ namespace dohle::v1::streams::detail {
 
 // table_operators.cc
 [[nodiscard]] ProcessorFactory table_source(const TableOutput& output);
-[[nodiscard]] ProcessorFactory table_operator(Stateless kind, const FunctionPtr& function, const TableOutput& output);
-[[nodiscard]] TableView computed_view(Stateless kind, const FunctionPtr& function, const TableView& input);
+// A filter(), filter_not(), map_values() or transform_values() of a table.
+struct RowOperation {
+  Stateless kind = Stateless::kMapValues;
+  FunctionPtr function = {};
+  TransformerFactory transformer = {};   // in place of `function`
+  std::vector<std::string> stores = {};  // that the transformer uses
+};
+[[nodiscard]] ProcessorFactory table_operator(const RowOperation& operation, const TableOutput& output);
+[[nodiscard]] TableView computed_view(const RowOperation& operation, const TableView& input);
 // Forwards a Change for each group that an update affects.
 [[nodiscard]] ProcessorFactory table_regrouping(const FunctionPtr& selector, KeyEquality equal,
                                                 bool is_input_versioned);
@@ -30,10 +37,6 @@ namespace dohle::v1::streams::detail {
 [[nodiscard]] ProcessorFactory suppress_operator(const std::string& store, const BufferConfig& limits,
                                                  std::int64_t wait_ms, const WindowedAccess* access);
 [[nodiscard]] TableView suppressed_view(const std::string& store, const TableView& input);
-// `stores` are those that the transformer uses.
-[[nodiscard]] ProcessorFactory table_transform(const TransformerFactory& factory, const TableOutput& output);
-[[nodiscard]] TableView transformed_view(const TransformerFactory& factory, const std::vector<std::string>& stores,
-                                         const TableView& input);
 
 // aggregate_operators.cc and window_operators.cc. The types are those of the input.
 [[nodiscard]] Aggregation count_aggregation();

@@ -19,8 +19,8 @@ class JoinWindowWriter final : public Operator {
   void process_raw(const RawRecord& record) override {
     forward(record);
     if (record.key == nullptr) return;
-    store_->write(key_in(*store_, record.key).text(), {record.timestamp_ms, record.timestamp_ms},
-                  value_in(*store_, record.value).bytes(), record.timestamp_ms);
+    store_->write(store_->key_bytes(record.key).text(), {record.timestamp_ms, record.timestamp_ms},
+                  store_->value_bytes(record.value).bytes(), record.timestamp_ms);
   }
 
  private:
@@ -60,7 +60,7 @@ class StreamJoin final : public Operator {
     if (record.key == nullptr) return emit(nullptr, side_.is_left, record.value, nullptr, time_ms);
     if (!emits_on_close() && time_ms == clock_->stream_time_ms && is_check_due()) emit_unmatched();
 
-    const Serialized key = key_in(*other_, record.key);
+    const Serialized key = other_->key_bytes(record.key);
     const std::int64_t to_ms = std::max<std::int64_t>(0, add_ms(time_ms, reach_ms(side_.is_left)));
     bool has_match = false;
     Cursor match(*other_, {key.bytes(), key.bytes(), false, subtract_ms(time_ms, reach_ms(!side_.is_left)), to_ms});
@@ -68,8 +68,7 @@ class StreamJoin final : public Operator {
       has_match = true;
       const std::int64_t other_ms = match.window().start_ms;
       if (side_.is_left ? side_.join.kind == kOuter : side_.join.kind != kInner) mark_matched(record.key, other_ms);
-      Box other;
-      other_->value_codec().read(other_->changelog_topic(), match.value(), other);
+      const Deserialized other = other_->value_from(match.value());
       emit(record.key, side_.is_left, record.value, other.get(), std::max(time_ms, other_ms));
     }
     if (has_match || !is_outer()) return;
@@ -228,10 +227,8 @@ class StreamJoin final : public Operator {
   void emit_entry(const Cursor& entry, std::string_view key_bytes, bool is_left, std::int64_t time_ms) const {
     for (const std::string_view bytes : decode_unmatched(entry.value())) {
       task().guard(node().name(), [&] {
-        Box key;
-        Box value;
-        unmatched_->key_codec().read(unmatched_->changelog_topic(), key_bytes, key);
-        value_codec(is_left).read(unmatched_->changelog_topic(), bytes, value);
+        const Deserialized key = unmatched_->key_from(key_bytes);
+        const Deserialized value(value_codec(is_left), unmatched_->changelog_topic(), bytes);
         emit(key.get(), is_left, value.get(), nullptr, time_ms);
       });
     }
@@ -256,11 +253,11 @@ class SelfJoin final : public Operator {
   }
 
   void process_raw(const RawRecord& record) override {
-    if (record.key == nullptr || record.value == nullptr) return drop_null(record);
+    if (record.key == nullptr || record.value == nullptr) return node().drop_null(record);
     const std::int64_t time_ms = record.timestamp_ms;
     *stream_time_ms_ = std::max(*stream_time_ms_, time_ms);
     bool owes_own_match = time_ms > add_ms(subtract_ms(*stream_time_ms_, store_->definition().retention_ms), 1);
-    const Serialized key = key_in(*store_, record.key);
+    const Serialized key = store_->key_bytes(record.key);
     for (const bool is_left : {true, false}) {
       const std::int64_t before_ms = (is_left ? side_.windows.max_before : side_.windows.max_after).count();
       const std::int64_t after_ms = (is_left ? side_.windows.max_after : side_.windows.max_before).count();
@@ -271,8 +268,7 @@ class SelfJoin final : public Operator {
         if (!is_left && other_ms > time_ms && std::exchange(owes_own_match, false)) {
           emit(record, record.value, record.value, time_ms);
         }
-        Box other;
-        store_->value_codec().read(store_->changelog_topic(), match.value(), other);
+        const Deserialized other = store_->value_from(match.value());
         emit(record, is_left ? record.value : other.get(), is_left ? other.get() : record.value,
              std::max(time_ms, other_ms));
       }

@@ -82,7 +82,7 @@ class StreamTableJoin final : public Operator {
     append_number(key->assign(1, '\0'), record.timestamp_ms);
     buffer_->key_codec().append(buffer_->changelog_topic(), record.key, *key);
     append_number(*key, sequence_ = (sequence_ + 1) & 0x7fffffffU);
-    const Serialized value = value_in(*buffer_, record.value);
+    const Serialized value = buffer_->value_bytes(record.value);
     BufferedRecord held = BufferedRecord::current(task());
     held.new_value = value.bytes();
     const Scratch encoded;
@@ -94,10 +94,8 @@ class StreamTableJoin final : public Operator {
   void release(std::string_view key_bytes, const BufferedRecord& held) {
     const ScopedValue origin(task().origin, held.origin(task()));
     task().guard(node().name(), [&] {
-      Box key;
-      Box value;
-      buffer_->key_codec().read(buffer_->changelog_topic(), key_bytes, key);
-      deserialize(buffer_->value_codec(), buffer_->changelog_topic(), held.new_value, value);
+      const Deserialized key = buffer_->key_from(key_bytes);
+      const Deserialized value = buffer_->value_from(held.new_value);
       join({key.get(), value.get(), held.timestamp_ms, held.headers});
     });
   }

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "dsl/folding.h"
 #include "dsl/operators.h"
 
@@ -41,9 +43,8 @@ class FoundWindows {
   [[nodiscard]] bool has_start(std::int64_t start_ms) const {
     return std::ranges::any_of(entries_, [&](const Entry& entry) { return entry.window.start_ms == start_ms; });
   }
-  const void* read(const StateStore& store, const Entry& entry, Box& out) const {
-    store.value_codec().read(store.changelog_topic(), std::string_view(bytes_).substr(entry.offset, entry.size), out);
-    return out.get();
+  [[nodiscard]] Bytes value(const Entry& entry) const {
+    return std::string_view(bytes_).substr(entry.offset, entry.size);
   }
 
  private:
@@ -68,9 +69,8 @@ class WindowAggregate : public Operator {
     close_ms_ = &task().operator_times.claim(name + " closed", kNoTimeMs);
     if (emits_on_close()) {
       // Windows that closed before an upgrade chose this strategy have had their last result.
-      const auto by_java = task().processor_times_ms.find(name);
-      const bool is_named = by_java != task().processor_times_ms.end();
-      emitted_close_ms_ = &task().operator_times.claim(name + " emitted", is_named ? by_java->second : *close_ms_);
+      const std::int64_t default_ms = find_or(task().processor_times_ms, name, *close_ms_);
+      emitted_close_ms_ = &task().operator_times.claim(name + " emitted", default_ms);
       *close_ms_ = std::max(*close_ms_, *emitted_close_ms_);
       if (*emitted_close_ms_ >= 0) known_ms = std::max(known_ms, add_ms(*emitted_close_ms_, close_delay_ms_));
       is_emit_deferred_ = task().config.window_emit_interval_ms > 0;
@@ -109,16 +109,6 @@ class WindowAggregate : public Operator {
 
   [[nodiscard]] bool can_aggregate(const RawRecord& record) const {
     return record.key != nullptr && (record.value != nullptr || takes_null_values(aggregation()));
-  }
-
-  // Writes `before` plus the record as the window's aggregate. Null stands for the initial aggregate.
-  void add_to(const RawRecord& record, std::string_view key, Window window, const void* before,
-              std::int64_t before_ms) const {
-    Computed initial;
-    Computed added;
-    if (before == nullptr) before = initial_aggregate(aggregation(), initial);
-    const void* after = fold(aggregation(), *aggregation().adder, record.key, record.value, before, added);
-    writer_.write(key, window, {record.key, after, std::max(record.timestamp_ms, before_ms), record.headers, before});
   }
 
   void report_late(const RawRecord& record) const {
@@ -180,11 +170,11 @@ class TimeWindowAggregate final : public WindowAggregate {
       : WindowAggregate(settings, settings.windows.grace_ms, settings.windows.size_ms) {}
 
   void process_raw(const RawRecord& record) override {
-    if (!can_aggregate(record)) return drop_null(record);
+    if (!can_aggregate(record)) return node().drop_null(record);
     observe(record.timestamp_ms);
     const std::int64_t size_ms = windows().size_ms;
     const std::int64_t advance_ms = windows().advance_ms;
-    const Serialized key = key_in(store(), record.key);
+    const Serialized key = store().key_bytes(record.key);
     const std::int64_t first = std::max<std::int64_t>(0, record.timestamp_ms - size_ms + advance_ms) / advance_ms;
     const std::int64_t count = record.timestamp_ms / advance_ms - first + 1;
     bool is_late = true;
@@ -193,7 +183,7 @@ class TimeWindowAggregate final : public WindowAggregate {
       if (window.end_ms <= close_ms()) continue;
       is_late = false;
       const Loaded before(store(), key.text(), window);
-      add_to(record, key.text(), window, before.get(), before.timestamp_ms());
+      add_to_aggregate(aggregation(), writer(), record, key.text(), window, before.get(), before.timestamp_ms());
     }
     if (is_late) report_late(record);
     emit_closed_windows();
@@ -208,10 +198,10 @@ class SlidingWindowAggregate final : public WindowAggregate {
       : WindowAggregate(settings, settings.windows.grace_ms, add_ms(settings.windows.size_ms, 1)) {}
 
   void process_raw(const RawRecord& record) override {
-    if (record.key == nullptr || record.value == nullptr) return drop_null(record);
+    if (record.key == nullptr || record.value == nullptr) return node().drop_null(record);
     observe(record.timestamp_ms);
     if (window_at(record.timestamp_ms).end_ms < close_ms()) return report_late(record);
-    const Serialized key = key_in(store(), record.key);
+    const Serialized key = store().key_bytes(record.key);
     record_ = &record;
     key_ = key.text();
     was_added_ = false;
@@ -244,17 +234,16 @@ class SlidingWindowAggregate final : public WindowAggregate {
   void update(Window window, const Entry* base, std::int64_t base_ms) {
     if (window.end_ms < close_ms()) return;
     was_added_ = true;
-    Box value;
-    add_to(*record_, key_, window, base != nullptr ? found_.read(store(), *base, value) : nullptr, base_ms);
+    const Deserialized before = store().value_from(base != nullptr ? found_.value(*base) : Bytes());
+    add_to_aggregate(aggregation(), writer(), *record_, key_, window, before.get(), base_ms);
   }
   void update(const Entry& existing) { update(existing.window, &existing, existing.timestamp_ms); }
 
   // The window after the record holds what `later` held before the record came.
   void create_next_window(const Entry* later) {
     if (later == nullptr || later->timestamp_ms <= time_ms() || found_.has_start(time_ms() + 1)) return;
-    Box value;
-    writer().write(key_, window_at(time_ms() + 1),
-                   {record_->key, found_.read(store(), *later, value), later->timestamp_ms, record_->headers});
+    const Deserialized value = store().value_from(found_.value(*later));
+    writer().write(key_, window_at(time_ms() + 1), {record_->key, value.get(), later->timestamp_ms, record_->headers});
   }
 
   void create_window_after(std::optional<std::int64_t> previous_ms) {
@@ -322,10 +311,10 @@ class SessionAggregate final : public WindowAggregate {
       : WindowAggregate(settings, add_ms(settings.windows.grace_ms, settings.windows.size_ms), 1) {}
 
   void process_raw(const RawRecord& record) override {
-    if (!can_aggregate(record)) return drop_null(record);
+    if (!can_aggregate(record)) return node().drop_null(record);
     const std::int64_t time_ms = record.timestamp_ms;
     observe(time_ms);
-    const Serialized key = key_in(store(), record.key);
+    const Serialized key = store().key_bytes(record.key);
     Window session{time_ms, time_ms};
     found_.clear();
     Cursor cursor(store(), {key.bytes(), key.bytes(), false, time_ms - windows().size_ms, kEndOfTimeMs,
@@ -350,8 +339,7 @@ class SessionAggregate final : public WindowAggregate {
                   Window session) {
     Computed next;
     if (index < found_.entries().size()) {
-      Box part;
-      found_.read(store(), found_.entries()[index], part);
+      const Deserialized part = store().value_from(found_.value(found_.entries()[index]));
       return merge_from(index + 1, merge_aggregates(aggregation(), record.key, aggregate, part.get(), next), record,
                         key, session);
     }
@@ -359,9 +347,8 @@ class SessionAggregate final : public WindowAggregate {
     aggregate = fold(aggregation(), *aggregation().adder, record.key, record.value, aggregate, next);
     if (session.start_ms != session.end_ms) {
       for (const FoundWindows::Entry& entry : found_.entries()) {
-        Box old;
-        writer().write(key, entry.window,
-                       {record.key, nullptr, record.timestamp_ms, {}, found_.read(store(), entry, old)});
+        const Deserialized old = store().value_from(found_.value(entry));
+        writer().write(key, entry.window, {record.key, nullptr, record.timestamp_ms, {}, old.get()});
       }
     }
     writer().write(key, session, {record.key, aggregate, record.timestamp_ms});

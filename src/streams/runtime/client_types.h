@@ -14,6 +14,8 @@
 #include <dohle/record.h>
 #include <dohle/result.h>
 
+#include "core/try.h"
+
 namespace dohle::v1::streams::detail {
 
 using Partition = dohle::TopicPartition;  // the client's

@@ -13,7 +13,7 @@ void KeyLookup::note_partition(StateStore& store, std::int32_t partition, std::i
   const auto partition_of = [&](std::string_view key) {
     return client::partition_for_key(as_bytes(key), partition_count);
   };
-  key_partition_ = partition_of(Serialized(store.key_codec(), store.changelog_topic(), key_).text());
+  key_partition_ = partition_of(store.key_bytes(key_).text());
   if (key_partition_ != partition) return;
   // The input may come from a producer with another partitioner, such as librdkafka's default one.
   follows_default_partitioner_ = true;

@@ -6,6 +6,8 @@
 
 #include <base/log.h>
 
+#include "core/try.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 

@@ -44,7 +44,7 @@ bool StateStore::matches(const StoreSignature& signature) const {
 
 bool StateStore::get(const void* key, Window at, RawEntry& out) {
   StoredValue stored;
-  if (!read(Serialized(key_codec(), changelog_topic_, key).text(), at, stored)) return false;
+  if (!read(key_bytes(key).text(), at, stored)) return false;
   value_codec().read(changelog_topic_, *stored.bytes, out.value);
   out.timestamp_ms = stored.timestamp_ms;
   return true;
@@ -56,8 +56,7 @@ PutResult StateStore::put(const void* key, Window at, const void* value, std::op
     fail_record("Store " + definition_.name + " was given a negative time, or a window that ends before it starts");
   }
   task_.is_commit_needed = true;
-  return write(Serialized(key_codec(), changelog_topic_, key).text(), at,
-               Serialized(value_codec(), changelog_topic_, value).bytes(),
+  return write(key_bytes(key).text(), at, value_bytes(value).bytes(),
                timestamp_ms.value_or(task_.record->timestamp_ms));
 }
 
@@ -65,8 +64,8 @@ std::unique_ptr<RawCursor> StateStore::scan(const StoreQuery& query) {
   if (!query.prefix.is_null()) {
     return std::make_unique<ObjectCursor>(*this, ByteQuery{.from_key = query.prefix, .is_prefix = true});
   }
-  const Serialized from(key_codec(), changelog_topic_, query.from_key);
-  const Serialized to(key_codec(), changelog_topic_, query.to_key);
+  const Serialized from = key_bytes(query.from_key);
+  const Serialized to = key_bytes(query.to_key);
   return std::make_unique<ObjectCursor>(
       *this, ByteQuery{from.bytes(), to.bytes(), query.backward, query.from_ms, query.to_ms, query.latest_start_ms});
 }

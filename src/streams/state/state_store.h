@@ -59,6 +59,10 @@ class StateStore : public RawStore {
   [[nodiscard]] const std::string& changelog_topic() const { return changelog_topic_; }
   [[nodiscard]] const Codec& key_codec() const { return *definition_.key.codec; }
   [[nodiscard]] const Codec& value_codec() const { return *definition_.value.codec; }
+  [[nodiscard]] Serialized key_bytes(const void* key) const { return {key_codec(), changelog_topic_, key}; }
+  [[nodiscard]] Serialized value_bytes(const void* value) const { return {value_codec(), changelog_topic_, value}; }
+  [[nodiscard]] Deserialized key_from(Bytes bytes) const { return {key_codec(), changelog_topic_, bytes}; }
+  [[nodiscard]] Deserialized value_from(Bytes bytes) const { return {value_codec(), changelog_topic_, bytes}; }
   [[nodiscard]] bool matches(const StoreSignature& signature) const;
 
   // Objects. These throw std::exception if a serde fails, and TaskFailure if the backend does.

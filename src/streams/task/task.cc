@@ -36,7 +36,7 @@ Result<> Task::run(const Work& work) {
 Task::Task(std::shared_ptr<const TopologyPlan> plan, TaskId id, const TaskConfig& config,
            const TaskEnvironment& environment)
     : plan_(std::move(plan)), context_(id, plan_->application_id, config, environment.collector, *environment.budget) {
-  context_.handlers = &plan_->graph.handlers();
+  context_.handlers = &plan_->graph.handlers;
 }
 
 Task::~Task() { close(); }
@@ -168,9 +168,10 @@ Result<> Task::start(std::int64_t now_ms, const Offsets& committed) {
     create_nodes();
     const RawRecord initialization{.timestamp_ms = now_ms};
     const ScopedValue record(context_.record, &initialization);
-    for (; attached_nodes_ < nodes_.size(); ++attached_nodes_) {
-      TaskNode& node = *nodes_[attached_nodes_];
-      if (node.processor() != nullptr) node.processor()->attach(node);
+    for (const auto& node : nodes_) {
+      if (node->processor() == nullptr) continue;
+      node->processor()->attach(*node);
+      node->on_close([processor = node->processor()] { processor->close(); });
     }
     context_.is_running = true;
     warn_about_commit_size();
@@ -195,18 +196,11 @@ void Task::warn_about_commit_size() const {
 
 void Task::close() {
   context_.is_running = false;
-  for (std::size_t i = 0, attached = std::exchange(attached_nodes_, 0); i < attached; ++i) {
-    try {
-      if (nodes_[i]->processor() != nullptr) nodes_[i]->processor()->close();
-    } catch (...) {
-      dohle::log::warn("streams", "Task {}: processor {} threw while closing", context_.name(), nodes_[i]->name());
-    }
-  }
-  for (const auto& close_object : std::exchange(resources_.on_close, {})) {
+  for (const auto& [node, close_object] : std::exchange(resources_.on_close, {})) {
     try {
       close_object();
     } catch (...) {
-      dohle::log::warn("streams", "Task {}: a transformer threw while closing", context_.name());
+      dohle::log::warn("streams", "Task {}: processor {} threw while closing", context_.name(), node);
     }
   }
   if (std::exchange(is_caching_, false)) context_.budget.count_caching_task(-1);

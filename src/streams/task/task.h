@@ -148,7 +148,6 @@ class Task {
   TopologySummary summary_;
   std::vector<std::size_t> node_indexes_;
   std::vector<std::unique_ptr<TaskNode>> nodes_;
-  std::size_t attached_nodes_ = 0;
   std::vector<std::string> input_topics_;
   std::vector<std::unique_ptr<Input>> inputs_;
   TimeHeap<Input*> ready_inputs_;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/task_context.h"
@@ -45,7 +46,7 @@ struct TaskResources {
   PunctuationQueue by_stream_time;
   PunctuationQueue by_wall_clock;
   std::map<std::string, std::shared_ptr<void>> shared;  // state that several operators share, by a name of theirs
-  std::vector<std::function<void()>> on_close;          // for users' objects that belong to no node
+  std::vector<std::pair<std::string, std::function<void()>>> on_close;  // with the name of the node
 };
 
 class Operator;
@@ -73,6 +74,13 @@ class TaskNode final : public RawContext {
   void forward_to(std::size_t child, const RawRecord& record) {
     if (child < children_.size()) children_[child]->receive(record);
   }
+  void drop(DropReason reason) const { task_.drop(reason, name()); }
+  // For a record whose key or value is null.
+  void drop_null(const RawRecord& record) const {
+    drop(record.key == nullptr ? DropReason::kNullKey : DropReason::kNullValue);
+  }
+  // Has the task call `close` when it closes, also after a failure.
+  void on_close(std::function<void()> close) const { resources_.on_close.emplace_back(name(), std::move(close)); }
 
   void forward_as(const void* key, const void* value, const ForwardOptions& options) override;
   [[nodiscard]] const std::string& application_id() const override { return task_.application_id; }
@@ -117,11 +125,7 @@ class Operator : public RawProcessor {
   [[nodiscard]] TaskNode& node() const { return *node_; }
   [[nodiscard]] TaskContext& task() const { return node_->task(); }
   void forward(const RawRecord& record) const { node_->forward(record); }
-  void drop(DropReason reason) const { task().drop(reason, node_->name()); }
-  // For a record whose key or value is null.
-  void drop_null(const RawRecord& record) const {
-    drop(record.key == nullptr ? DropReason::kNullKey : DropReason::kNullValue);
-  }
+  void drop(DropReason reason) const { node_->drop(reason); }
 
  private:
   TaskNode* node_ = nullptr;
