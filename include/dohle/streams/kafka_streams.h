@@ -167,9 +167,10 @@ class KafkaStreams {
   // must not be used to write. After an error, some partitions may already have been visited.
   template <typename Store, typename Visit>
   Result<> query(std::string_view store, Visit visit, const QueryOptions& options = {}) const {
-    return query_raw(store, Store::kSignature, options, [&](std::shared_ptr<detail::RawStore> raw) {
+    return query_raw(store, Store::kSignature, options, nullptr, [&](std::shared_ptr<detail::RawStore> raw) {
       const Store handle(std::move(raw));
       visit(handle);
+      return false;
     });
   }
   // The value of `key` in a key-value store; use query() for a versioned one. Returns nothing only if the key is known
@@ -184,7 +185,7 @@ class KafkaStreams {
       if (!value) value = KeyValueStore<K, V>(std::move(partition)).get(key);
       return value.has_value();
     };
-    const Result<> read = query_key(store, KeyValueStore<K, V>::kSignature, options, &key, find);
+    const Result<> read = query_raw(store, KeyValueStore<K, V>::kSignature, options, &key, find);
     if (!read) return read.error();
     return value;
   }
@@ -217,7 +218,7 @@ class KafkaStreams {
       for (StoreEntry<K, V>& entry : windows.fetch(key, from_ms, to_ms)) entries.push_back(std::move(entry));
       return !entries.empty();
     };
-    const Result<> read = query_key(store, WindowStore<K, V>::kSignature, options, &key, find);
+    const Result<> read = query_raw(store, WindowStore<K, V>::kSignature, options, &key, find);
     if (!read) return read.error();
     return entries;
   }
@@ -236,10 +237,8 @@ class KafkaStreams {
 
  private:
   explicit KafkaStreams(std::unique_ptr<detail::KafkaStreamsCore> core);
+  // `find` returns whether `key` has been found. `key` is null unless the query is for one key.
   Result<> query_raw(std::string_view store, const detail::StoreSignature& type, const QueryOptions& options,
-                     const std::function<void(std::shared_ptr<detail::RawStore>)>& visit) const;
-  // `find` returns whether the key has been found.
-  Result<> query_key(std::string_view store, const detail::StoreSignature& type, const QueryOptions& options,
                      const void* key, const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const;
   Result<KeyQueryMetadata> locate(std::string_view store, const std::type_info& type, const void* key) const;
 

@@ -74,6 +74,7 @@ struct StoreDefinition {
   std::int32_t partition = 0;             // for `custom_store`; set by the task that opens the store
 
   [[nodiscard]] bool has_changelog() const { return logging || !source_topic.empty(); }
+  [[nodiscard]] bool has_windows() const { return kind == StoreKind::kWindow || kind == StoreKind::kSession; }
 };
 
 // All bounds are inclusive; a null key is no bound.

@@ -26,6 +26,9 @@ struct TaskFailure {
 struct KeyRange {
   std::string_view from;
   std::string_view to;
+
+  [[nodiscard]] bool is_empty() const { return !to.empty() && to <= from; }
+  [[nodiscard]] bool ends_after(std::string_view key) const { return to.empty() || key < to; }
 };
 
 // Keys are ordered as unsigned bytes; keys and values may be empty. Reads see uncommitted writes.
@@ -71,7 +74,7 @@ class StateBackend {
 // Both charge what they hold to `budget`, which must outlive them. Neither is thread-safe.
 [[nodiscard]] std::unique_ptr<ByteStore> make_memory_store(MemoryBudget& budget);
 [[nodiscard]] std::unique_ptr<StateBackend> make_memory_backend(MemoryBudget& budget);
-// An empty store for a definition of type kInMemory: the user's custom store, or a memory store. Throws TaskFailure.
-[[nodiscard]] std::unique_ptr<ByteStore> make_volatile_store(const StoreDefinition& store, MemoryBudget& budget);
+// The user's `store.custom_store`, which must be empty. Throws TaskFailure.
+[[nodiscard]] std::unique_ptr<ByteStore> make_custom_store(const StoreDefinition& store);
 
 }  // namespace dohle::v1::streams::detail

@@ -44,7 +44,7 @@ class CustomStoreAdapter final : public ByteStore {
     }
   }
   void scan(KeyRange range, bool backward, const Visitor& visit) override {
-    if (!range.to.empty() && range.to <= range.from) return;
+    if (range.is_empty()) return;
     guard([&] { store_->scan(range.from, range.to, backward, visit); });
   }
 
@@ -71,9 +71,8 @@ class CustomStoreAdapter final : public ByteStore {
 
 }  // namespace
 
-std::unique_ptr<ByteStore> make_volatile_store(const StoreDefinition& store, MemoryBudget& budget) {
-  if (store.custom_store) return std::make_unique<CustomStoreAdapter>(store);
-  return make_memory_store(budget);
+std::unique_ptr<ByteStore> make_custom_store(const StoreDefinition& store) {
+  return std::make_unique<CustomStoreAdapter>(store);
 }
 
 }  // namespace dohle::v1::streams::detail

@@ -33,7 +33,7 @@ class MemoryStore final : public ByteStore {
   }
 
   void remove_range(KeyRange range) override {
-    for (auto at = entries_.lower_bound(range.from); at != entries_.end() && is_below(at->first, range);) erase(at++);
+    for (auto at = entries_.lower_bound(range.from); at != entries_.end() && range.ends_after(at->first);) erase(at++);
   }
 
   void scan(KeyRange range, bool backward, const Visitor& visit) override {
@@ -45,14 +45,13 @@ class MemoryStore final : public ByteStore {
       return;
     }
     for (auto at = entries_.lower_bound(range.from); at != entries_.end(); ++at) {
-      if (!is_below(at->first, range) || !visit(at->first, at->second)) return;
+      if (!range.ends_after(at->first) || !visit(at->first, at->second)) return;
     }
   }
 
  private:
   using Entries = std::map<std::string, std::string, std::less<>>;
 
-  static bool is_below(std::string_view key, KeyRange range) { return range.to.empty() || key < range.to; }
   static std::int64_t size_of(const Entries::value_type& entry) {
     constexpr std::size_t kNodeBytes = 112;
     return static_cast<std::int64_t>(kNodeBytes + entry.first.capacity() + entry.second.capacity());
@@ -78,7 +77,7 @@ class MemoryBackend final : public StateBackend {
 
   Result<ByteStore*> open(const StoreDefinition& store) override try {
     std::unique_ptr<ByteStore>& bytes = stores_[store.name];
-    if (!bytes) bytes = make_volatile_store(store, budget_);
+    if (!bytes) bytes = store.custom_store ? make_custom_store(store) : make_memory_store(budget_);
     return bytes.get();
   } catch (const TaskFailure& failure) {
     return failure.error;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <base/bytes.h>
+#include <base/collections.h>
 #include <base/crc32c.h>
 
 namespace dohle::v1::streams::detail {
@@ -35,8 +36,7 @@ class OperatorTimes {
   [[nodiscard]] std::int64_t& claim(std::string_view name, std::int64_t default_ms) {
     std::uint32_t key = crc32c(as_bytes(name));
     while (claimed_.contains(key)) ++key;
-    const auto found = committed_.find(key);
-    return claimed_[key] = found != committed_.end() ? found->second : default_ms;
+    return claimed_[key] = find_or(committed_, key, default_ms);
   }
 
   [[nodiscard]] const Values& values() const { return claimed_; }

@@ -1,10 +1,13 @@
 #include "core/task_config.h"
 
+#include <algorithm>
 #include <ranges>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -13,34 +16,31 @@
 namespace dohle::v1::streams::detail {
 namespace {
 
-constexpr std::string_view kDeserializationHandler = "deserialization.exception.handler";
-constexpr std::string_view kOldDeserializationHandler = "default.deserialization.exception.handler";
-constexpr std::string_view kProcessingHandler = "processing.exception.handler";
-constexpr std::string_view kProductionHandler = "production.exception.handler";
-constexpr std::string_view kOldProductionHandler = "default.production.exception.handler";
+// A deprecated name comes before the one that overrides it.
+constexpr std::pair<std::string_view, HandlerResponse TaskConfig::*> kHandlers[] = {
+    {"default.deserialization.exception.handler", &TaskConfig::on_deserialization_error},
+    {"deserialization.exception.handler", &TaskConfig::on_deserialization_error},
+    {"processing.exception.handler", &TaskConfig::on_processing_error},
+    {"default.production.exception.handler", &TaskConfig::on_production_error},
+    {"production.exception.handler", &TaskConfig::on_production_error}};
 constexpr std::string_view kOptimization = "topology.optimization";
 constexpr std::string_view kTimestampExtractor = "default.timestamp.extractor";
 
 // Also accepts the names of Java's built-in handlers.
-Result<> read_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
+Result<> read_policy(std::string_view name, const std::string& text, HandlerResponse& out) {
   const std::string value = ascii_lower(text);
   if (value == "fail" || value.starts_with("org.apache.kafka.streams.errors.logandfail") ||
       value == "org.apache.kafka.streams.errors.defaultproductionexceptionhandler") {
-    out = ErrorPolicy::kFail;
+    out = HandlerResponse::kFail;
   } else if (value == "skip" || value.starts_with("org.apache.kafka.streams.errors.logandcontinue")) {
-    out = ErrorPolicy::kSkip;
+    out = HandlerResponse::kSkip;
+  } else if (name.contains("production") && text.contains('.')) {
+    // Java has no built-in handler that skips, so the settings of a Java application often name a class of its own.
+    dohle::log::warn("streams", "{}={} has no effect, since it is not built in; use Topology::set_exception_handlers()",
+                     name, text);
   } else if (!value.empty()) {
     return Error{ErrorCode::kInvalidConfig, fmt::format("{} must be 'fail' or 'skip', not '{}'", name, text)};
   }
-  return {};
-}
-
-// Java has no built-in handler that skips, so the settings of a Java application often name a class of its own.
-Result<> read_production_policy(std::string_view name, const std::string& text, ErrorPolicy& out) {
-  Result<> read = read_policy(name, text, out);
-  if (read || !text.contains('.')) return read;
-  dohle::log::warn("streams", "{}={} has no effect, since it is not built in; use Topology::set_exception_handlers()",
-                   name, text);
   return {};
 }
 
@@ -60,19 +60,13 @@ DefaultTimestamp read_default_timestamp(const std::string& value) {
   return DefaultTimestamp::kFailOnInvalid;
 }
 
-// Settings that need more than the table to be interpreted.
-struct TaskClassNames {
-  std::string old_deserialization, deserialization, processing, old_production, production, extractor;
-};
+// Empty if it is not set.
+std::string setting_text(const Settings& settings, std::string_view name) {
+  return std::string(trimmed_setting(find_or(settings, std::string(name))));
+}
 
-ConfigKeys task_keys(TaskConfig& config, TaskClassNames& names) {
+ConfigKeys task_keys(TaskConfig& config) {
   return {
-      config_key(kOldDeserializationHandler, names.old_deserialization, "Deprecated name of the next."),
-      config_key(kDeserializationHandler, names.deserialization, "'fail' or 'skip' for an unreadable record."),
-      config_key(kProcessingHandler, names.processing, "'fail' or 'skip' when a processor fails."),
-      config_key(kOldProductionHandler, names.old_production, "Deprecated name of the next."),
-      config_key(kProductionHandler, names.production, "'fail' or 'skip' for a result that is too large."),
-      config_key(kTimestampExtractor, names.extractor, "One of Java's built-in extractors."),
       config_key("max.task.idle.ms", config.max_task_idle_ms, -1, INT64_MAX, "Wait for an empty input."),
       config_key("stream.time.idle.ms", config.stream_time_idle_ms, -1, INT64_MAX, "Idle time that closes windows."),
       config_key("__emit.interval.ms.kstreams.windowed.aggregation__", config.window_emit_interval_ms, 0, INT64_MAX,
@@ -83,17 +77,11 @@ ConfigKeys task_keys(TaskConfig& config, TaskClassNames& names) {
 }
 
 Result<TaskConfig> parse_task_config(const Settings& settings, TaskConfig config) {
-  TaskClassNames names;
-  for (const Result<>& read :
-       {read_settings(settings, task_keys(config, names)),
-        read_policy(kOldDeserializationHandler, names.old_deserialization, config.on_deserialization_error),
-        read_policy(kDeserializationHandler, names.deserialization, config.on_deserialization_error),
-        read_policy(kProcessingHandler, names.processing, config.on_processing_error),
-        read_production_policy(kOldProductionHandler, names.old_production, config.on_production_error),
-        read_production_policy(kProductionHandler, names.production, config.on_production_error)}) {
-    if (!read) return read.error();
+  STREAMS_TRY(read_settings(settings, task_keys(config)));
+  for (const auto& [name, policy] : kHandlers) {
+    STREAMS_TRY(read_policy(name, setting_text(settings, name), config.*policy));
   }
-  config.default_timestamp = read_default_timestamp(names.extractor);
+  config.default_timestamp = read_default_timestamp(setting_text(settings, kTimestampExtractor));
   return config;
 }
 
@@ -117,8 +105,7 @@ Result<TaskConfig> TaskConfig::parse_for_cluster(const Settings& settings) {
 }
 
 Result<Optimizations> Optimizations::parse(const Settings& settings) {
-  const auto found = settings.find(std::string(kOptimization));
-  const std::string value = found == settings.end() ? "" : ascii_lower(trimmed(found->second));
+  const std::string value = ascii_lower(trimmed(find_or(settings, std::string(kOptimization))));
   if (value == "all") return Optimizations{true, true, true};
   Optimizations chosen;
   if (value == "none") return chosen;
@@ -142,8 +129,8 @@ Result<Optimizations> Optimizations::parse(const Settings& settings) {
 
 bool TaskConfig::is_setting(std::string_view name) {
   TaskConfig config;
-  TaskClassNames names;
-  return name.starts_with("topic.") || defines_key(task_keys(config, names), name) || name == kOptimization ||
+  if (std::ranges::count(std::views::keys(kHandlers), name) > 0 || name == kTimestampExtractor) return true;
+  return name.starts_with("topic.") || defines_key(task_keys(config), name) || name == kOptimization ||
          name == "application.id" || name == "windowstore.changelog.additional.retention.ms";
 }
 

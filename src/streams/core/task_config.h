@@ -8,10 +8,10 @@
 #include <base/config_keys.h>
 #include <dohle/record.h>
 #include <dohle/result.h>
+#include <dohle/streams/exception_handlers.h>
 
 namespace dohle::v1::streams::detail {
 
-enum class ErrorPolicy : std::uint8_t { kFail, kSkip };
 // Java's built-in timestamp extractors.
 enum class DefaultTimestamp : std::uint8_t { kFailOnInvalid, kSkipInvalid, kPartitionTimeOnInvalid, kWallClock };
 
@@ -23,9 +23,9 @@ struct TaskConfig {
   std::int64_t join_emit_interval_ms = 1000;
   bool emits_unmatched_on_close = false;  // otherwise at the same moments as Java, up to a join window later
   bool has_compacted_changelogs = false;  // false in the test driver, whose changelogs equal Java's
-  ErrorPolicy on_deserialization_error = ErrorPolicy::kFail;              // deserialization.exception.handler
-  ErrorPolicy on_processing_error = ErrorPolicy::kFail;                   // processing.exception.handler
-  ErrorPolicy on_production_error = ErrorPolicy::kFail;                   // production.exception.handler
+  HandlerResponse on_deserialization_error = HandlerResponse::kFail;      // deserialization.exception.handler
+  HandlerResponse on_processing_error = HandlerResponse::kFail;           // processing.exception.handler
+  HandlerResponse on_production_error = HandlerResponse::kFail;           // production.exception.handler
   std::string dead_letter_topic;                                          // errors.dead.letter.queue.topic.name
   DefaultTimestamp default_timestamp = DefaultTimestamp::kFailOnInvalid;  // default.timestamp.extractor
 

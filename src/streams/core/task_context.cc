@@ -19,53 +19,27 @@ std::string describe_origin(const Origin& origin) {
   return fmt::format("the record at topic {}, partition {}, offset {}", *origin.topic, origin.partition, origin.offset);
 }
 
-// The levels are Java's.
-std::pair<dohle::log::Level, std::string_view> describe_drop(DropReason reason) {
-  using enum dohle::log::Level;
-  switch (reason) {
-    case DropReason::kNullKey:
-      return {kWarn, "its key is null"};
-    case DropReason::kNullValue:
-      return {kWarn, "its value is null"};
-    case DropReason::kNullJoinKey:
-      return {kWarn, "its join key is null"};
-    case DropReason::kNullArgument:
-      return {kWarn, "its key or value is null, and the function's parameter is not Nullable"};
-    case DropReason::kNegativeTimestamp:
-      return {kWarn, "its timestamp is negative"};
-    case DropReason::kLate:
-      return {kWarn, "its window has closed"};
-    case DropReason::kExpired:
-      return {kWarn, "it is older than the store's retention"};
-    case DropReason::kOutOfOrder:
-      return {kInfo, "the versioned table has a newer record for its key"};
-    case DropReason::kStaleResponse:
-      return {kTrace, "the row has changed since this foreign-key lookup"};
-  }
-  std::unreachable();
-}
-
 }  // namespace
 
-void TaskContext::drop(DropReason reason, std::string_view where) {
+void TaskContext::drop(const DropReason& reason, std::string_view where) {
   constexpr std::int64_t kWindowMs = 60'000;
   constexpr std::int64_t kMaxLines = 10;
   ++metrics.dropped_records;
-  DropLogWindow& window = drop_log_windows_[std::to_underlying(reason)];
+  DropLogWindow& window = drop_log_windows_[reason.index];
   std::int64_t unlogged = 0;
   if (window.records == 0 || now_ms < window.start_ms || now_ms >= add_ms(window.start_ms, kWindowMs)) {
     unlogged = std::exchange(window, {.start_ms = now_ms}).records - kMaxLines;
   }
   if (++window.records > kMaxLines) return;
-  const auto [level, cause] = describe_drop(reason);
   std::string details;
-  if (reason == DropReason::kLate) {
+  if (reason.index == dropped::kLate.index) {
     details = fmt::format(" (timestamp {}, stream time {})", record->timestamp_ms, stream_time_ms);
   }
   if (unlogged > 0) details += fmt::format("; {} more such records were not logged", unlogged);
   if (window.records == kMaxLines) details += "; further such records are only counted for up to a minute";
-  dohle::log::at(level, "streams", "Task {} skips {}{} in {}: {}{}", name(),
-                 origin.topic == nullptr ? "a record from " : "", describe_origin(origin), where, cause, details);
+  dohle::log::at(reason.level, "streams", "Task {} skips {}{} in {}: {}{}", name(),
+                 origin.topic == nullptr ? "a record from " : "", describe_origin(origin), where, reason.cause,
+                 details);
 }
 
 void TaskContext::send(const OutputRecord& output) {
@@ -105,7 +79,7 @@ void TaskContext::handle_error(std::string_view node, std::string_view cause) {
   }
 }
 
-void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, ErrorPolicy policy, std::string_view stage,
+void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, HandlerResponse policy, std::string_view stage,
                          FailedRecord failed, const Error& error) {
   ++metrics.failed_records;
   if (!config.dead_letter_topic.empty() && collector != nullptr) send_dead_letter(stage, failed.cause);
@@ -118,13 +92,13 @@ void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, ErrorPol
       failed.value = origin.input->value;
     }
     try {
-      policy = (handlers->*handler)(failed) == HandlerResponse::kSkip ? ErrorPolicy::kSkip : ErrorPolicy::kFail;
+      policy = (handlers->*handler)(failed);
     } catch (const std::exception& failure) {
       throw TaskFailure{
           {error.code, fmt::format("{}; the exception handler threw: {}", error.message, failure.what())}};
     }
   }
-  if (policy == ErrorPolicy::kFail) throw TaskFailure{error};
+  if (policy != HandlerResponse::kSkip) throw TaskFailure{error};
   ++metrics.dropped_records;
   dohle::log::warn("streams", "{}; skipping it", error.message);
 }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include <base/log.h>
 #include <dohle/streams/exception_handlers.h>
 #include <dohle/streams/processor.h>
 
@@ -24,19 +25,24 @@
 namespace dohle::v1::streams::detail {
 
 // Why a task drops a record without calling an exception handler.
-enum class DropReason : std::uint8_t {
-  kNullKey,
-  kNullValue,
-  kNullJoinKey,
-  kNullArgument,
-  kNegativeTimestamp,
-  kLate,
-  kExpired,
-  kOutOfOrder,
-  kStaleResponse,
+struct DropReason {
+  std::size_t index;
+  std::string_view cause;
+  log::Level level = log::Level::kWarn;  // as in Java
 };
 
-inline constexpr std::size_t kDropReasonCount = static_cast<std::size_t>(DropReason::kStaleResponse) + 1;
+namespace dropped {
+inline constexpr DropReason kNullKey{0, "its key is null"};
+inline constexpr DropReason kNullValue{1, "its value is null"};
+inline constexpr DropReason kNullJoinKey{2, "its join key is null"};
+inline constexpr DropReason kNullArgument{3, "its key or value is null, and the function's parameter is not Nullable"};
+inline constexpr DropReason kNegativeTimestamp{4, "its timestamp is negative"};
+inline constexpr DropReason kLate{5, "its window has closed"};
+inline constexpr DropReason kExpired{6, "it is older than the store's retention"};
+inline constexpr DropReason kOutOfOrder{7, "the versioned table has a newer record for its key", log::Level::kInfo};
+inline constexpr DropReason kStaleResponse{8, "the row has changed since this foreign-key lookup", log::Level::kTrace};
+inline constexpr std::size_t kReasonCount = kStaleResponse.index + 1;
+}  // namespace dropped
 
 // Totals since the task was opened.
 struct TaskMetrics {
@@ -104,7 +110,7 @@ class TaskContext {
   }
 
   // Counts the current record as dropped by `where`, a node or store, and logs it. The log is rate-limited by reason.
-  void drop(DropReason reason, std::string_view where);
+  void drop(const DropReason& reason, std::string_view where);
 
   // A copy that lives as long as the task.
   [[nodiscard]] const std::string* intern(std::string_view topic);
@@ -131,7 +137,7 @@ class TaskContext {
  private:
   static constexpr RawRecord kNoRecord = {};
   // Applies `handler`, or else `policy`, as described at handle_error().
-  void decide(ExceptionHandler ExceptionHandlers::* handler, ErrorPolicy policy, std::string_view stage,
+  void decide(ExceptionHandler ExceptionHandlers::* handler, HandlerResponse policy, std::string_view stage,
               FailedRecord failed, const Error& error);
   void send_dead_letter(std::string_view stage, std::string_view cause) const;
 
@@ -141,7 +147,7 @@ class TaskContext {
   };
 
   std::set<std::string, std::less<>> topics_;
-  std::array<DropLogWindow, kDropReasonCount> drop_log_windows_ = {};
+  std::array<DropLogWindow, dropped::kReasonCount> drop_log_windows_ = {};
 };
 
 }  // namespace dohle::v1::streams::detail

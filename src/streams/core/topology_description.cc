@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -104,9 +105,7 @@ std::vector<std::string> in_java_set_order(const std::vector<std::string>& names
     for (const char c : name) hash = hash * 31 + static_cast<unsigned char>(c);
     by_bucket.emplace((hash ^ (hash >> 16U)) & (buckets - 1), name);
   }
-  unique.clear();
-  for (const auto& [bucket, name] : by_bucket) unique.push_back(name);
-  return unique;
+  return map_values(by_bucket);
 }
 
 }  // namespace detail

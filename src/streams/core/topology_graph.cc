@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -216,8 +217,7 @@ Result<> TopologyGraph::validate() const {
   for (const auto& group : copartition_groups("")) {
     std::set<std::int32_t> counts;
     for (const std::string& topic : group) {
-      const auto found = repartition_topics_.find(topic);
-      if (found != repartition_topics_.end() && found->second > 0) counts.insert(found->second);
+      if (const std::int32_t count = find_or(repartition_topics_, topic); count > 0) counts.insert(count);
     }
     if (counts.size() > 1) {
       return Error{ErrorCode::kStreamsInvalidTopology,

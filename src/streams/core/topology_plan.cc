@@ -32,9 +32,8 @@ Settings topic_config(Settings config, const TopicDefaults& defaults) {
 }
 
 Settings changelog_config(const StoreDefinition& store, const TopicDefaults& defaults) {
-  const bool is_windowed = store.kind == StoreKind::kWindow || store.kind == StoreKind::kSession;
-  Settings config = topic_config({{"cleanup.policy", is_windowed ? "compact,delete" : "compact"}}, defaults);
-  if (is_windowed)
+  Settings config = topic_config({{"cleanup.policy", store.has_windows() ? "compact,delete" : "compact"}}, defaults);
+  if (store.has_windows())
     config["retention.ms"] = std::to_string(add_ms(store.retention_ms, defaults.additional_retention_ms));
   if (store.kind == StoreKind::kVersioned) {
     config["min.compaction.lag.ms"] = std::to_string(add_ms(store.retention_ms, kDayMs));
@@ -122,7 +121,7 @@ Result<std::optional<std::size_t>> TopologyPlan::pattern_source_of(const std::st
 }
 
 Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan& plan,
-                                                             const std::set<std::string>& topics) {
+                                                             const std::vector<std::string>& topics) {
   std::map<std::size_t, std::vector<std::string>> matches;
   for (const std::string& topic : topics) {
     const auto source = plan.pattern_source_of(topic);

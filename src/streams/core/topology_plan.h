@@ -58,6 +58,6 @@ struct TopologyPlan {
 
 // A copy of `plan` whose patterns read their matches among `topics`, in place of earlier matches.
 [[nodiscard]] Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan& plan,
-                                                                           const std::set<std::string>& topics);
+                                                                           const std::vector<std::string>& topics);
 
 }  // namespace dohle::v1::streams::detail

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -348,14 +349,14 @@ class Comparison {
     }
     const std::size_t prefix = plan_.application_id.size() + 1;
     const std::string name = topic.substr(prefix, topic.size() - std::min(topic.size(), prefix + kSuffix.size()));
-    const auto same = plan_.graph.stores().find(name);
-    if (same != plan_.graph.stores().end() && !same->second.source_topic.empty()) {
+    const StoreDefinition* same = find_or_null(plan_.graph.stores(), name);
+    if (same != nullptr && !same->source_topic.empty()) {
       report(Severity::kError,
              fmt::format("Store {} cannot be kept: it would be restored from topic {}, which has deleted records. Keep "
                          "topology.optimization as it was, or delete topic {} to discard their rows",
-                         name, same->second.source_topic, topic),
-             Condition::kDeletedRecords, same->second.source_topic);
-    } else if (same != plan_.graph.stores().end() && !same->second.has_changelog()) {
+                         name, same->source_topic, topic),
+             Condition::kDeletedRecords, same->source_topic);
+    } else if (same != nullptr && !same->has_changelog()) {
       report(Severity::kError, fmt::format("Store {} cannot be kept: it no longer has a changelog. Enable its logging, "
                                            "or delete topic {} to discard its state",
                                            name, topic));

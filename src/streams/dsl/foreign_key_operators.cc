@@ -65,7 +65,7 @@ class ForeignKeyOperator final : public Operator {
   }
 
   void subscribe(const RawRecord& update) const {
-    if (join_.is_left_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
+    if (join_.is_left_versioned && !update.is_latest) return drop(dropped::kOutOfOrder);
     if (update.value == nullptr && update.old_value == nullptr) return;
     Computed old_key;
     Computed new_key;
@@ -84,7 +84,7 @@ class ForeignKeyOperator final : public Operator {
       forward({foreign_key, &subscription, update.timestamp_ms, update.headers});
     };
     if (join_.join.kind == kInner && new_key.get() == nullptr) {
-      if (update.value != nullptr) drop(DropReason::kNullJoinKey);
+      if (update.value != nullptr) drop(dropped::kNullJoinKey);
       if (has_moved) send(old_key.get(), Instruction::kDeleteAndRespond);
       return;
     }
@@ -102,7 +102,7 @@ class ForeignKeyOperator final : public Operator {
       store_->write(key->append(subscription.primary_key), {}, is_deleted ? Bytes() : bytes_of(record),
                     record.timestamp_ms);
     } else if (subscription.instruction != Instruction::kRespondAlways) {
-      return drop(DropReason::kNullJoinKey);
+      return drop(dropped::kNullJoinKey);
     }
     forward(record);
   }
@@ -120,8 +120,8 @@ class ForeignKeyOperator final : public Operator {
   }
 
   void notify_subscribers(const RawRecord& update) const {
-    if (update.key == nullptr) return drop(DropReason::kNullKey);
-    if (join_.is_right_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
+    if (update.key == nullptr) return drop(dropped::kNullKey);
+    if (join_.is_right_versioned && !update.is_latest) return drop(dropped::kOutOfOrder);
     const Scratch prefix;
     append_sized(*prefix, foreign_key_bytes(update.key).bytes());
     const Serialized value(*join_.right_value.codec, response_topic_, update.value);
@@ -131,12 +131,12 @@ class ForeignKeyOperator final : public Operator {
   }
 
   void resolve_response(const RawRecord& record) const {
-    if (record.key == nullptr) return drop(DropReason::kNullKey);
+    if (record.key == nullptr) return drop(dropped::kNullKey);
     const SubscriptionResponse response = SubscriptionResponse::decode(bytes_of(record));
     lookup_(record.key, kEndOfTimeMs, [&](const void* left, std::int64_t /*timestamp_ms*/) {
       const Scratch hash;
       append_hash(*hash, left);
-      if (*hash != response.hash) return drop(DropReason::kStaleResponse);
+      if (*hash != response.hash) return drop(dropped::kStaleResponse);
       const Deserialized right(*join_.right_value.codec, response_topic_, response.value);
       Computed joined;
       if (left != nullptr && (right.get() != nullptr || join_.join.kind == kLeft)) {

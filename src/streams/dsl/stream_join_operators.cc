@@ -55,8 +55,8 @@ class StreamJoin final : public Operator {
     const std::int64_t time_ms = record.timestamp_ms;
     clock_->stream_time_ms = std::max(clock_->stream_time_ms, time_ms);
     if (emits_on_close()) emit_closed();
-    if (record.value == nullptr) return drop(DropReason::kNullValue);
-    if (record.key == nullptr && !is_outer()) return drop(DropReason::kNullKey);
+    if (record.value == nullptr) return drop(dropped::kNullValue);
+    if (record.key == nullptr && !is_outer()) return drop(dropped::kNullKey);
     if (record.key == nullptr) return emit(nullptr, side_.is_left, record.value, nullptr, time_ms);
     if (!emits_on_close() && time_ms == clock_->stream_time_ms && is_check_due()) emit_unmatched();
 
@@ -132,7 +132,7 @@ class StreamJoin final : public Operator {
 
   void emit(const void* key, bool is_left, const void* value, const void* other, std::int64_t timestamp_ms) const {
     const Computed joined(*side_.join.joiner, key, is_left ? value : other, is_left ? other : value);
-    if (!joined.was_called()) return drop(DropReason::kNullArgument);
+    if (!joined.was_called()) return drop(dropped::kNullArgument);
     forward({key, joined.get(), timestamp_ms, task().record->headers});
   }
 

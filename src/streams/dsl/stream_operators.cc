@@ -12,17 +12,17 @@ ProcessorFactory stateless_operator(Stateless kind, const FunctionPtr& function)
       node.forward({key, value, record.timestamp_ms, record.headers});
     };
     if (kind == Stateless::kMap || kind == Stateless::kFlatMap || kind == Stateless::kFlatMapValues) {
-      if (!for_each_mapped(*function, record.key, record.value, emit)) node.drop(DropReason::kNullArgument);
+      if (!for_each_mapped(*function, record.key, record.value, emit)) node.drop(dropped::kNullArgument);
       return;
     }
     const Computed result(*function, record.key, record.value);
     if (kind == Stateless::kMapValues) {
       // If only the null key prevented the call, a null result would be an unintended tombstone.
       const bool keeps_null = record.value == nullptr && !function->takes_null(0);
-      return result.was_called() || keeps_null ? emit(record.key, result.get()) : node.drop(DropReason::kNullArgument);
+      return result.was_called() || keeps_null ? emit(record.key, result.get()) : node.drop(dropped::kNullArgument);
     }
     if (kind == Stateless::kPeek) return node.forward(record);
-    if (!result.was_called()) return node.drop(DropReason::kNullArgument);
+    if (!result.was_called()) return node.drop(dropped::kNullArgument);
     if (kind == Stateless::kSelectKey) return emit(result.get(), record.value);
     if (kind != Stateless::kForeach && result.is_true() == (kind == Stateless::kFilter)) node.forward(record);
   });
@@ -40,7 +40,7 @@ ProcessorFactory to_stream_operator() {
 
 ProcessorFactory null_key_filter() {
   return node_operator([](TaskNode& node, const RawRecord& record) {
-    record.key != nullptr ? node.forward(record) : node.drop(DropReason::kNullKey);
+    record.key != nullptr ? node.forward(record) : node.drop(dropped::kNullKey);
   });
 }
 

@@ -29,7 +29,7 @@ class StreamTableJoin final : public Operator {
   }
 
   void process_raw(const RawRecord& record) override {
-    if (record.value == nullptr) return drop(DropReason::kNullValue);
+    if (record.value == nullptr) return drop(dropped::kNullValue);
     if (buffer_ == nullptr || record.key == nullptr || record.timestamp_ms < due_ms()) return join(record);
     hold(record);
     advance_time(record.timestamp_ms);
@@ -104,13 +104,13 @@ class StreamTableJoin final : public Operator {
     const auto emit = [&](const void* other, std::int64_t /*timestamp_ms*/) {
       if (other == nullptr && join_.join.kind == kInner) return;
       const Computed joined(*join_.join.joiner, record.key, record.value, other);
-      if (!joined.was_called()) return drop(DropReason::kNullArgument);
+      if (!joined.was_called()) return drop(dropped::kNullArgument);
       forward({record.key, joined.get(), record.timestamp_ms, record.headers});
     };
     Computed selected;
     const void* key = join_.key_selector ? selected.compute(*join_.key_selector, record.key, record.value) : record.key;
     if (key != nullptr) return lookup_(key, record.timestamp_ms, emit);
-    join_.join.kind == kInner ? drop(DropReason::kNullJoinKey) : emit(nullptr, kNoTimeMs);
+    join_.join.kind == kInner ? drop(dropped::kNullJoinKey) : emit(nullptr, kNoTimeMs);
   }
 
   LookupJoin join_;
@@ -137,8 +137,8 @@ class TableJoin final : public Operator {
   void init() override { lookup_ = other_.open(node(), Reading::kPublished); }
 
   void process_raw(const RawRecord& update) override {
-    if (update.key == nullptr) return drop(DropReason::kNullKey);
-    if (output_.is_input_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
+    if (update.key == nullptr) return drop(dropped::kNullKey);
+    if (output_.is_input_versioned && !update.is_latest) return drop(dropped::kOutOfOrder);
     lookup_(update.key, kEndOfTimeMs, [&](const void* other, std::int64_t other_ms) {
       const bool needs_other = is_left_ ? join_.kind == kInner : join_.kind != kOuter;
       if (other == nullptr && (needs_other || (update.value == nullptr && update.old_value == nullptr))) return;

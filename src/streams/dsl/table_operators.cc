@@ -149,7 +149,7 @@ class Suppress final : public Operator {
 
 ProcessorFactory table_source(const TableOutput& output) {
   return table_updater(output, [=](const TableWriter& writer, const RawRecord& record) {
-    if (record.key == nullptr) return writer.node().drop(DropReason::kNullKey);
+    if (record.key == nullptr) return writer.node().drop(dropped::kNullKey);
     if (!output.sends_old_values) return writer.write(record);
     const Serialized key = writer.store()->key_bytes(record.key);
     const Loaded old(*writer.store(), key.text());

@@ -112,7 +112,7 @@ class WindowAggregate : public Operator {
   }
 
   void report_late(const RawRecord& record) const {
-    drop(DropReason::kLate);
+    drop(dropped::kLate);
     ++task().metrics.late_records;
     if (windows().on_late) windows().on_late(record);
     if (const std::string& topic = windows().late_topic; !topic.empty()) {

@@ -1,16 +1,20 @@
 #include "group/classic_messages.h"
 
+#include <concepts>
+#include <ranges>
 #include <set>
 #include <stdexcept>
 #include <utility>
 
 #include <base/crc32c.h>
 #include <base/reader.h>
+#include <client/requests.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/consumer_protocol_assignment.h>
 #include <protocol/messages/consumer_protocol_subscription.h>
 #include <protocol/writer.h>
+#include <boost/pfr.hpp>
 
 #include "core/wire.h"
 
@@ -20,41 +24,54 @@ namespace {
 constexpr std::int8_t kClassicFormat = 1;
 constexpr std::int16_t kEnvelopeVersion = 0;
 
-void append_tasks(std::string& out, const std::set<TaskId>& tasks) {
-  append_number(out, static_cast<std::int32_t>(tasks.size()));
-  for (const TaskId task : tasks) {
-    append_number(out, task.subtopology);
-    append_number(out, task.partition);
+template <typename T>
+using WireInteger = std::conditional_t<std::same_as<T, bool>, std::uint8_t, T>;
+
+static_assert(boost::pfr::tuple_size_v<HostInfo> == 2 && boost::pfr::tuple_size_v<TaskId> == 2,
+              "a new field of a public struct must not change the format");
+
+template <typename T>
+void append_field(std::string& out, const T& field) {
+  if constexpr (std::integral<T>) {
+    append_number<WireInteger<T>>(out, field);
+  } else if constexpr (std::same_as<T, std::string>) {
+    append_sized(out, field);
+  } else if constexpr (std::same_as<T, PartitionCounts::value_type>) {
+    append_field(out, field.first);
+    append_field(out, field.second);
+  } else if constexpr (std::ranges::range<T>) {
+    append_number(out, static_cast<std::int32_t>(field.size()));
+    for (const auto& item : field) append_field(out, item);
+  } else {
+    boost::pfr::for_each_field(field, [&](const auto& member) { append_field(out, member); });
   }
 }
 
-void append_assigned(std::string& out, const AssignedTasks& tasks) {
-  append_tasks(out, tasks.active);
-  append_tasks(out, tasks.standby);
-  append_number<std::int8_t>(out, tasks.must_rejoin ? 1 : 0);
-}
-
-void append_host(std::string& out, const HostInfo& server) {
-  append_sized(out, server.host);
-  append_number(out, server.port);
-}
-
-std::set<TaskId> read_tasks(FieldReader& fields) {
-  std::set<TaskId> tasks;
-  for (auto count = fields.number<std::int32_t>(); count > 0; --count) {
-    tasks.insert(TaskId{fields.number<std::int32_t>(), fields.number<std::int32_t>()});
+template <typename T>
+T read_field(FieldReader& fields) {
+  if constexpr (std::integral<T>) {
+    return fields.number<WireInteger<T>>();
+  } else if constexpr (std::same_as<T, std::string>) {
+    return fields.sized().str();
+  } else if constexpr (std::same_as<T, PartitionCounts::value_type>) {
+    return {read_field<std::string>(fields), read_field<std::int32_t>(fields)};
+  } else if constexpr (std::ranges::range<T>) {
+    T items;
+    for (auto count = fields.number<std::int32_t>(); count > 0; --count) {
+      items.insert(items.end(), read_field<typename T::value_type>(fields));
+    }
+    return items;
+  } else {
+    T object;
+    boost::pfr::for_each_field(object, [&]<typename Member>(Member& member) { member = read_field<Member>(fields); });
+    return object;
   }
-  return tasks;
 }
 
-AssignedTasks read_assigned(FieldReader& fields) {
-  return {read_tasks(fields), read_tasks(fields), fields.number<std::int8_t>() != 0};
-}
-
-HostInfo read_host(FieldReader& fields) { return {fields.sized().str(), fields.number<std::uint16_t>()}; }
-
-template <typename Envelope>
-std::vector<std::uint8_t> wrap(Envelope envelope, std::string_view user_data) {
+template <typename Envelope, typename Message>
+std::vector<std::uint8_t> wrap(Envelope envelope, const Message& message) {
+  std::string user_data(1, kClassicFormat);
+  append_field(user_data, message);
   envelope.user_data = Blob(std::vector<std::uint8_t>(user_data.begin(), user_data.end()));
   protocol::Writer writer;
   writer.write(kEnvelopeVersion);
@@ -64,7 +81,7 @@ std::vector<std::uint8_t> wrap(Envelope envelope, std::string_view user_data) {
 }
 
 template <typename Envelope, typename Message>
-std::optional<Message> unwrap(dohle::Bytes bytes, Message (*read)(FieldReader&)) {
+std::optional<Message> unwrap(dohle::Bytes bytes) {
   dohle::Reader reader(bytes);
   if (reader.read<std::int16_t>() < 0 || !reader.ok()) return std::nullopt;
   const auto envelope = Envelope::decode(reader, kEnvelopeVersion);
@@ -72,30 +89,10 @@ std::optional<Message> unwrap(dohle::Bytes bytes, Message (*read)(FieldReader&))
   try {
     FieldReader fields(as_text(envelope->user_data->get()));
     if (fields.number<std::int8_t>() != kClassicFormat) return std::nullopt;
-    return read(fields);
+    return read_field<Message>(fields);
   } catch (const std::runtime_error&) {
     return std::nullopt;
   }
-}
-
-ClassicSubscription read_subscription(FieldReader& fields) {
-  return {fields.number<std::uint64_t>(),
-          read_host(fields),
-          fields.number<std::int8_t>() != 0,
-          {fields.sized().str(), read_tasks(fields), read_tasks(fields), read_tasks(fields)}};
-}
-
-ClassicAssignment read_assignment(FieldReader& fields) {
-  ClassicAssignment out{fields.number<std::uint64_t>(), fields.number<std::int16_t>(), fields.sized().str()};
-  for (auto count = fields.number<std::int32_t>(); count > 0; --count) {
-    const std::string topic = fields.sized().str();
-    out.partitions[topic] = fields.number<std::int32_t>();
-  }
-  out.tasks = read_assigned(fields);
-  for (auto count = fields.number<std::int32_t>(); count > 0; --count) {
-    out.hosts.push_back({read_host(fields), read_assigned(fields)});
-  }
-  return out;
 }
 
 }  // namespace
@@ -116,55 +113,29 @@ std::string classic_protocol_name(const TopologyPlan& plan) {
 }
 
 std::vector<std::uint8_t> encode(const ClassicSubscription& subscription, const TopologyPlan& plan) {
-  std::string out;
-  append_number(out, kClassicFormat);
-  append_number(out, subscription.join_id);
-  append_host(out, subscription.server);
-  append_number<std::int8_t>(out, subscription.stops_application ? 1 : 0);
-  const MemberTasks& tasks = subscription.tasks;
-  append_sized(out, tasks.process_id);
-  for (const auto* list : {&tasks.active, &tasks.standby, &tasks.stored}) append_tasks(out, *list);
   // The coordinator lets the offsets of all other topics expire.
   protocol::ConsumerProtocolSubscription envelope;
   for (const Subtopology& subtopology : plan.subtopologies) {
     if (subtopology.is_global) continue;
     for (std::string& topic : input_topics_of(subtopology)) envelope.topics.emplace_back(std::move(topic));
   }
-  return wrap(std::move(envelope), out);
+  return wrap(std::move(envelope), subscription);
 }
 
 std::vector<std::uint8_t> encode(const ClassicAssignment& assignment, const TopologyPlan& plan) {
-  std::string out;
-  append_number(out, kClassicFormat);
-  append_number(out, assignment.join_id);
-  append_number(out, assignment.error_code);
-  append_sized(out, assignment.error_message);
-  append_number(out, static_cast<std::int32_t>(assignment.partitions.size()));
-  for (const auto& [topic, count] : assignment.partitions) {
-    append_sized(out, topic);
-    append_number(out, count);
-  }
-  append_assigned(out, assignment.tasks);
-  append_number(out, static_cast<std::int32_t>(assignment.hosts.size()));
-  for (const HostedTasks& host : assignment.hosts) {
-    append_host(out, host.server);
-    append_assigned(out, host.tasks);
-  }
   protocol::ConsumerProtocolAssignment envelope;
-  auto& rows = envelope.assigned_partitions;
   for (const TopicPartition& input : input_partitions(plan, assignment.partitions, assignment.tasks.active)) {
-    if (rows.empty() || rows.back().topic.get() != input.topic) rows.emplace_back().topic = Text(input.topic);
-    rows.back().partitions.push_back(input.partition);
+    client::topic_entry(envelope.assigned_partitions, input.topic).partitions.push_back(input.partition);
   }
-  return wrap(std::move(envelope), out);
+  return wrap(std::move(envelope), assignment);
 }
 
 std::optional<ClassicSubscription> decode_classic_subscription(dohle::Bytes bytes) {
-  return unwrap<protocol::ConsumerProtocolSubscription>(bytes, read_subscription);
+  return unwrap<protocol::ConsumerProtocolSubscription, ClassicSubscription>(bytes);
 }
 
 std::optional<ClassicAssignment> decode_classic_assignment(dohle::Bytes bytes) {
-  return unwrap<protocol::ConsumerProtocolAssignment>(bytes, read_assignment);
+  return unwrap<protocol::ConsumerProtocolAssignment, ClassicAssignment>(bytes);
 }
 
 }  // namespace dohle::v1::streams::detail

@@ -1,6 +1,6 @@
 // What the members of a classic group exchange. It is the user data of the consumer protocol's subscription and
 // assignment, so that Kafka's tools show the group's partitions and lag. Big-endian; int8 1, then the fields in order.
-// A text or a list has an int32 size, and a task is two int32.
+// A text or a list has an int32 size, and a task is two int32. Changing one of the structs changes the format.
 #pragma once
 
 #include <cstdint>

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -38,7 +39,7 @@ class LayoutBuilder {
       layout_.partitions[topic] = existing_.at(topic);
     }
     for (const InternalTopic& topic : subtopology.repartition_source_topics) {
-      const std::int32_t count = existing_.contains(topic.name) ? existing_.at(topic.name) : topic.partitions;
+      const std::int32_t count = find_or(existing_, topic.name, topic.partitions);
       if (topic.partitions != 0 && topic.partitions != count) {
         return wrong_partitions(fmt::format("Repartition topic {} has {} partitions, and the topology asks for {}",
                                             topic.name, count, topic.partitions));
@@ -108,7 +109,7 @@ class LayoutBuilder {
     }
     for (const InternalTopic& topic : subtopology.changelog_topics) {
       if (std::ranges::count(subtopology.source_topics, topic.name) > 0) continue;
-      const std::int32_t count = existing_.contains(topic.name) ? existing_.at(topic.name) : tasks;
+      const std::int32_t count = find_or(existing_, topic.name, tasks);
       // A pattern has fewer tasks once its largest topic has been deleted.
       if (count < tasks || (count > tasks && std::ranges::none_of(subtopology.nodes, is_pattern))) {
         return wrong_partitions(fmt::format(

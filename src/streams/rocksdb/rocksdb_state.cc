@@ -76,7 +76,7 @@ class PersistentStore final : public ByteStore {
   }
 
   void remove_range(KeyRange range) override {
-    if (!range.to.empty() && range.to <= range.from) return;
+    if (range.is_empty()) return;
     waiting_.has_uncommitted = true;
     if (cache_) cache_->clear();
     if (filter_) filter_->remove_range(range);
@@ -90,7 +90,7 @@ class PersistentStore final : public ByteStore {
   }
 
   void scan(KeyRange range, bool backward, const Visitor& visit) override {
-    if (!range.to.empty() && range.to <= range.from) return;
+    if (range.is_empty()) return;
     const std::string_view series = cache_ ? series_of(range.from) : "";
     const bool is_one_series = !series.empty() && range.to.starts_with(series);
     const bool reads_database = has_rows_ && (!is_one_series || filter_->may_contain(series));
@@ -196,11 +196,7 @@ class RocksDbState final : public LocalState {
   ~RocksDbState() override { waiting_.charge(-waiting_.bytes); }
 
   Result<ByteStore*> open(const StoreDefinition& store) override try {
-    if (store.type == StoreType::kInMemory) {
-      std::unique_ptr<ByteStore>& rows = in_memory_[store.name];
-      if (!rows) rows = make_volatile_store(store, pool_->budget);
-      return rows.get();
-    }
+    if (store.type == StoreType::kInMemory) return in_memory_->open(store);
     if (!database_.is_open()) open_or_rebuild();
     if (was_deleted_ && !store.has_changelog() && !persistent_.contains(store.name)) {
       log::warn("streams", "Store {} in {} has no changelog, so it starts empty", store.name, path_);
@@ -309,7 +305,7 @@ class RocksDbState final : public LocalState {
   Database database_;
   WaitingWrites waiting_;
   std::map<std::string, PersistentStore> persistent_;
-  std::map<std::string, std::unique_ptr<ByteStore>> in_memory_;
+  const std::unique_ptr<StateBackend> in_memory_ = make_memory_backend(pool_->budget);
   std::map<std::string, std::int64_t> offsets_;
   bool has_unwritten_commit_ = false;
   bool has_unlogged_store_ = false;

@@ -4,7 +4,8 @@
 #include <array>
 #include <span>
 
-#include "core/wire.h"
+#include <base/bytes.h>
+#include <base/collections.h>
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -114,9 +115,7 @@ std::vector<const WriteBuffer::Entry*> WriteBuffer::sorted() const {
     if (!entry.is_erased) items.push_back({0, &entry});
   }
   sort_by_key(items, 0);
-  std::vector<const Entry*> entries(items.size());
-  std::ranges::transform(items, entries.begin(), &SortItem::entry);
-  return entries;
+  return to_vector(items, &SortItem::entry);
 }
 
 }  // namespace dohle::v1::streams::detail

@@ -40,12 +40,6 @@ runtime::Task<Result<>> create_topics(client::Cluster& cluster, std::vector<Inte
   co_return Result<>();
 }
 
-std::set<std::string> names_of(const PartitionCounts& topics) {
-  std::set<std::string> names;
-  for (const auto& [name, count] : topics) names.insert(name);
-  return names;
-}
-
 Ownership ownership_of(const std::shared_ptr<const TopologyPlan>& plan, const ClassicAssignment& assignment) {
   Ownership ownership;
   ownership.plan = plan;
@@ -63,15 +57,10 @@ Ownership ownership_of(const std::shared_ptr<const TopologyPlan>& plan, const Cl
 
 std::vector<AssignedTasks> assign_to(const std::vector<ClassicSubscription>& subscriptions, const TopologyPlan& plan,
                                      const TopicLayout& layout, std::int64_t standby_replicas) {
-  std::vector<MemberTasks> members;
-  members.reserve(subscriptions.size());
-  for (const ClassicSubscription& subscription : subscriptions) members.push_back(subscription.tasks);
-  std::vector<TaskGroup> groups;
-  groups.reserve(plan.subtopologies.size());
-  for (const Subtopology& subtopology : plan.subtopologies) {
-    groups.push_back({layout.task_counts[subtopology.id], !subtopology.changelog_topics.empty()});
-  }
-  return assign_tasks(members, groups, standby_replicas);
+  const auto groups = to_vector(plan.subtopologies, [&](const Subtopology& subtopology) {
+    return TaskGroup{layout.task_counts[subtopology.id], !subtopology.changelog_topics.empty()};
+  });
+  return assign_tasks(to_vector(subscriptions, &ClassicSubscription::tasks), groups, standby_replicas);
 }
 
 }  // namespace
@@ -223,8 +212,8 @@ void ClassicMember::handle_assignment(const std::vector<std::uint8_t>& bytes) {
 }
 
 Result<> ClassicMember::adopt(const ClassicAssignment& assignment) {
-  if (plan_->graph.has_patterns() && names_of(assignment.partitions) != names_of(partitions_)) {
-    auto resolved = resolve_patterns(*instance_.plan, names_of(assignment.partitions));
+  if (plan_->graph.has_patterns() && map_keys(assignment.partitions) != map_keys(partitions_)) {
+    auto resolved = resolve_patterns(*instance_.plan, map_keys(assignment.partitions));
     if (!resolved) return resolved.error();
     plan_ = std::move(*resolved);
   }
@@ -274,7 +263,7 @@ runtime::Task<Result<ClassicMember::Topics>> ClassicMember::look_up_topics() {
     if (!topic.internal) existing[topic.name] = static_cast<std::int32_t>(topic.partitions.size());
   }
   if (plan->graph.has_patterns()) {
-    auto resolved = resolve_patterns(*plan, names_of(existing));
+    auto resolved = resolve_patterns(*plan, map_keys(existing));
     if (!resolved) co_return resolved.error();
     plan = std::move(*resolved);
   }

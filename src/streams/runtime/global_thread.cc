@@ -225,9 +225,8 @@ runtime::Task<void> GlobalThread::watch_partitions() {
       const auto ranges = co_await offset_ranges(admin, std::move(added));
       if (!ranges) continue;
       for (const auto& [partition, range] : *ranges) {
-        added_sources_[partition] = {&subtopology, offset_name_of(subtopology, partition.partition),
-                                     topic_id,     range,
-                                     range.start,  empty_now(partition.topic)};
+        const std::string name = offset_name_of(subtopology, partition.partition);
+        added_sources_[partition] = {&subtopology, name, topic_id, range, range.start, empty_now(partition.topic)};
       }
     }
   }
@@ -331,15 +330,15 @@ runtime::Task<Result<>> GlobalThread::step() {
                     true};
   }
   if (!polled) co_return to_error(polled.error());
-  Result<> result = process(std::move(*polled), fetched_ms);
-  if (result) result = commit();
+  STREAMS_CO_TRY(process(std::move(*polled), fetched_ms));
+  STREAMS_CO_TRY(commit());
   const auto is_at_end = [](const auto& entry) { return entry.second.next_offset >= entry.second.range.end; };
-  if (result && !is_loaded_ && std::ranges::all_of(sources_, is_at_end)) {
+  if (!is_loaded_ && std::ranges::all_of(sources_, is_at_end)) {
     is_loaded_ = true;
     instance_.global_backend = state_.get();
     instance_.set_thread_state(index_, State::kRunning);
   }
-  co_return result;
+  co_return Result<>();
 }
 
 // Continues on the same stores with a new task, at the first record that was not processed.

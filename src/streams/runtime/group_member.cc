@@ -65,8 +65,7 @@ void add_copartition_group(const std::set<std::string>& topics, Heartbeat::Subto
   into.copartition_groups.push_back(std::move(group));
 }
 
-}  // namespace
-
+// Equal to what Java sends for the same topology, since the broker rejects a member whose topology differs.
 Heartbeat::Topology group_topology(const TopologyPlan& plan, std::int16_t replication_factor) {
   Heartbeat::Topology topology;
   for (const Subtopology& subtopology : plan.subtopologies) {
@@ -82,6 +81,8 @@ Heartbeat::Topology group_topology(const TopologyPlan& plan, std::int16_t replic
   std::ranges::sort(topology.subtopologies, {}, [](const auto& one) { return one.subtopology_id.get(); });
   return topology;
 }
+
+}  // namespace
 
 GroupMember::GroupMember(Instance& instance, std::size_t thread, client::Cluster& cluster, std::function<void()> wake)
     : Membership(instance, thread, cluster, std::move(wake)) {
@@ -103,7 +104,7 @@ void GroupMember::lose_membership() {
 }
 
 GroupMember::Request GroupMember::next_request() const {
-  Request request{.group_id = instance_.plan->application_id,
+  Request request{.group_id = group_id(),
                   .member_id = thread_id_,
                   .member_epoch = epoch(),
                   .endpoint_information_epoch = endpoint_epoch_};
@@ -176,11 +177,11 @@ runtime::Task<void> GroupMember::run() {
 }
 
 void GroupMember::handle_failure(const client::KafkaError& failure) {
-  const std::string& group = instance_.plan->application_id;
   const WireError code = failure.code;
   if (code == WireError::kFencedMemberEpoch || code == WireError::kUnknownMemberId ||
       (code == WireError::kGroupIdNotFound && epoch() > 0)) {
-    log::warn("streams", "Lost membership of group {}; closing tasks and joining again: {}", group, failure.message);
+    log::warn("streams", "Lost membership of group {}; closing tasks and joining again: {}", group_id(),
+              failure.message);
     lose_membership();
   } else if (code == WireError::kUnreleasedInstanceId) {
     wait_to_join(static_cast<ErrorCode>(code),
@@ -191,7 +192,7 @@ void GroupMember::handle_failure(const client::KafkaError& failure) {
     if (!failing_since_ms_) failing_since_ms_ = now_ms();
     if (now_ms() - *failing_since_ms_ < kWarnEveryMs) return;
     failing_since_ms_ = now_ms();
-    log::warn("streams", "Cannot reach the coordinator of group {}; retrying: {}", group, failure.message);
+    log::warn("streams", "Cannot reach the coordinator of group {}; retrying: {}", group_id(), failure.message);
   } else {
     const char* hint = code == WireError::kUnsupportedVersion
                            ? " Streams groups need Dohle, or Apache Kafka 4.2 or later; set group.protocol=classic."
@@ -226,13 +227,10 @@ void GroupMember::add_tasks(const TaskRows& rows, std::set<TaskId>& tasks) {
 template <typename Row>
 void GroupMember::set_target(const std::vector<Row>& active, const std::vector<Row>& standby,
                              const std::vector<Row>& warmup) {
-  const auto copy = [](const std::vector<Row>& rows) {
-    TaskRows out;
-    for (const Row& row : rows)
-      out.push_back({.subtopology_id = row.subtopology_id.str(), .partitions = row.partitions});
-    return out;
+  const auto copy = [](const Row& row) {
+    return Request::TaskIds{.subtopology_id = row.subtopology_id.str(), .partitions = row.partitions};
   };
-  target_rows_ = {copy(active), copy(standby), copy(warmup)};
+  target_rows_ = {to_vector(active, copy), to_vector(standby, copy), to_vector(warmup, copy)};
   target_ = {.plan = instance_.plan};
   add_tasks(target_rows_.active, target_->active);
   add_tasks(target_rows_.standby, target_->standby);
@@ -275,7 +273,7 @@ void GroupMember::handle_statuses(const std::vector<Response::Status>& statuses)
   bool lacks_topics = false;
   for (const Response::Status& row : statuses) {
     const auto status = static_cast<GroupStatus>(row.status_code);
-    const std::string detail = fmt::format("Group {}: {}", instance_.plan->application_id, row.status_detail.get());
+    const std::string detail = fmt::format("Group {}: {}", group_id(), row.status_detail.get());
     const bool is_missing =
         status == GroupStatus::kMissingSourceTopics || status == GroupStatus::kMissingInternalTopics;
     lacks_topics = lacks_topics || is_missing;
@@ -334,7 +332,7 @@ runtime::Task<void> GroupMember::leave() {
 
 runtime::Task<void> GroupMember::leave(std::int32_t epoch) {
   constexpr std::int64_t kLeaveTimeoutMs = 5000;
-  Request request{.group_id = instance_.plan->application_id, .member_id = thread_id_, .member_epoch = epoch};
+  Request request{.group_id = group_id(), .member_id = thread_id_, .member_epoch = epoch};
   if (metadata_.group_instance_id) request.instance_id = Text(*metadata_.group_instance_id);
   request.shutdown_application = instance_.stops_application;
   (void)co_await send(std::move(request), kLeaveTimeoutMs);

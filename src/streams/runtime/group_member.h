@@ -14,10 +14,6 @@
 
 namespace dohle::v1::streams::detail {
 
-// Equal to what Java sends for the same topology, since the broker rejects a member whose topology differs.
-[[nodiscard]] protocol::StreamsGroupHeartbeatRequest::Topology group_topology(const TopologyPlan& plan,
-                                                                              std::int16_t replication_factor);
-
 class GroupMember final : public Membership {
  public:
   GroupMember(Instance& instance, std::size_t thread, client::Cluster& cluster, std::function<void()> wake);

@@ -110,8 +110,8 @@ struct StoreVisit {
   const Subtopology& subtopology;
   const StoreSignature& type;
   const QueryOptions& options;
-  const std::function<void(std::shared_ptr<RawStore>)>& visit;
-  KeyLookup* lookup = nullptr;
+  const std::function<bool(std::shared_ptr<RawStore>)>& find;
+  std::optional<KeyLookup> lookup = {};
   std::set<std::int32_t> visited = {};
   std::optional<Error> error = {};
 
@@ -127,8 +127,9 @@ struct StoreVisit {
     }
     try {
       if (!visited.insert(partition).second) return;
-      visit({std::shared_ptr<void>(), store});
-      if (lookup != nullptr) lookup->note_partition(*store, partition, partition_count);
+      const bool is_found = find({std::shared_ptr<void>(), store});
+      if (lookup && is_found) lookup->note_found();
+      if (lookup) lookup->note_partition(*store, partition, partition_count);
     } catch (const TaskFailure& failure) {
       error = failure.error;
     } catch (const std::exception& failure) {
@@ -152,29 +153,6 @@ struct StoreVisit {
   }
 };
 
-Result<> run_query(const KafkaStreamsCore& core, std::string_view store, const StoreSignature& type,
-                   const QueryOptions& options, const std::function<void(std::shared_ptr<RawStore>)>& visit,
-                   KeyLookup* lookup) {
-  if (Result<> allowed = core.check_may_block(); !allowed) return allowed;
-  const auto subtopology = subtopology_of(*core.instance.plan, store);
-  if (!subtopology) return subtopology.error();
-  // A partition that is between two threads, or being started again, would look like a key that does not exist.
-  const auto is_settled = [&] {
-    return options.partition || options.stale_stores || core.instance.state() == State::kRunning;
-  };
-  const Error unsettled{ErrorCode::kRebalanceInProgress,
-                        fmt::format("The instance is {}", to_string(core.instance.state()))};
-  if (!is_settled()) return unsettled;
-  StoreVisit query{store, **subtopology, type, options, visit, lookup};
-  for (const auto& thread : core.threads()) {
-    thread->guest.run([&] { query.run_on(*thread); });
-    if (query.error) return *query.error;
-  }
-  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
-  if (!query.visited.empty()) return {};
-  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
-}
-
 }  // namespace
 }  // namespace detail
 
@@ -187,7 +165,6 @@ std::string_view to_string(State state) {
 Result<KafkaStreams> KafkaStreams::open(const Topology& topology, const Settings& settings, Listeners listeners) {
   auto plan = detail::plan_topology(topology, settings);
   if (!plan) return plan.error();
-  if ((*plan)->subtopologies.empty()) return Error{ErrorCode::kStreamsInvalidTopology, "The topology has no source"};
   auto config = detail::StreamsConfig::parse(settings, (*plan)->graph.has_patterns());
   if (!config) return config.error();
   auto core = std::make_unique<detail::KafkaStreamsCore>(*plan, std::move(*config), std::move(listeners));
@@ -236,20 +213,27 @@ Metrics KafkaStreams::metrics() const { return core_->instance.metrics(); }
 std::string KafkaStreams::prometheus_metrics() const { return core_->instance.prometheus_metrics(); }
 
 Result<> KafkaStreams::query_raw(std::string_view store, const detail::StoreSignature& type,
-                                 const QueryOptions& options,
-                                 const std::function<void(std::shared_ptr<detail::RawStore>)>& visit) const {
-  return detail::run_query(*core_, store, type, options, visit, nullptr);
-}
-
-Result<> KafkaStreams::query_key(std::string_view store, const detail::StoreSignature& type,
                                  const QueryOptions& options, const void* key,
                                  const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const {
-  detail::KeyLookup lookup(key);
-  const auto visit = [&](std::shared_ptr<detail::RawStore> partition) {
-    if (find(std::move(partition))) lookup.note_found();
+  if (Result<> allowed = core_->check_may_block(); !allowed) return allowed;
+  const auto subtopology = detail::subtopology_of(*core_->instance.plan, store);
+  if (!subtopology) return subtopology.error();
+  // A partition that is between two threads, or being started again, would look like a key that does not exist.
+  const auto is_settled = [&] {
+    return options.partition || options.stale_stores || core_->instance.state() == State::kRunning;
   };
-  Result<> read = detail::run_query(*core_, store, type, options, visit, options.partition ? nullptr : &lookup);
-  return !read || options.partition ? read : lookup.verdict(store);
+  const Error unsettled{ErrorCode::kRebalanceInProgress,
+                        fmt::format("The instance is {}", to_string(core_->instance.state()))};
+  if (!is_settled()) return unsettled;
+  detail::StoreVisit query{store, **subtopology, type, options, find};
+  if (key != nullptr && !options.partition) query.lookup.emplace(key);
+  for (const auto& thread : core_->threads()) {
+    thread->guest.run([&] { query.run_on(*thread); });
+    if (query.error) return *query.error;
+  }
+  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
+  if (!query.visited.empty()) return query.lookup ? query.lookup->verdict(store) : Result<>();
+  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
 }
 
 Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std::type_info& type,
@@ -280,11 +264,7 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
   if (!bytes) return bytes.error();
   input.partition = client::partition_for_key(as_bytes(*bytes), count);
   if (!ownership->active.contains(input)) return unknown;
-  KeyQueryMetadata metadata{ownership->active.at(input), {}, input.partition};
-  if (const auto found = ownership->standby.find(input); found != ownership->standby.end()) {
-    metadata.standby_hosts.assign(found->second.begin(), found->second.end());
-  }
-  return metadata;
+  return KeyQueryMetadata{ownership->active.at(input), to_vector(find_or(ownership->standby, input)), input.partition};
 }
 
 Result<std::vector<HostInfo>> KafkaStreams::hosts_for_store(std::string_view store) const {

@@ -84,8 +84,8 @@ runtime::Task<client::Answer<>> Membership::commit(const client::Offsets& offset
 runtime::Task<client::Answer<>> Membership::commit_once(const client::Offsets& offsets) {
   constexpr std::int16_t kVersion = 9;  // the only one with both member epochs and topic names
   const std::string& group = group_id();
-  const auto coordinator = co_await cluster_.coordinator(client::CoordinatorType::kGroup, group);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
+  DOHLE_CO_ASSIGN(const std::int32_t coordinator,
+                  co_await cluster_.coordinator(client::CoordinatorType::kGroup, group));
   if (is_lost_) co_return client::failure(protocol::ErrorCode::kUnknownMemberId);
   auto request = client::commit_request<protocol::OffsetCommitRequest>(metadata_, offsets);
   for (const auto& topic : request.topics) {
@@ -95,7 +95,7 @@ runtime::Task<client::Answer<>> Membership::commit_once(const client::Offsets& o
   }
   client::CallOptions options{.max_version = kVersion};
   if (!instance_.config.is_classic) options.min_version = kVersion;
-  const auto reply = co_await cluster_.send(*coordinator, std::move(request), options);
+  const auto reply = co_await cluster_.send(coordinator, std::move(request), options);
   client::Answer<> result;
   if (!reply) {
     result = std::unexpected(reply.error());

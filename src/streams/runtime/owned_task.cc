@@ -44,10 +44,6 @@ bool check_unlogged_store(const OwnedTask& owned, const StateStore& store) {
   return true;
 }
 
-bool has_windows(const StoreDefinition& store) {
-  return store.kind == StoreKind::kWindow || store.kind == StoreKind::kSession;
-}
-
 // A commit stores the offset after its last changelog record, which is that of the transaction's marker.
 bool lacks_only_a_marker(const Instance& instance, const StoreDefinition& store, std::int64_t offset,
                          OffsetRange range) {
@@ -68,7 +64,7 @@ Result<> clear_outdated_stores(const OwnedTask& owned, const Instance& instance)
     const OffsetRange range = known.changelogs.at({topic, owned.id.partition});
     const std::int64_t offset = owned.state->committed_offset(name).value_or(range.end);
     if (offset >= range.end || lacks_only_a_marker(instance, store, offset, range)) continue;
-    if (has_windows(store) && range.start > 0) continue;  // it may have open windows that the changelog has deleted
+    if (store.has_windows() && range.start > 0) continue;  // it may have open windows that the changelog has deleted
     const CatchUpTime empty(known.tombstone_retention_ms.at(topic), known.wall_ms);
     CatchUpTime caught_up = empty;
     caught_up.load(*owned.state, name);
@@ -97,7 +93,7 @@ std::optional<Changelog> locate_in_changelog(const OwnedTask& owned, const Insta
               owned.id.to_string(), offset);
     return std::nullopt;
   }
-  if (!stored && has_windows(definition) && range.start > 0 && range.start == range.end) {
+  if (!stored && definition.has_windows() && range.start > 0 && range.start == range.end) {
     log::warn("streams",
               "Store {} of task {} starts empty, because all records of its changelog have expired; windows that were "
               "still open are lost. Raise the retention.ms of topic {}",

@@ -83,17 +83,15 @@ runtime::Task<Result<>> StreamThread::step() {
     co_await abandon_work();
     member_.rejoin();
   }
-  Result<> result = co_await reconcile();
-  if (result) result = advance_tasks();
-  if (result) result = co_await poll();
-  if (!result || !output_) co_return result;
-  if (member_.is_lost()) co_return result;
+  STREAMS_CO_TRY(co_await reconcile());
+  STREAMS_CO_TRY(advance_tasks());
+  STREAMS_CO_TRY(co_await poll());
+  if (!output_ || member_.is_lost()) co_return Result<>();
   output_->begin_slice(now_ms() < slow_until_ms_);
-  if (may_process()) result = process();
-  if (result && output_->is_congested()) result = co_await output_->drain();
-  if (result && is_commit_due()) result = co_await commit();
-  if (result) result = checkpoint();
-  co_return result;
+  if (may_process()) STREAMS_CO_TRY(process());
+  if (output_->is_congested()) STREAMS_CO_TRY(co_await output_->drain());
+  if (is_commit_due()) STREAMS_CO_TRY(co_await commit());
+  co_return checkpoint();
 }
 
 runtime::Task<Result<>> StreamThread::poll() {

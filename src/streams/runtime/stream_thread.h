@@ -85,8 +85,8 @@ class StreamThread {
   std::optional<Assignment> assignment_;      // what `tasks_` holds
   std::shared_ptr<const TopologyPlan> plan_;  // that they run
   std::map<Partition, std::pair<OwnedTask*, std::size_t>> inputs_;
-  std::optional<FirstInputs> first_inputs_;
-  std::map<Partition, std::int64_t> purgeable_;
+  std::optional<TopicInfos> first_inputs_;
+  PartitionOffsets purgeable_;
 
   State state_ = State::kRebalancing;
   std::size_t slice_records_ = 16;

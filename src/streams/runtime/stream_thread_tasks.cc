@@ -23,9 +23,11 @@ runtime::Task<Result<>> StreamThread::reconcile() {
   const Assignment target = *member_.target();
   if (const Result<> fits = co_await check_upgrade(admin_, instance_, *target.plan); !fits) co_return fits;
   if (!first_inputs_) {
-    auto inputs = co_await look_up_first_inputs(admin_cluster_, *target.plan);
-    if (!inputs) co_return inputs.error();
-    first_inputs_ = std::move(*inputs);
+    std::vector<std::string> sources;
+    for (const Subtopology& subtopology : target.plan->subtopologies) {
+      sources.insert(sources.end(), subtopology.source_topics.begin(), subtopology.source_topics.end());
+    }
+    STREAMS_CO_ASSIGN(first_inputs_, co_await existing_topics(admin_cluster_, std::move(sources)));
   }
   const bool restarts = std::exchange(must_restart_tasks_, false);
   assignment_.reset();

@@ -112,8 +112,8 @@ runtime::Task<void> StreamThread::follow_commits() {
       }
     }
     for (const Partition& partition : partitions) {
-      const Result<std::int64_t> offset = co_await committed_offset(admin_, instance_, partition);
-      if (offset) changelogs_.raise_limit(partition, *offset);
+      const auto committed = co_await group_offsets(admin_, instance_.plan->application_id, std::vector(1, partition));
+      if (committed) changelogs_.raise_limit(partition, committed->at(partition).offset);
     }
   }
 }

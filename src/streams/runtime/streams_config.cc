@@ -43,13 +43,12 @@ Result<> read_clients(const Settings& settings, StreamsConfig& config) {
       settings, {{"linger.ms", "100"}, {"batch.size", "131072"}, {"buffer.memory", "16777216"}}, {"producer."});
   if (config.is_exactly_once) producer["transactional.id"] = "set for each thread";
   producer.emplace("transaction.timeout.ms", "10000");
-  for (const Result<>& read :
-       {read_client(properties_for(settings, consumer, {"consumer.", "main.consumer."}), config.consumer),
-        read_client(properties_for(settings, consumer, {"consumer.", "restore.consumer."}), config.restore_consumer),
-        read_client(properties_for(settings, consumer, {"consumer.", "global.consumer."}), config.global_consumer),
-        read_client(producer, config.producer)}) {
-    if (!read) return read;
-  }
+  STREAMS_TRY(read_client(properties_for(settings, consumer, {"consumer.", "main.consumer."}), config.consumer));
+  STREAMS_TRY(
+      read_client(properties_for(settings, consumer, {"consumer.", "restore.consumer."}), config.restore_consumer));
+  STREAMS_TRY(
+      read_client(properties_for(settings, consumer, {"consumer.", "global.consumer."}), config.global_consumer));
+  STREAMS_TRY(read_client(producer, config.producer));
   auto admin = client::ClientConfig::from(properties_for(settings, {}, {"admin."}));
   if (!admin) return invalid_config(admin.error().message);
   config.admin = std::move(*admin);
@@ -144,16 +143,14 @@ Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_pa
   const ConfigKeys keys{
       choice_key("processing.guarantee", guarantee, {"at_least_once", "exactly_once_v2"}, "Delivery semantics."),
       choice_key("group.protocol", protocol, {"streams", "classic"}, "The rebalance protocol."),
-      config_key("application.server", server, "The host:port of this instance, for interactive queries.")};
+      config_key("application.server", server, "The host:port of this instance, for interactive queries."),
+      config_key("num.standby.replicas", config.standby_replicas, 0, INT16_MAX, "Copies of state.")};
   if (const Result<> read = read_settings(settings, keys); !read) return read.error();
   config.is_exactly_once = guarantee == "exactly_once_v2";
   config.is_classic = protocol == "classic";
   if (has_patterns && !config.is_classic) {
     return invalid_config("A topic pattern needs group.protocol=classic, since streams groups have no patterns");
   }
-  const ConfigKey standbys =
-      config_key("num.standby.replicas", config.standby_replicas, 0, INT16_MAX, "Copies of state.");
-  if (const Result<> read = read_settings(settings, {standbys}); !read) return read.error();
   if (config.is_exactly_once) config.commit_interval_ms = 100;
   if (const Result<> read = read_settings(settings, instance_keys(config)); !read) return read.error();
   if (config.replication_factor == 0) return invalid_config("replication.factor must be -1, or from 1 to 32767");

@@ -30,7 +30,7 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
                     true};
   }
   const std::int64_t now_ms = admin.cluster().shard().clock().wall_ms();
-  std::map<Partition, std::int64_t> times;
+  PartitionOffsets times;
   // With read_committed the end is the last stable offset, so that the records of open transactions are not skipped.
   times[partition] = client::kLatestTimestamp;
   const auto end = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
@@ -43,14 +43,14 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
 }
 
 // The brokers delete a topic's committed offsets with it, but a later commit by name brings them back.
-bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, const FirstInput* first) {
+bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, const client::TopicInfo* first) {
   if (committed.offset < 0) return first != nullptr && id != first->id;
   const dohle::Uuid committed_id = CommitMetadata::decode(committed.metadata).topic_id;
   return !committed_id.is_zero() && committed_id != id;
 }
 
 runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id,
-                                       const FirstInputs& first_inputs, TaskOffsets& out) {
+                                       const TopicInfos& first_inputs, TaskOffsets& out) {
   const Subtopology& subtopology = out.plan->subtopologies[id.subtopology];
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
@@ -58,21 +58,17 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       partitions.push_back({std::move(topic), id.partition});
   }
   if (partitions.empty()) co_return Error{ErrorCode::kUnknownTopicOrPartition, "No input has the task's partition"};
-  const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, partitions, true);
-  if (!committed) co_return to_error(committed.error());
+  const auto committed = co_await group_offsets(admin, instance.plan->application_id, partitions, true);
+  if (!committed) co_return committed.error();
   const auto ranges = co_await offset_ranges(admin, partitions);
   if (!ranges) co_return ranges.error();
-  for (const auto& [partition, range] : *ranges) {
-    const auto found = committed->find(partition);
-    if (found == committed->end())
-      co_return Error{ErrorCode::kUnknownTopicOrPartition, "A committed offset is missing"};
-    if (!found->second) co_return to_error(found->second.error());
-    const client::CommittedOffset& offset = *found->second;
+  for (const auto& [partition, offset] : *committed) {
+    const OffsetRange range = ranges->at(partition);
     if (offset.offset >= 0) {
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
     out.inputs[partition] = offset.offset;
-    const FirstInput* first = first_inputs.contains(partition.topic) ? &first_inputs.at(partition.topic) : nullptr;
+    const client::TopicInfo* first = find_by(first_inputs, &client::TopicInfo::name, partition.topic);
     if (is_recreated(offset, out.input_ids.at(partition.topic), first)) {
       log::warn("streams", "Topic {} has been re-created; reading partition {} from its beginning", partition.topic,
                 partition.partition);
@@ -82,7 +78,8 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
     }
     if (range.contains(offset.offset)) continue;
     // Whatever the policy, no record may be skipped that a repartition wrote, or that is newer than the application.
-    const bool is_added = offset.offset < 0 && (first == nullptr || partition.partition >= first->partitions);
+    const bool is_added =
+        offset.offset < 0 && (first == nullptr || partition.partition >= std::ssize(first->partitions));
     Result<std::int64_t> start = range.start;
     if (!is_added && std::ranges::count(subtopology.source_topics, partition.topic) > 0) {
       start = co_await reset_offset(admin, instance, *out.plan, partition, range);
@@ -108,12 +105,11 @@ runtime::Task<Result<>> look_up_inherited_times(client::Admin& admin, TaskId id,
     for (const StoreSummary& store : summary.stores) missing.erase(store.id);
   }
   if (missing.empty()) co_return Result<>();
-  const auto committed = co_await admin.list_group_offsets(out.plan->application_id, std::nullopt);
+  const auto committed = co_await group_offsets(admin, out.plan->application_id, std::nullopt);
   if (!committed) co_return to_error(committed.error());
   for (const auto& [partition, offset] : *committed) {
-    if (!offset) co_return to_error(offset.error());
     if (partition.partition != id.partition) continue;
-    const CommitMetadata metadata = CommitMetadata::decode(offset->metadata);
+    const CommitMetadata metadata = CommitMetadata::decode(offset.metadata);
     if (std::ranges::none_of(metadata.summary.stores, [&](const auto& store) { return missing.contains(store.id); })) {
       continue;
     }
@@ -142,14 +138,6 @@ runtime::Task<std::map<std::string, Settings>> describe_topics(client::Admin& ad
   co_return configs;
 }
 
-std::optional<std::int64_t> number_in(const Settings& config, const std::string& name) {
-  if (!config.contains(name)) return std::nullopt;
-  const std::string_view text = config.at(name);
-  std::int64_t value = 0;
-  if (std::from_chars(text.begin(), text.end(), value).ec != std::errc()) return std::nullopt;
-  return value;
-}
-
 }  // namespace
 
 client::OffsetReset reset_policy(const Instance& instance, const TopologyPlan& plan, const std::string& source_topic) {
@@ -165,9 +153,9 @@ std::string fingerprint_of(const StoreDefinition& store) {
                      store.retain_duplicates, store.time_index, store.logging);
 }
 
-runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(client::Cluster& cluster,
-                                                                      std::optional<std::vector<std::string>> names) {
-  std::vector<client::TopicInfo> topics;
+runtime::Task<Result<TopicInfos>> existing_topics(client::Cluster& cluster,
+                                                  std::optional<std::vector<std::string>> names) {
+  TopicInfos topics;
   if (names && names->empty()) co_return topics;
   const std::set<std::string> wanted = names ? std::set(names->begin(), names->end()) : std::set<std::string>();
   if (names) names->assign(wanted.begin(), wanted.end());
@@ -198,11 +186,10 @@ runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std
   co_return Result<>();
 }
 
-runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Admin& admin,
-                                                                      std::vector<Partition> partitions) {
-  std::map<Partition, OffsetRange> ranges;
+runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin, std::vector<Partition> partitions) {
+  OffsetRanges ranges;
   for (const std::int64_t time : {client::kEarliestTimestamp, client::kLatestTimestamp}) {
-    std::map<Partition, std::int64_t> times;
+    PartitionOffsets times;
     for (const Partition& partition : partitions) times[partition] = time;
     const auto offsets = co_await admin.list_offsets(std::move(times));
     for (const auto& [partition, listed] : offsets) {
@@ -217,7 +204,7 @@ runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin&
                                                                   std::string name) {
   std::map<std::string, std::int64_t> values;
   for (const auto& [topic, config] : co_await describe_topics(admin, std::move(topics), std::vector(1, name))) {
-    if (const auto value = number_in(config, name)) values[topic] = *value;
+    if (const auto value = setting_integer(find_or(config, name))) values[topic] = *value;
   }
   co_return values;
 }
@@ -229,45 +216,32 @@ runtime::Task<std::map<std::string, std::int64_t>> tombstone_retention(client::A
   std::map<std::string, std::int64_t> retention_ms;
   for (const std::string& topic : topics) retention_ms[topic] = kDefaultMs;
   for (const auto& [topic, config] : co_await describe_topics(admin, std::move(topics), names)) {
-    const bool is_compacted = !config.contains(names[0]) || config.at(names[0]).contains("compact");
-    retention_ms[topic] = is_compacted ? number_in(config, names[1]).value_or(kDefaultMs) : kEndOfTimeMs;
+    const bool is_compacted = find_or(config, names[0], "compact").contains("compact");
+    retention_ms[topic] = is_compacted ? setting_integer(find_or(config, names[1])).value_or(kDefaultMs) : kEndOfTimeMs;
   }
   co_return retention_ms;
 }
 
-runtime::Task<Result<FirstInputs>> look_up_first_inputs(client::Cluster& cluster, const TopologyPlan& plan) {
-  std::vector<std::string> names;
-  for (const Subtopology& subtopology : plan.subtopologies) {
-    names.insert(names.end(), subtopology.source_topics.begin(), subtopology.source_topics.end());
+runtime::Task<Result<client::Offsets>> group_offsets(client::Admin& admin, const std::string& group,
+                                                     std::optional<std::vector<Partition>> partitions,
+                                                     bool require_stable) {
+  STREAMS_CO_ASSIGN(const auto listed, co_await admin.list_group_offsets(group, partitions, require_stable));
+  client::Offsets offsets;
+  for (const Partition& partition : partitions ? *partitions : map_keys(listed)) {
+    const auto* offset = find_or_null(listed, partition);
+    if (offset == nullptr) co_return Error{ErrorCode::kUnknownTopicOrPartition, "A committed offset is missing"};
+    STREAMS_CO_ASSIGN(offsets[partition], *offset);
   }
-  const auto topics = co_await existing_topics(cluster, std::move(names));
-  if (!topics) co_return topics.error();
-  FirstInputs inputs;
-  for (const client::TopicInfo& topic : *topics) {
-    inputs[topic.name] = {topic.id, static_cast<std::int32_t>(topic.partitions.size())};
-  }
-  co_return inputs;
-}
-
-runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
-                                                     Partition partition) {
-  const auto committed = co_await admin.list_group_offsets(instance.plan->application_id, std::vector(1, partition));
-  if (!committed) co_return to_error(committed.error());
-  const auto found = committed->find(partition);
-  if (found == committed->end()) co_return Error{ErrorCode::kUnknownTopicOrPartition, "A committed offset is missing"};
-  if (!found->second) co_return to_error(found->second.error());
-  co_return found->second->offset;
+  co_return offsets;
 }
 
 runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
                                                    std::shared_ptr<const TopologyPlan> plan, TaskId id, bool is_active,
-                                                   const FirstInputs& first_inputs) {
+                                                   const TopicInfos& first_inputs) {
   const Subtopology& subtopology = plan->subtopologies[id.subtopology];
   std::vector<std::string> topics = input_topics_of(subtopology);
   std::vector<Partition> changelogs;
-  std::vector<std::string> changelog_topics;
   for (const InternalTopic& topic : subtopology.changelog_topics) {
-    changelog_topics.push_back(topic.name);
     topics.push_back(topic.name);
     changelogs.push_back({topic.name, id.partition});
   }
@@ -288,12 +262,11 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
     offsets.changelog_ids[changelog.topic] = topic_id;
     offsets.fingerprint += topic_id.to_string();
   }
-  offsets.tombstone_retention_ms = co_await tombstone_retention(admin, std::move(changelog_topics));
+  offsets.tombstone_retention_ms = co_await tombstone_retention(admin, to_vector(changelogs, &Partition::topic));
   // The committed offsets come first: the changelogs must be restored at least as far as the commit that they are of.
   if (is_active) {
-    Result<> found = co_await look_up_inputs(admin, instance, id, first_inputs, offsets);
-    if (found) found = co_await look_up_inherited_times(admin, id, offsets);
-    if (!found) co_return found.error();
+    STREAMS_CO_TRY(co_await look_up_inputs(admin, instance, id, first_inputs, offsets));
+    STREAMS_CO_TRY(co_await look_up_inherited_times(admin, id, offsets));
   }
   offsets.wall_ms = admin.cluster().shard().clock().wall_ms();
   auto ranges = co_await offset_ranges(admin, changelogs);
@@ -301,10 +274,13 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
   offsets.changelogs = std::move(*ranges);
   for (auto& [partition, range] : offsets.changelogs) {
     if (std::ranges::count(subtopology.source_topics, partition.topic) == 0) continue;
-    Result<std::int64_t> limit = offsets.inputs.contains(partition) ? offsets.inputs.at(partition) : -1;
-    if (!is_active) limit = co_await committed_offset(admin, instance, partition);
-    if (!limit) co_return limit.error();
-    range.end = std::max(range.start, *limit);
+    std::int64_t limit = find_or(offsets.inputs, partition, -1);
+    if (!is_active) {
+      STREAMS_CO_ASSIGN(const auto committed,
+                        co_await group_offsets(admin, plan->application_id, std::vector(1, partition)));
+      limit = committed.at(partition).offset;
+    }
+    range.end = std::max(range.start, limit);
   }
   co_return offsets;
 }

@@ -23,10 +23,14 @@ struct OffsetRange {
   [[nodiscard]] bool contains(std::int64_t offset) const { return start <= offset && offset <= end; }
 };
 
+using OffsetRanges = std::map<Partition, OffsetRange>;
+using PartitionOffsets = std::map<Partition, std::int64_t>;
+using TopicInfos = std::vector<client::TopicInfo>;
+
 struct TaskOffsets {
-  std::shared_ptr<const TopologyPlan> plan;     // that they were looked up for
-  std::string fingerprint;                      // of the stores and their topics
-  std::map<Partition, OffsetRange> changelogs;  // a source topic ends at the committed offset
+  std::shared_ptr<const TopologyPlan> plan;  // that they were looked up for
+  std::string fingerprint;                   // of the stores and their topics
+  OffsetRanges changelogs;                   // a source topic ends at the committed offset
   TopicIds changelog_ids;
   std::map<std::string, std::int64_t> tombstone_retention_ms;  // by changelog
   std::int64_t wall_ms = 0;                                    // when the ends of the changelogs were read
@@ -34,7 +38,7 @@ struct TaskOffsets {
   std::int32_t task_count = 0;  // of the sub-topology
   Offsets committed;
   OperatorTimes::Values inherited_times_ms;  // of stores that had other inputs before an upgrade
-  std::map<Partition, std::int64_t> inputs;  // where to start; lacks topics with too few partitions for this task
+  PartitionOffsets inputs;                   // where to start; lacks topics with too few partitions for this task
   bool has_reset = false;                    // an input starts somewhere else than at its committed offset
 };
 
@@ -46,12 +50,12 @@ struct TaskOffsets {
 [[nodiscard]] std::string fingerprint_of(const StoreDefinition& store);
 
 // Fresh metadata of these topics, or of all that the client may see. Those that do not exist are left out.
-[[nodiscard]] runtime::Task<Result<std::vector<client::TopicInfo>>> existing_topics(
-    client::Cluster& cluster, std::optional<std::vector<std::string>> names);
+[[nodiscard]] runtime::Task<Result<TopicInfos>> existing_topics(client::Cluster& cluster,
+                                                                std::optional<std::vector<std::string>> names);
 // With fresh metadata. Fails if one of the topics does not exist.
 [[nodiscard]] runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics);
-[[nodiscard]] runtime::Task<Result<std::map<Partition, OffsetRange>>> offset_ranges(client::Admin& admin,
-                                                                                    std::vector<Partition> partitions);
+[[nodiscard]] runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin,
+                                                                std::vector<Partition> partitions);
 
 // A numeric setting of these topics. Those for which the brokers do not return it are left out.
 [[nodiscard]] runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin& admin,
@@ -62,23 +66,15 @@ struct TaskOffsets {
 [[nodiscard]] runtime::Task<std::map<std::string, std::int64_t>> tombstone_retention(client::Admin& admin,
                                                                                      std::vector<std::string> topics);
 
-// Of the application's group; -1 if there is none.
-[[nodiscard]] runtime::Task<Result<std::int64_t>> committed_offset(client::Admin& admin, const Instance& instance,
-                                                                   Partition partition);
+// The group's offsets for these partitions, -1 where it has none; or all that it has. Fails if any partition does.
+[[nodiscard]] runtime::Task<Result<client::Offsets>> group_offsets(client::Admin& admin, const std::string& group,
+                                                                   std::optional<std::vector<Partition>> partitions,
+                                                                   bool require_stable = false);
 
-// The inputs that existed when the thread received its first assignment.
-struct FirstInput {
-  dohle::Uuid id;
-  std::int32_t partitions = 0;
-};
-using FirstInputs = std::map<std::string, FirstInput>;
-[[nodiscard]] runtime::Task<Result<FirstInputs>> look_up_first_inputs(client::Cluster& cluster,
-                                                                      const TopologyPlan& plan);
-
-// One attempt. A standby has no inputs. A partition that is newer than `first_inputs` starts at its beginning, whatever
-// the reset policy.
+// One attempt. A standby has no inputs. `first_inputs` are the source topics as of the thread's first assignment; a
+// newer partition starts at its beginning, whatever the reset policy.
 [[nodiscard]] runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const Instance& instance,
                                                                  std::shared_ptr<const TopologyPlan> plan, TaskId id,
-                                                                 bool is_active, const FirstInputs& first_inputs);
+                                                                 bool is_active, const TopicInfos& first_inputs);
 
 }  // namespace dohle::v1::streams::detail

@@ -214,10 +214,9 @@ Result<> TaskOutput::check_topic_ids(const std::map<std::string, dohle::Uuid>& e
 }
 
 runtime::Task<Result<>> TaskOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {
-  client::Answer<> result = begin_transaction();
-  if (result) result = co_await producer_.send_offsets(std::move(offsets), std::move(group));
-  if (result) result = co_await producer_.commit_transaction();
-  if (!result) co_return to_error(result.error());
+  STREAMS_CO_TRY(begin_transaction());
+  STREAMS_CO_TRY(co_await producer_.send_offsets(std::move(offsets), std::move(group)));
+  STREAMS_CO_TRY(co_await producer_.commit_transaction());
   is_in_transaction_ = false;
   co_return Result<>();
 }

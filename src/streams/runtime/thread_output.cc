@@ -50,14 +50,11 @@ std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, b
   return std::make_shared<TaskOutput>(shard_, settings, context_);
 }
 
-runtime::Task<Result<>> ThreadOutput::open() {
-  if (const Result<> opened = co_await main_->open(); !opened || !separate_) co_return opened;
-  co_return co_await open_changelogs();
-}
-
 // at_least_once has to work without an ACL for transactions, and with too few brokers for their log.
-runtime::Task<Result<>> ThreadOutput::open_changelogs() {
+runtime::Task<Result<>> ThreadOutput::open() {
   constexpr std::int64_t kCoordinatorWaitMs = 5000;
+  STREAMS_CO_TRY(co_await main_->open());
+  if (!separate_) co_return Result<>();
   const bool is_first = separate_->is_transactional() && !context_.has_transactions;
   Result<> opened;
   if (is_first) opened = co_await separate_->find_coordinator(kCoordinatorWaitMs);

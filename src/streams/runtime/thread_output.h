@@ -25,7 +25,9 @@ class ThreadOutput final : public RecordCollector {
   // Must be awaited before destruction. May be called again, to wait for the first call.
   [[nodiscard]] runtime::Task<void> close(std::int64_t timeout_ms);
 
-  Result<> send(const OutputRecord& record) override { return producer_for(record).send(record); }
+  Result<> send(const OutputRecord& record) override {
+    return (record.is_changelog ? changelogs() : *main_).send(record);
+  }
   Result<std::int32_t> partition_count(std::string_view topic) override { return main_->partition_count(topic); }
   bool is_too_large(const OutputRecord& record) override { return main_->is_too_large(record); }
 
@@ -52,11 +54,7 @@ class ThreadOutput final : public RecordCollector {
   [[nodiscard]] std::int64_t sent_records() const;
 
  private:
-  [[nodiscard]] TaskOutput& producer_for(const OutputRecord& record) const {
-    return record.is_changelog ? changelogs() : *main_;
-  }
   [[nodiscard]] std::shared_ptr<TaskOutput> make_producer(bool is_transactional, bool is_for_changelogs) const;
-  [[nodiscard]] runtime::Task<Result<>> open_changelogs();
   [[nodiscard]] bool should_stream_changelogs() const;
   [[nodiscard]] std::int64_t now_ms() const { return shard_.clock().now().ms(); }
 

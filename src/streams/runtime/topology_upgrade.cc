@@ -30,7 +30,6 @@ namespace dohle::v1::streams::detail {
 namespace {
 
 using DescribedGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
-using CommittedOffsets = client::PerPartition<client::CommittedOffset>;
 
 // Of these topics, or of all. Those that do not exist are left out.
 runtime::Task<Result<TopicIds>> topic_ids(client::Cluster& cluster, std::optional<std::vector<std::string>> names) {
@@ -42,7 +41,7 @@ runtime::Task<Result<TopicIds>> topic_ids(client::Cluster& cluster, std::optiona
 }
 
 // Of all its partitions; empty if it does not exist.
-runtime::Task<Result<std::map<Partition, OffsetRange>>> ranges_of(client::Admin& admin, std::string topic) {
+runtime::Task<Result<OffsetRanges>> ranges_of(client::Admin& admin, std::string topic) {
   const auto described = co_await existing_topics(admin.cluster(), std::vector(1, topic));
   if (!described) co_return described.error();
   std::vector<Partition> partitions;
@@ -52,11 +51,10 @@ runtime::Task<Result<std::map<Partition, OffsetRange>>> ranges_of(client::Admin&
   co_return co_await offset_ranges(admin, std::move(partitions));
 }
 
-using Ranges = std::map<Partition, OffsetRange>;
 using RecordTest = std::function<bool(const client::ConsumerRecord&)>;
 
 // Reads the committed records of the ranges, and maybe later ones, until `test` returns true for one.
-runtime::Task<Result<bool>> has_record(client::Admin& admin, Ranges ranges, RecordTest test) {
+runtime::Task<Result<bool>> has_record(client::Admin& admin, OffsetRanges ranges, RecordTest test) {
   std::erase_if(ranges, [](const auto& entry) { return entry.second.start >= entry.second.end; });
   if (ranges.empty()) co_return false;
   const std::vector<Partition> partitions = map_keys(ranges);
@@ -88,14 +86,15 @@ runtime::Task<Result<bool>> has_record(client::Admin& admin, Ranges ranges, Reco
 }
 
 // An end offset alone does not show it, since transaction markers follow the last record.
-runtime::Task<Result<bool>> has_unread_records(client::Admin& admin, Ranges ranges, const CommittedOffsets& committed) {
+runtime::Task<Result<bool>> has_unread_records(client::Admin& admin, OffsetRanges ranges,
+                                               const client::Offsets& committed) {
   for (auto& [partition, range] : ranges) {
-    if (committed.contains(partition)) range.start = std::max(range.start, committed.at(partition)->offset);
+    if (committed.contains(partition)) range.start = std::max(range.start, committed.at(partition).offset);
   }
   return has_record(admin, std::move(ranges), [](const client::ConsumerRecord&) { return true; });
 }
 
-runtime::Task<Result<bool>> has_live_records(client::Admin& admin, Ranges ranges) {
+runtime::Task<Result<bool>> has_live_records(client::Admin& admin, OffsetRanges ranges) {
   std::set<std::pair<std::int32_t, std::string>> live;
   const RecordTest apply = [&live](const client::ConsumerRecord& record) {
     if (!record.key) return false;
@@ -108,7 +107,7 @@ runtime::Task<Result<bool>> has_live_records(client::Admin& admin, Ranges ranges
 }
 
 // Samples the end of each partition. Another partitioner misplaces at least every second key.
-runtime::Task<Result<bool>> has_misplaced_keys(client::Admin& admin, Ranges ranges, std::size_t suffix_bytes) {
+runtime::Task<Result<bool>> has_misplaced_keys(client::Admin& admin, OffsetRanges ranges, std::size_t suffix_bytes) {
   constexpr std::int64_t kSampledOffsets = 10'000;
   const std::size_t count = ranges.size();
   for (auto& [partition, range] : ranges) range.start = std::max(range.start, range.end - kSampledOffsets);
@@ -121,7 +120,7 @@ runtime::Task<Result<bool>> has_misplaced_keys(client::Admin& admin, Ranges rang
 // The topics that lead to a sub-topology, have no offsets, and would deliver records that it may have processed before.
 runtime::Task<Result<std::vector<std::string>>> repeated_inputs(client::Admin& admin, const Instance& instance,
                                                                 const TopologyPlan& plan, std::int32_t reader,
-                                                                const CommittedOffsets& committed) {
+                                                                const client::Offsets& committed) {
   std::vector<Upstream> levels = upstream_of(plan, reader);
   levels.push_back({reader});
   std::vector<std::string> repeated;
@@ -144,7 +143,7 @@ runtime::Task<Result<std::vector<std::string>>> repeated_inputs(client::Admin& a
 
 // Also adds what it has found to the finding's message.
 runtime::Task<Result<bool>> applies(client::Admin& admin, const Instance& instance, const TopologyPlan& plan,
-                                    UpgradeFinding& finding, const CommittedOffsets& committed) {
+                                    UpgradeFinding& finding, const client::Offsets& committed) {
   using Condition = UpgradeFinding::Condition;
   if (finding.condition == Condition::kNone) co_return true;
   const auto ranges = co_await ranges_of(admin, finding.topic);
@@ -169,15 +168,14 @@ runtime::Task<Result<bool>> applies(client::Admin& admin, const Instance& instan
 runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::Admin& admin, Instance& instance,
                                                                         const TopologyPlan& plan,
                                                                         std::vector<Subtopology> described) {
-  const auto committed = co_await admin.list_group_offsets(plan.application_id, std::nullopt);
+  const auto committed = co_await group_offsets(admin, plan.application_id, std::nullopt);
   if (!committed) co_return to_error(committed.error());
   std::vector<CommittedSummary> commits;
   std::uint32_t epoch = 0;
   for (const auto& [partition, offset] : *committed) {
-    if (!offset) co_return to_error(offset.error());
-    commits.push_back({partition.topic, CommitMetadata::decode(offset->metadata).summary, !offset->metadata.empty()});
+    commits.push_back({partition.topic, CommitMetadata::decode(offset.metadata).summary, !offset.metadata.empty()});
     epoch = std::max(epoch, commits.back().summary.epoch);
-    if (!offset->metadata.empty()) continue;
+    if (!offset.metadata.empty()) continue;
     // A tool has reset the offset, so a table that was restored from this topic is read again.
     for (Subtopology& subtopology : described) {
       const std::string& name = partition.topic;
@@ -207,13 +205,11 @@ runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::
 // An existing changelog keeps its settings when an upgrade extends the retention of its store.
 runtime::Task<void> warn_about_short_retention(client::Admin& admin, const TopologyPlan& plan) {
   std::map<std::string, std::int64_t> needed_ms;
-  std::vector<std::string> topics;
   for (const auto& [name, store] : plan.graph.stores()) {
-    const bool is_windowed = store.kind == StoreKind::kWindow || store.kind == StoreKind::kSession;
-    if (!is_windowed || !store.logging) continue;
-    needed_ms[topics.emplace_back(plan.changelog_topic(name))] = store.retention_ms;
+    if (!store.has_windows() || !store.logging) continue;
+    needed_ms[plan.changelog_topic(name)] = store.retention_ms;
   }
-  for (const auto& [topic, retention_ms] : co_await topic_settings(admin, std::move(topics), "retention.ms")) {
+  for (const auto& [topic, retention_ms] : co_await topic_settings(admin, map_keys(needed_ms), "retention.ms")) {
     if (retention_ms < 0 || retention_ms >= needed_ms[topic]) continue;
     log::warn("streams",
               "Changelog {} keeps records for {} ms, and its store for {} ms, so a restore can lose windows. Raise the "

@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "runtime/task_offsets.h"
 #include "task/commit_metadata.h"
 
 namespace dohle::v1::streams::detail {
@@ -36,7 +35,7 @@ std::vector<std::int32_t> writers_of(const TopologyPlan& plan, std::int32_t read
 }
 
 // The oldest held timestamp, if all partitions are committed up to their ends.
-std::optional<std::int64_t> held_at_ends(const std::map<Partition, std::int64_t>& ends,
+std::optional<std::int64_t> held_at_ends(const PartitionOffsets& ends,
                                          const client::PerPartition<client::CommittedOffset>& committed,
                                          const client::ClusterMetadata& cluster) {
   std::int64_t held_ms = kEndOfTimeMs;
@@ -62,12 +61,11 @@ std::vector<Upstream> upstream_of(const TopologyPlan& plan, std::int32_t subtopo
   return upstream;
 }
 
-runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admin& admin, const Instance& instance,
-                                                                    const TopologyPlan& plan,
-                                                                    std::int32_t subtopology) {
+runtime::Task<Result<PartitionOffsets>> input_ends(client::Admin& admin, const Instance& instance,
+                                                   const TopologyPlan& plan, std::int32_t subtopology) {
   const std::vector<std::string> topics = input_topics_of(plan.subtopologies[subtopology]);
   if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
-  std::map<client::IsolationLevel, std::map<Partition, std::int64_t>> requests;
+  std::map<client::IsolationLevel, PartitionOffsets> requests;
   for (const std::string& topic : topics) {
     const bool is_own =
         std::ranges::any_of(plan.subtopologies, [&](const Subtopology& one) { return writes(one, topic); });
@@ -77,7 +75,7 @@ runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admi
       requests[isolation][{topic, partition.index}] = client::kLatestTimestamp;
     }
   }
-  std::map<Partition, std::int64_t> ends;
+  PartitionOffsets ends;
   for (auto& [isolation, wanted] : requests) {
     const auto listed = co_await admin.list_offsets(std::move(wanted), isolation);
     for (const auto& [partition, end] : listed) {

@@ -6,10 +6,7 @@
 #include <map>
 #include <vector>
 
-#include <client/admin.h>
-
-#include "runtime/client_types.h"
-#include "runtime/instance.h"
+#include "runtime/task_offsets.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -24,10 +21,8 @@ struct Upstream {
 [[nodiscard]] std::vector<Upstream> upstream_of(const TopologyPlan& plan, std::int32_t subtopology);
 
 // The end offsets of all partitions that `subtopology` reads. Open transactions of the application count as unread.
-[[nodiscard]] runtime::Task<Result<std::map<Partition, std::int64_t>>> input_ends(client::Admin& admin,
-                                                                                  const Instance& instance,
-                                                                                  const TopologyPlan& plan,
-                                                                                  std::int32_t subtopology);
+[[nodiscard]] runtime::Task<Result<PartitionOffsets>> input_ends(client::Admin& admin, const Instance& instance,
+                                                                 const TopologyPlan& plan, std::int32_t subtopology);
 
 // Waits until all input that exists now has passed through the tasks upstream of `subtopology`, and its results are
 // committed. Returns the oldest timestamp that still waits in a buffer there, or kEndOfTimeMs. Fails if that takes

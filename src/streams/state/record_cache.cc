@@ -21,45 +21,32 @@ std::uint32_t footprint(const CacheEntry& entry) {
 
 }  // namespace
 
-void RecordCache::List::push(CacheEntry& entry) {
-  entry.previous = newest;
-  entry.next = nullptr;
-  (newest != nullptr ? newest->next : oldest) = &entry;
-  newest = &entry;
-}
-
-void RecordCache::List::remove(CacheEntry& entry) {
-  (entry.previous != nullptr ? entry.previous->next : oldest) = entry.next;
-  (entry.next != nullptr ? entry.next->previous : newest) = entry.previous;
-}
-
 RecordCache::~RecordCache() {
-  for (CacheEntry* entry : {clean_.oldest, dirty_.oldest}) {
-    while (entry != nullptr) delete std::exchange(entry, entry->next);
-  }
+  clean_.clear_and_dispose(std::default_delete<CacheEntry>());
+  dirty_.clear_and_dispose(std::default_delete<CacheEntry>());
   charge(-bytes_);
 }
 
 CacheEntry& RecordCache::insert(std::string_view key) {
   auto* entry = new CacheEntry;
-  clean_.push(*entry);
+  clean_.push_back(*entry);
   entry->key = key;
   index_.try_emplace(entry->key, entry);
   return *(last_found_ = entry);
 }
 
 void RecordCache::touch(CacheEntry& entry, bool is_dirty) {
-  (entry.is_dirty ? dirty_ : clean_).remove(entry);
-  (is_dirty ? dirty_ : clean_).push(entry);
+  (entry.is_dirty ? dirty_ : clean_).erase(List::s_iterator_to(entry));
+  (is_dirty ? dirty_ : clean_).push_back(entry);
   entry.is_dirty = is_dirty;
   const std::uint32_t bytes = footprint(entry);
   charge(std::int64_t{bytes} - std::exchange(entry.charged_bytes, bytes));
 }
 
 bool RecordCache::evict_clean() {
-  const std::unique_ptr<CacheEntry> entry(clean_.oldest);
-  if (!entry) return false;
-  clean_.remove(*entry);
+  if (clean_.empty()) return false;
+  const std::unique_ptr<CacheEntry> entry(&clean_.front());
+  clean_.pop_front();
   index_.erase(std::string_view(entry->key));
   last_found_ = nullptr;
   charge(-std::int64_t{entry->charged_bytes});

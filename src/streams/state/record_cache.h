@@ -9,12 +9,13 @@
 #include <vector>
 
 #include <base/hash_map.h>
+#include <boost/intrusive/list.hpp>
 
 #include "core/task_context.h"
 
 namespace dohle::v1::streams::detail {
 
-struct CacheEntry {
+struct CacheEntry : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::normal_link>> {
   // What few entries need.
   struct Extra {
     std::optional<std::string> old_value;  // as last published
@@ -22,8 +23,6 @@ struct CacheEntry {
     std::string headers;  // see append_headers()
   };
 
-  CacheEntry* previous = nullptr;
-  CacheEntry* next = nullptr;
   std::string key;
   std::string value;
   std::int64_t timestamp_ms = 0;
@@ -42,6 +41,8 @@ struct CacheEntry {
 
 class RecordCache {
  public:
+  using List = boost::intrusive::list<CacheEntry, boost::intrusive::constant_time_size<false>>;  // oldest first
+
   explicit RecordCache(TaskContext& task) : task_(task) {}
   RecordCache(const RecordCache&) = delete;
   RecordCache& operator=(const RecordCache&) = delete;
@@ -59,17 +60,10 @@ class RecordCache {
   // Drops the oldest clean entry; false if there is none.
   bool evict_clean();
 
-  [[nodiscard]] CacheEntry* oldest_dirty() const { return dirty_.oldest; }
-  [[nodiscard]] CacheEntry* newest_dirty() const { return dirty_.newest; }
+  [[nodiscard]] List& dirty() { return dirty_; }
   [[nodiscard]] std::int64_t bytes() const { return bytes_; }
 
  private:
-  struct List {
-    CacheEntry* oldest = nullptr;
-    CacheEntry* newest = nullptr;
-    void push(CacheEntry& entry);
-    void remove(CacheEntry& entry);
-  };
   void charge(std::int64_t bytes);
 
   TaskContext& task_;

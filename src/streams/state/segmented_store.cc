@@ -41,7 +41,7 @@ class SegmentedStore final : public StateStore {
     observe(time_of(at), retain_from_ms_);
     // store_row() discards it; as in Java, it still reaches the changelog.
     if (!value.is_null() && time_of(at) / segment_ms_ < first_segment_) {
-      task().drop(DropReason::kExpired, definition().name);
+      task().drop(dropped::kExpired, definition().name);
     }
     const Scratch row;
     append_row(*row, key, time_of(at), is_session() ? at.start_ms : sequence_);

@@ -102,12 +102,12 @@ void StateStore::store_row(std::string_view row, Bytes value, std::int64_t times
   rows_.put(row, stored->append(value.text()));
 }
 
-bool StateStore::load_row(std::string_view row, std::string& value, std::int64_t& timestamp_ms) {
+bool StateStore::load_row(std::string_view row, StoredValue& out) {
   const Scratch stored;
   if (!rows_.get(row, *stored)) return false;
   FieldReader fields(*stored);
-  timestamp_ms = fields.number<std::int64_t>();
-  value = fields.rest();
+  out.timestamp_ms = fields.number<std::int64_t>();
+  *out.bytes = fields.rest();
   return true;
 }
 
@@ -121,7 +121,7 @@ void StateStore::log(std::string_view key, Bytes value, std::int64_t timestamp_m
 CacheEntry& StateStore::load_entry(std::string_view row) {
   ++task_.metrics.cache_misses;
   StoredValue stored;
-  const bool is_present = load_row(row, *stored.bytes, stored.timestamp_ms);
+  const bool is_present = load_row(row, stored);
   CacheEntry& entry = cache_->insert(row);
   entry.is_present = entry.was_present = is_present;
   entry.value = *stored.bytes;
@@ -130,7 +130,7 @@ CacheEntry& StateStore::load_entry(std::string_view row) {
 }
 
 bool StateStore::read_row(std::string_view row, StoredValue& out) {
-  if (!cache_) return load_row(row, *out.bytes, out.timestamp_ms);
+  if (!cache_) return load_row(row, out);
   CacheEntry* entry = cache_->find(row);
   task_.metrics.cache_hits += entry != nullptr ? 1 : 0;
   if (entry == nullptr) entry = &load_entry(row);
@@ -189,7 +189,7 @@ bool StateStore::set_listener(std::function<void(const StoreUpdate&)> listener, 
 // Unstored entries are the newest dirty ones, since a write moves its entry to the end.
 void StateStore::write_through() {
   if (!cache_) return;
-  for (CacheEntry* entry = cache_->newest_dirty(); entry != nullptr && entry->is_unstored; entry = entry->previous) {
+  for (auto entry = cache_->dirty().rbegin(); entry != cache_->dirty().rend() && entry->is_unstored; ++entry) {
     store_row(entry->key, entry->bytes(), entry->timestamp_ms);
     entry->is_unstored = false;
   }
@@ -218,11 +218,11 @@ void StateStore::publish(CacheEntry& entry) {
 }
 
 void StateStore::flush() {
-  while (is_dirty()) publish(*cache_->oldest_dirty());
+  while (is_dirty()) publish(cache_->dirty().front());
 }
 
 void StateStore::evict() {
-  if (!cache_->evict_clean() && is_dirty()) publish(*cache_->oldest_dirty());
+  if (!cache_->evict_clean() && is_dirty()) publish(cache_->dirty().front());
 }
 
 Cursor::Cursor(StateStore& store, const ByteQuery& query) : store_(store), query_(query) {

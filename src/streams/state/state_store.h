@@ -92,7 +92,7 @@ class StateStore : public RawStore {
   // Like read(), but without the writes that the cache still holds back from the nodes downstream.
   [[nodiscard]] bool read_published(std::string_view key, Window at, StoredValue& out);
   [[nodiscard]] std::int64_t cache_bytes() const { return cache_ ? cache_->bytes() : 0; }
-  [[nodiscard]] bool is_dirty() const { return cache_ && cache_->oldest_dirty() != nullptr; }
+  [[nodiscard]] bool is_dirty() const { return cache_ && !cache_->dirty().empty(); }
   // Drops one cache entry, after publishing it if all are dirty. Only between records.
   void evict();
 
@@ -122,7 +122,7 @@ class StateStore : public RawStore {
   [[nodiscard]] TaskContext& task() const { return task_; }
 
  private:
-  [[nodiscard]] bool load_row(std::string_view row, std::string& value, std::int64_t& timestamp_ms);
+  [[nodiscard]] bool load_row(std::string_view row, StoredValue& out);
   CacheEntry& load_entry(std::string_view row);
   void publish(CacheEntry& entry);
   void write_through();

@@ -39,7 +39,7 @@ class VersionedStore final : public StateStore {
     const bool is_older =
         timestamp_ms < observed_ms_ && find(key, kEndOfTimeMs, latest) && latest.timestamp_ms > timestamp_ms;
     if (!insert(key, value, timestamp_ms)) {
-      task().drop(DropReason::kExpired, definition().name);
+      task().drop(dropped::kExpired, definition().name);
       return PutResult::kExpired;
     }
     if (is_older && is_compacted) {
@@ -63,6 +63,7 @@ class VersionedStore final : public StateStore {
 
  private:
   static constexpr std::string_view kObservedKey = "\2";
+  static constexpr std::size_t kKeysPerScan = 1024;
 
   // The versions of a key that are not newer than a time.
   struct Versions {
@@ -106,18 +107,14 @@ class VersionedStore final : public StateStore {
     return true;
   }
 
-  // The first keys of the range.
-  std::vector<std::string> keys_in(KeyRange range) {
-    constexpr std::size_t kLimit = 1024;
-    return rows().first_keys(range, kLimit);
-  }
-
   void expire() {
     std::string from(1, '\1');
     std::string to(1, '\1');
     append_number(from, expired_to_ms_);
     append_number(to, expired_to_ms_ = history_from_ms());
-    for (auto due = keys_in({from, to}); !due.empty(); due = keys_in({from, to})) {
+    while (true) {
+      const std::vector<std::string> due = rows().first_keys({from, to}, kKeysPerScan);
+      if (due.empty()) return;
       for (const std::string& entry : due) {
         FieldReader fields(std::string_view(entry).substr(1));
         const auto timestamp_ms = fields.number<std::int64_t>();
@@ -133,7 +130,7 @@ class VersionedStore final : public StateStore {
     const Versions versions(key, timestamp_ms);
     const Scratch value;
     if (rows().get(*versions.from, *value) && value->starts_with('\1')) versions.from->push_back('\0');
-    for (const std::string& row : keys_in({*versions.from, *versions.to})) rows().remove(row);
+    for (const std::string& row : rows().first_keys({*versions.from, *versions.to}, kKeysPerScan)) rows().remove(row);
   }
 
   std::int64_t observed_ms_ = kNoTimeMs;

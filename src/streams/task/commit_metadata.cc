@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 #include <stdexcept>
+#include <tuple>
 
 #include <base/base64.h>
 
@@ -16,48 +17,38 @@ constexpr std::int8_t kSummaryFormat = 2;
 constexpr std::size_t kMaxDecodedBytes = CommitMetadata::kMaxBytes / 4 * 3;
 constexpr std::size_t kJavaBytes = 1 + 8 + 4;  // without named times
 
+// The fields of a StoreSummary in their stored order: those of the first format, and those that kSummaryFormat adds.
+auto basic_fields(auto& store) {
+  return std::tie(store.id, store.sources, store.layout, store.key_type, store.value_type, store.window_size_ms);
+}
+auto added_fields(auto& store) {
+  return std::tie(store.name, store.lineage.origin, store.lineage.upstream, store.lineage.downstream, store.window_kind,
+                  store.window_step_ms, store.emits_on_close);
+}
+
 std::string encode_summary(const TopologySummary& summary) {
   std::string bytes;
   if (summary.topology == 0 && summary.stores.empty()) return bytes;
   append_number(bytes, static_cast<std::int16_t>(summary.stores.size()));
-  for (const StoreSummary& store : summary.stores) {
-    append_number(bytes, store.id);
-    append_number(bytes, store.sources);
-    for (const std::uint8_t number : {store.layout, store.key_type, store.value_type}) append_number(bytes, number);
-    append_number(bytes, store.window_size_ms);
-  }
+  const auto append = [&](auto... numbers) { (append_number(bytes, numbers), ...); };
+  for (const StoreSummary& store : summary.stores) std::apply(append, basic_fields(store));
   if (summary.topology == 0) return bytes;
-  append_number(bytes, kSummaryFormat);
-  append_number(bytes, summary.topology);
-  append_number(bytes, summary.epoch);
-  for (const StoreSummary& store : summary.stores) {
-    const Lineage& lineage = store.lineage;
-    for (const auto hash : {store.name, lineage.origin, lineage.upstream, lineage.downstream})
-      append_number(bytes, hash);
-    append_number(bytes, store.window_kind);
-    append_number(bytes, store.window_step_ms);
-    append_number(bytes, store.emits_on_close);
-  }
+  append(kSummaryFormat, summary.topology, summary.epoch);
+  for (const StoreSummary& store : summary.stores) std::apply(append, added_fields(store));
   return bytes;
 }
 
 void decode_summary(FieldReader& fields, TopologySummary& out) {
   if (fields.rest().empty()) return;
+  const auto read = [&]<typename... Ts>(Ts&... numbers) { ((numbers = fields.number<Ts>()), ...); };
   for (auto count = fields.number<std::int16_t>(); count > 0; --count) {
-    out.stores.push_back({fields.number<std::uint32_t>(), fields.number<std::uint64_t>(), fields.number<std::uint8_t>(),
-                          fields.number<std::uint8_t>(), fields.number<std::uint8_t>(), fields.number<std::int64_t>()});
+    std::apply(read, basic_fields(out.stores.emplace_back()));
   }
   if (fields.rest().empty() || fields.number<std::int8_t>() != kSummaryFormat) return;
   out.topology = fields.number<std::uint32_t>();
   if (out.topology == 0) return;
   out.epoch = fields.number<std::uint32_t>();
-  for (StoreSummary& store : out.stores) {
-    store.name = fields.number<std::uint32_t>();
-    store.lineage = {fields.number<std::uint32_t>(), fields.number<std::uint32_t>(), fields.number<std::uint32_t>()};
-    store.window_kind = fields.number<std::uint8_t>();
-    store.window_step_ms = fields.number<std::int64_t>();
-    store.emits_on_close = fields.number<std::uint8_t>();
-  }
+  for (StoreSummary& store : out.stores) std::apply(read, added_fields(store));
 }
 
 std::string encode_extension(const CommitMetadata& metadata) {

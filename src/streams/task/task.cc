@@ -301,7 +301,7 @@ void Task::process_head(Input& input) {
     if (input.error) {
       context_.handle_error({}, *std::exchange(input.error, std::nullopt));
     } else if (input.timestamp_ms < 0) {
-      context_.drop(DropReason::kNegativeTimestamp, plan_->graph.nodes()[input.source].name);
+      context_.drop(dropped::kNegativeTimestamp, plan_->graph.nodes()[input.source].name);
     } else {
       const SourceDefinition& source = plan_->graph.nodes()[input.source].source;
       // The task's clock is old when a record arrives after a pause.
@@ -391,14 +391,6 @@ void Task::advance_if_idle() {
   }
 }
 
-std::int64_t Task::held_time_ms() const {
-  std::int64_t oldest_ms = kEndOfTimeMs;
-  for (const auto& node : nodes_) {
-    if (node->built_in() != nullptr) oldest_ms = std::min(oldest_ms, node->built_in()->held_time_ms());
-  }
-  return oldest_ms;
-}
-
 void Task::shrink_caches() {
   while (context_.cache_bytes > cache_share_)
     (*std::ranges::max_element(stores_, {}, &StateStore::cache_bytes))->evict();
@@ -417,7 +409,11 @@ Result<> Task::flush() {
   return run([&] {
     flush_caches();
     for (StateStore* store : stores_) store->flush();
-    if (context_.config.stream_time_idle_ms >= 0) held_time_ms_ = held_time_ms();
+    if (context_.config.stream_time_idle_ms < 0) return;
+    held_time_ms_ = kEndOfTimeMs;
+    for (const auto& node : nodes_) {
+      if (node->built_in() != nullptr) held_time_ms_ = std::min(held_time_ms_, node->built_in()->held_time_ms());
+    }
   });
 }
 

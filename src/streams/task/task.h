@@ -139,7 +139,6 @@ class Task {
   void shrink_caches();
   void flush_caches();
   void advance_if_idle();
-  [[nodiscard]] std::int64_t held_time_ms() const;
 
   std::shared_ptr<const TopologyPlan> plan_;
   TaskContext context_;

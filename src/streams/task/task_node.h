@@ -74,10 +74,10 @@ class TaskNode final : public RawContext {
   void forward_to(std::size_t child, const RawRecord& record) {
     if (child < children_.size()) children_[child]->receive(record);
   }
-  void drop(DropReason reason) const { task_.drop(reason, name()); }
+  void drop(const DropReason& reason) const { task_.drop(reason, name()); }
   // For a record whose key or value is null.
   void drop_null(const RawRecord& record) const {
-    drop(record.key == nullptr ? DropReason::kNullKey : DropReason::kNullValue);
+    drop(record.key == nullptr ? dropped::kNullKey : dropped::kNullValue);
   }
   // Has the task call `close` when it closes, also after a failure.
   void on_close(std::function<void()> close) const { resources_.on_close.emplace_back(name(), std::move(close)); }
@@ -125,7 +125,7 @@ class Operator : public RawProcessor {
   [[nodiscard]] TaskNode& node() const { return *node_; }
   [[nodiscard]] TaskContext& task() const { return node_->task(); }
   void forward(const RawRecord& record) const { node_->forward(record); }
-  void drop(DropReason reason) const { node_->drop(reason); }
+  void drop(const DropReason& reason) const { node_->drop(reason); }
 
  private:
   TaskNode* node_ = nullptr;

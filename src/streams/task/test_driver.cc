@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "task/task.h"
 
 namespace dohle::v1::streams {
@@ -50,9 +52,7 @@ class TestDriverCore final : public RecordCollector {
         now_ms_(now_ms) {}
 
   Result<> start_global_task() {
-    if (Result<> opened = open_task(true, {global_backend_.get(), nullptr, this, &budget_}, global_task_); !opened) {
-      return opened;
-    }
+    STREAMS_ASSIGN(global_task_, open_task(true, {global_backend_.get(), nullptr, this, &budget_}));
     return global_task_->start(now_ms_, {});
   }
 
@@ -61,9 +61,7 @@ class TestDriverCore final : public RecordCollector {
     const Offsets committed = task_ ? task_->committable_offsets() : Offsets();
     task_.reset();
     backend_ = make_memory_backend(budget_);
-    if (Result<> opened = open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}, task_); !opened) {
-      return opened;
-    }
+    STREAMS_ASSIGN(task_, open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}));
     for (const std::string& topic : std::exchange(matched_topics_, {})) {
       if (Result<> matched = match_patterns(topic); !matched) return matched;
     }
@@ -103,7 +101,7 @@ class TestDriverCore final : public RecordCollector {
     for (Task* task : {global_task_.get(), task_.get()}) {
       if (Result<> punctuated = task->punctuate(now_ms_); !punctuated) return punctuated;
     }
-    if (Result<> flushed = is_auto_commit ? flush() : Result<>(); !flushed) return flushed;
+    if (is_auto_commit) STREAMS_TRY(flush());
     return drain();
   }
 
@@ -129,16 +127,14 @@ class TestDriverCore final : public RecordCollector {
   bool is_auto_commit = true;
 
  private:
-  Result<> open_task(bool is_global, const TaskEnvironment& environment, std::unique_ptr<Task>& out) {
+  Result<std::unique_ptr<Task>> open_task(bool is_global, const TaskEnvironment& environment) {
     std::vector<std::int32_t> ids;
     for (const Subtopology& subtopology : plan_->subtopologies) {
       if (subtopology.is_global == is_global) ids.push_back(subtopology.id);
     }
-    Result<std::unique_ptr<Task>> task = Task::open(plan_, {}, ids, config_, environment);
-    if (!task) return task.error();
-    out = std::move(*task);
-    for (std::size_t input = 0; input < out->input_topics().size(); ++input) out->set_position(input, -1, 0);
-    return {};
+    STREAMS_ASSIGN(auto task, Task::open(plan_, {}, ids, config_, environment));
+    for (std::size_t input = 0; input < task->input_topics().size(); ++input) task->set_position(input, -1, 0);
+    return task;
   }
 
   // A topic exists from its first record on.
@@ -175,14 +171,11 @@ class TestDriverCore final : public RecordCollector {
         if (Result<> matched = match_patterns(topic); !matched) return matched;
         if (!enqueue(*task_, topic, bytes)) enqueue(*global_task_, topic, bytes);
       }
-      Result<std::size_t> processed = global_task_->process(now_ms_, 1);
-      if (processed && *processed > 0) continue;
-      if (processed) processed = task_->process(now_ms_, 1);
-      if (!processed) return processed.error();
-      if (*processed == 0) return {};
-      if (Result<> flushed = is_auto_commit || task_->is_commit_requested() ? flush() : Result<>(); !flushed) {
-        return flushed;
-      }
+      STREAMS_ASSIGN(const std::size_t global_records, global_task_->process(now_ms_, 1));
+      if (global_records > 0) continue;
+      STREAMS_ASSIGN(const std::size_t records, task_->process(now_ms_, 1));
+      if (records == 0) return {};
+      if (is_auto_commit || task_->is_commit_requested()) STREAMS_TRY(flush());
     }
   }
 
@@ -205,15 +198,12 @@ Result<> pipe(TestDriverCore& driver, const std::string& topic, const DataType& 
               const RawRecord& record, bool has_timestamp) {
   TestBytes bytes = owned(
       OutputRecord{.timestamp_ms = has_timestamp ? record.timestamp_ms : driver.now_ms(), .headers = record.headers});
-  const auto write = [&](const DataType& type, const void* object, std::optional<std::string>& out) -> Result<> {
-    if (object == nullptr) return {};
-    Result<std::string> written = try_write(type.codec.get(), topic, object);
-    if (!written) return written.error();
-    out = std::move(*written);
-    return {};
-  };
-  if (Result<> written = write(key_type, record.key, bytes.key); !written) return written;
-  if (Result<> written = write(value_type, record.value, bytes.value); !written) return written;
+  if (record.key != nullptr) {
+    STREAMS_ASSIGN(bytes.key, try_write(key_type.codec.get(), topic, record.key));
+  }
+  if (record.value != nullptr) {
+    STREAMS_ASSIGN(bytes.value, try_write(value_type.codec.get(), topic, record.value));
+  }
   return driver.pipe(topic, bytes);
 }
 
@@ -244,11 +234,7 @@ Result<TopologyTestDriver> TopologyTestDriver::open(const Topology& topology, co
   return TopologyTestDriver(std::move(core));
 }
 
-std::vector<std::string> TopologyTestDriver::produced_topic_names() const {
-  std::vector<std::string> names;
-  for (const auto& [name, records] : core_->output()) names.push_back(name);
-  return names;
-}
+std::vector<std::string> TopologyTestDriver::produced_topic_names() const { return map_keys(core_->output()); }
 
 Result<> TopologyTestDriver::advance_wall_clock_time(Duration advance) { return core_->advance(advance); }
 void TopologyTestDriver::set_auto_commit(bool is_enabled) { core_->is_auto_commit = is_enabled; }
