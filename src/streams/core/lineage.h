@@ -2,7 +2,6 @@
 // are stored in commit metadata, so they must not change between releases. None of them is 0.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>

@@ -4,7 +4,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -124,9 +123,8 @@ Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan&
                                                              const std::vector<std::string>& topics) {
   std::map<std::size_t, std::vector<std::string>> matches;
   for (const std::string& topic : topics) {
-    const auto source = plan.pattern_source_of(topic);
-    if (!source) return source.error();
-    if (*source) matches[**source].push_back(topic);
+    STREAMS_ASSIGN(const auto source, plan.pattern_source_of(topic));
+    if (source) matches[*source].push_back(topic);
   }
   auto resolved = std::make_shared<TopologyPlan>(plan);
   for (Subtopology& subtopology : resolved->subtopologies) {
@@ -146,7 +144,7 @@ Result<std::shared_ptr<const TopologyPlan>> resolve_patterns(const TopologyPlan&
 }
 
 Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topology, const Settings& settings) {
-  if (const Result<> valid = topology.validate(); !valid) return valid.error();
+  STREAMS_TRY(topology.validate());
   auto plan = std::make_shared<TopologyPlan>();
   TopicDefaults defaults;
   for (const auto& [name, value] : settings) {
@@ -158,11 +156,10 @@ Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topolo
   }
   const ConfigKey retention = config_key("windowstore.changelog.additional.retention.ms",
                                          defaults.additional_retention_ms, 0, INT64_MAX, "Allows for clock drift.");
-  if (const Result<> read = read_settings(settings, {retention}); !read) return read.error();
+  STREAMS_TRY(read_settings(settings, {retention}));
 
-  const Result<Optimizations> optimizations = Optimizations::parse(settings);
-  if (!optimizations) return optimizations.error();
-  if (optimizations->any() && !topology.graph().is_optimized) {
+  STREAMS_ASSIGN(const Optimizations optimizations, Optimizations::parse(settings));
+  if (optimizations.any() && !topology.graph().is_optimized) {
     dohle::log::warn("streams", "The setting topology.optimization has no effect unless it is passed to build()");
   }
 
@@ -173,8 +170,8 @@ Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topolo
     subtopology.is_global = plan->graph.nodes()[nodes.front()].is_global;
     for (const std::size_t node : nodes) add_topics_of(plan->graph.nodes()[node], defaults, *plan, subtopology);
     subtopology.nodes = std::move(nodes);
-    if (const Result<> legal = check_names(subtopology.repartition_source_topics); !legal) return legal.error();
-    if (const Result<> legal = check_names(subtopology.changelog_topics); !legal) return legal.error();
+    STREAMS_TRY(check_names(subtopology.repartition_source_topics));
+    STREAMS_TRY(check_names(subtopology.changelog_topics));
     plan->subtopologies.push_back(std::move(subtopology));
   }
   plan->copartition_groups = plan->graph.copartition_groups(plan->application_id + "-");

@@ -1,6 +1,5 @@
 // Aggregations without windows.
 #include <algorithm>
-#include <utility>
 
 #include "dsl/folding.h"
 #include "dsl/internal_formats.h"

@@ -119,18 +119,17 @@ Step* DslGraph::add_bytes_topic(std::vector<Step*> parents, const std::string& s
 
 Result<> DslGraph::write_to(TopologyGraph& graph, const Settings& settings) const {
   if (error_) return Error{ErrorCode::kStreamsInvalidTopology, *error_};
-  const Result<Optimizations> wanted = Optimizations::parse(settings);
-  if (!wanted) return wanted.error();
+  STREAMS_ASSIGN(const Optimizations wanted, Optimizations::parse(settings));
   StepGraph copy{steps_, copartitioned_};
   std::vector<Step*> by_order(next_order_);
   for (Step& step : copy.steps) by_order[step.order] = &step;
   for (Step& step : copy.steps) {
     for (Step*& parent : step.parents) parent = by_order[parent->order];
   }
-  if (wanted->merges_repartition_topics) STREAMS_TRY(merge_repartitions(copy));
-  if (wanted->has_single_store_self_joins) use_single_store_self_joins(copy);
+  if (wanted.merges_repartition_topics) STREAMS_TRY(merge_repartitions(copy));
+  if (wanted.has_single_store_self_joins) use_single_store_self_joins(copy);
 
-  graph.is_optimized = wanted->any();
+  graph.is_optimized = wanted.any();
   graph.window_rules = window_rules;
   graph.given_names = given_names;
   for (const StoreDefinition& store : stores_) graph.add_store(store);
@@ -138,7 +137,7 @@ Result<> DslGraph::write_to(TopologyGraph& graph, const Settings& settings) cons
     const std::string& store = table->output.store;
     if (store.empty()) continue;
     graph.source_tables.insert(store);
-    if (wanted->reuses_source_topics) graph.use_source_as_changelog(store, source);
+    if (wanted.reuses_source_topics) graph.use_source_as_changelog(store, source);
   }
   for (const auto& sources : copy.copartitioned) graph.copartition(sources);
   write_steps(copy.steps, graph);

@@ -111,7 +111,7 @@ Result<> merge_repartitions_of(const KeyChange& change, StepGraph& graph) {
 Result<> merge_repartitions(StepGraph& graph) {
   for (const KeyChange& change : moved_to_merges(find_key_changes(graph.steps), graph.steps)) {
     if (change.repartitions.empty()) continue;
-    if (Result<> merged = merge_repartitions_of(change, graph); !merged) return merged;
+    STREAMS_TRY(merge_repartitions_of(change, graph));
   }
   return {};
 }

@@ -2,7 +2,6 @@
 // and fail the record if the bytes are malformed.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>

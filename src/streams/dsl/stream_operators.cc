@@ -1,5 +1,4 @@
 // The operators of streams that have no state.
-#include <utility>
 #include <vector>
 
 #include "dsl/operators.h"

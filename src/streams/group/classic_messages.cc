@@ -2,7 +2,6 @@
 
 #include <concepts>
 #include <ranges>
-#include <set>
 #include <stdexcept>
 #include <utility>
 

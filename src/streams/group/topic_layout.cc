@@ -18,12 +18,12 @@ class LayoutBuilder {
 
   Result<TopicLayout> build() && {
     for (const Subtopology& subtopology : plan_.subtopologies) {
-      if (const Result<> added = add_inputs(subtopology); !added) return added.error();
+      STREAMS_TRY(add_inputs(subtopology));
     }
     derive_counts();
-    if (const Result<> equal = copartition(); !equal) return equal.error();
+    STREAMS_TRY(copartition());
     for (const Subtopology& subtopology : plan_.subtopologies) {
-      if (const Result<> added = add_tasks(subtopology); !added) return added.error();
+      STREAMS_TRY(add_tasks(subtopology));
     }
     std::erase_if(layout_.partitions, [](const auto& topic) { return topic.second == 0; });
     return std::move(layout_);

@@ -1,7 +1,5 @@
 #include "rocksdb/range_cache.h"
 
-#include <utility>
-
 #include "core/wire.h"
 #include "state/state_store.h"
 

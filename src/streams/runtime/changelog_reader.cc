@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace dohle::v1::streams::detail {
 
@@ -62,7 +61,7 @@ Result<> ChangelogReader::apply(const PolledRecords& polled) {
     if (source.changelog->is_source()) {
       run = {run.begin(), std::ranges::lower_bound(run, source.changelog->end_offset, {}, &ConsumerRecord::offset)};
     }
-    if (Result<> restored = source.owner->task->restore(*source.changelog->store, run); !restored) return restored;
+    STREAMS_TRY(source.owner->task->restore(*source.changelog->store, run));
   }
   std::map<TaskId, const OwnedTask*> advanced;
   for (const auto& [partition, position] : consumer_.positions()) {
@@ -81,8 +80,8 @@ Result<> ChangelogReader::apply(const PolledRecords& polled) {
     report(source);
   }
   for (const auto& [id, owner] : advanced) {
-    if (Result<> flushed = owner->task->flush(); !flushed) return flushed;
-    if (Result<> committed = owner->commit_state(); !committed) return committed;
+    STREAMS_TRY(owner->task->flush());
+    STREAMS_TRY(owner->commit_state());
     if (owner->is_active && owner->is_restored()) wake_();
   }
   return {};

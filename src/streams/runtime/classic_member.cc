@@ -29,9 +29,8 @@ runtime::Task<Result<>> create_topics(client::Cluster& cluster, std::vector<Inte
       request.topics.back().configs.push_back({.name = name, .value = Text(value)});
   }
   client::Admin admin(cluster);
-  const auto reply = co_await admin.call(std::move(request));
-  if (!reply) co_return to_error(reply.error());
-  for (const auto& topic : reply->body.topics) {
+  STREAMS_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  for (const auto& topic : reply.body.topics) {
     const auto code = static_cast<ErrorCode>(topic.error_code);
     if (topic.error_code == 0 || code == ErrorCode::kTopicAlreadyExists) continue;
     const auto cause = client::outcome_of(topic);
@@ -213,9 +212,7 @@ void ClassicMember::handle_assignment(const std::vector<std::uint8_t>& bytes) {
 
 Result<> ClassicMember::adopt(const ClassicAssignment& assignment) {
   if (plan_->graph.has_patterns() && map_keys(assignment.partitions) != map_keys(partitions_)) {
-    auto resolved = resolve_patterns(*instance_.plan, map_keys(assignment.partitions));
-    if (!resolved) return resolved.error();
-    plan_ = std::move(*resolved);
+    STREAMS_ASSIGN(plan_, resolve_patterns(*instance_.plan, map_keys(assignment.partitions)));
   }
   partitions_ = assignment.partitions;
   for (const auto* tasks : {&assignment.tasks.active, &assignment.tasks.standby}) {
@@ -256,20 +253,16 @@ runtime::Task<Result<ClassicMember::Topics>> ClassicMember::look_up_topics() {
       for (const InternalTopic& topic : subtopology.changelog_topics) names->push_back(topic.name);
     }
   }
-  const auto topics = co_await existing_topics(cluster_, std::move(names));
-  if (!topics) co_return topics.error();
+  STREAMS_CO_ASSIGN(const auto topics, co_await existing_topics(cluster_, std::move(names)));
   PartitionCounts existing;
-  for (const client::TopicInfo& topic : *topics) {
+  for (const client::TopicInfo& topic : topics) {
     if (!topic.internal) existing[topic.name] = static_cast<std::int32_t>(topic.partitions.size());
   }
   if (plan->graph.has_patterns()) {
-    auto resolved = resolve_patterns(*plan, map_keys(existing));
-    if (!resolved) co_return resolved.error();
-    plan = std::move(*resolved);
+    STREAMS_CO_ASSIGN(plan, resolve_patterns(*plan, map_keys(existing)));
   }
-  Result<TopicLayout> layout = lay_out_topics(*plan, existing);
-  if (!layout) co_return layout.error();
-  co_return Topics{plan, std::move(*layout)};
+  STREAMS_CO_ASSIGN(TopicLayout layout, lay_out_topics(*plan, existing));
+  co_return Topics{plan, std::move(layout)};
 }
 
 runtime::Task<Result<ClassicMember::Topics>> ClassicMember::prepare_topics() {
@@ -283,8 +276,7 @@ runtime::Task<Result<ClassicMember::Topics>> ClassicMember::prepare_topics() {
   }
   if (!topics) co_return topics;
   const auto replication_factor = static_cast<std::int16_t>(instance_.config.replication_factor);
-  const Result<> created = co_await create_topics(cluster_, topics->layout.missing, replication_factor);
-  if (!created) co_return created.error();
+  STREAMS_CO_TRY(co_await create_topics(cluster_, topics->layout.missing, replication_factor));
   co_return topics;
 }
 

@@ -59,9 +59,8 @@ class GlobalThread::SharedState final : public StateBackend {
 
   Result<ByteStore*> open(const StoreDefinition& store) override {
     const auto hold = monitor.enter();
-    const Result<ByteStore*> opened = local->open(store);
-    if (!opened) return opened.error();
-    return &stores_.try_emplace(store.name, **opened, monitor).first->second;
+    STREAMS_ASSIGN(ByteStore * opened, local->open(store));
+    return &stores_.try_emplace(store.name, *opened, monitor).first->second;
   }
   [[nodiscard]] std::optional<std::int64_t> committed_offset(const std::string& name) const override {
     const auto hold = monitor.enter();
@@ -103,7 +102,7 @@ runtime::Task<Result<>> GlobalThread::look_up() {
   std::vector<std::string> topics;
   for (const std::int32_t id : subtopologies_) {
     const Subtopology& subtopology = instance_.plan->subtopologies[id];
-    if (const Result<> known = co_await require_topics(cluster_, subtopology.source_topics); !known) co_return known;
+    STREAMS_CO_TRY(co_await require_topics(cluster_, subtopology.source_topics));
     const client::TopicInfo& topic = *cluster_.metadata().topic(subtopology.source_topics.front());
     const std::string& store = subtopology.stores.front();
     topics.push_back(topic.name);
@@ -115,9 +114,8 @@ runtime::Task<Result<>> GlobalThread::look_up() {
   }
   client::Admin admin(cluster_);
   tombstone_retention_ms_ = co_await tombstone_retention(admin, std::move(topics));
-  const auto ranges = co_await offset_ranges(admin, std::move(partitions));
-  if (!ranges) co_return ranges.error();
-  for (const auto& [partition, range] : *ranges) sources_.at(partition).range = range;
+  STREAMS_CO_ASSIGN(const auto ranges, co_await offset_ranges(admin, std::move(partitions)));
+  for (const auto& [partition, range] : ranges) sources_.at(partition).range = range;
   co_return Result<>();
 }
 
@@ -126,10 +124,8 @@ Result<> GlobalThread::open_task() {
   if (is_new) state_ = std::make_shared<SharedState>(instance_.directory.acquire(kGlobalTask, fingerprint_));
   TaskConfig config = instance_.config.task;
   config.max_task_idle_ms = 0;
-  auto opened = Task::open(instance_.plan, {-1, -1}, subtopologies_, config,
-                           {.backend = state_.get(), .budget = &instance_.budget});
-  if (!opened) return opened.error();
-  task_ = std::move(*opened);
+  STREAMS_ASSIGN(task_, Task::open(instance_.plan, {-1, -1}, subtopologies_, config,
+                                   {.backend = state_.get(), .budget = &instance_.budget}));
   // Each partition gets an input of its own instead, so that the task merges them by timestamp.
   for (std::size_t input = 0; input < task_->input_topics().size(); ++input) task_->set_position(input, -1, 0);
   if (!is_new) return {};
@@ -151,16 +147,15 @@ Result<> GlobalThread::clear_outdated_stores() {
     if (known.next_offset >= known.range.end || !known.caught_up.may_miss_tombstones(shard_.clock().wall_ms()))
       continue;
     const std::string& store = known.subtopology->stores.front();
-    const Result<ByteStore*> rows = state_->open(instance_.plan->graph.stores().at(store));
-    if (!rows) return rows.error();
-    if (Result<> cleared = clear_outdated_store(**rows, store, outdated.topic); !cleared) return cleared;
+    STREAMS_ASSIGN(ByteStore * rows, state_->open(instance_.plan->graph.stores().at(store)));
+    STREAMS_TRY(clear_outdated_store(*rows, store, outdated.topic));
     for (auto& [partition, source] : sources_) {
       if (partition.topic != outdated.topic) continue;
       source.next_offset = source.range.start;
       source.caught_up = empty_now(partition.topic);
     }
     // A window or versioned store has read its metadata, which is gone now.
-    if (Result<> opened = open_task(); !opened) return opened;
+    STREAMS_TRY(open_task());
   }
   return {};
 }
@@ -253,14 +248,14 @@ Result<> GlobalThread::check_topics() const {
 }
 
 Result<> GlobalThread::commit() {
-  if (Result<> flushed = task_->flush(); !flushed) return flushed;
+  STREAMS_TRY(task_->flush());
   std::map<std::string, std::int64_t> offsets;
   for (const auto& [partition, source] : sources_) {
     // An offset outside the topic makes the next start rebuild the stores.
     offsets[source.offset_name] = source.needs_rebuild ? -1 : source.next_offset;
     source.caught_up.save(source.offset_name, offsets);
   }
-  if (Result<> committed = state_->commit(offsets); !committed) return committed;
+  STREAMS_TRY(state_->commit(offsets));
   task_->mark_committed();
   if (cluster_.now().ms() - checkpoint_at_ms_ < instance_.config.checkpoint_interval_ms) return {};
   checkpoint_at_ms_ = cluster_.now().ms();
@@ -323,7 +318,7 @@ runtime::Task<Result<>> GlobalThread::step() {
   // A response can be from before a freeze, so its lag counts for the time of the previous poll.
   const std::int64_t fetched_ms = std::exchange(polled_at_ms_, shard_.clock().wall_ms());
   auto polled = co_await consumer_.poll(std::clamp<std::int64_t>(instance_.config.poll_ms, 1, 100));
-  if (const Result<> same = check_topics(); !same) co_return same;
+  STREAMS_CO_TRY(check_topics());
   if (!polled && polled.error().code == protocol::ErrorCode::kOffsetOutOfRange) {
     co_return Error{ErrorCode::kOffsetOutOfRange,
                     "A global store no longer matches its topic; a restart rebuilds it: " + polled.error().message,

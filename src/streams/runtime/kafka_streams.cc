@@ -36,7 +36,7 @@ class KafkaStreamsCore {
                  [this](MemoryBudget& budget) { return rocksdb_opener(budget, *files_); }) {}
 
   Result<> start() {
-    if (Result<> allowed = check_may_block(); !allowed) return allowed;
+    STREAMS_TRY(check_may_block());
     const auto hold = monitor_.enter();
     if (!instance.start()) return Error{ErrorCode::kInvalidRequest, "An instance can be started only once"};
     const auto count = static_cast<std::size_t>(instance.live_threads());
@@ -50,7 +50,7 @@ class KafkaStreamsCore {
   }
 
   Result<> clean_up() {
-    if (Result<> allowed = check_may_block(); !allowed) return allowed;
+    STREAMS_TRY(check_may_block());
     const auto hold = monitor_.enter();
     if (instance.state() != State::kCreated)
       return Error{ErrorCode::kInvalidRequest, "clean_up() comes before start()"};
@@ -163,14 +163,10 @@ std::string_view to_string(State state) {
 }
 
 Result<KafkaStreams> KafkaStreams::open(const Topology& topology, const Settings& settings, Listeners listeners) {
-  auto plan = detail::plan_topology(topology, settings);
-  if (!plan) return plan.error();
-  auto config = detail::StreamsConfig::parse(settings, (*plan)->graph.has_patterns());
-  if (!config) return config.error();
-  auto core = std::make_unique<detail::KafkaStreamsCore>(*plan, std::move(*config), std::move(listeners));
-  if (const Result<> locked = core->instance.directory.lock(*runtime::make_system_random()); !locked) {
-    return locked.error();
-  }
+  STREAMS_ASSIGN(auto plan, detail::plan_topology(topology, settings));
+  STREAMS_ASSIGN(auto config, detail::StreamsConfig::parse(settings, plan->graph.has_patterns()));
+  auto core = std::make_unique<detail::KafkaStreamsCore>(plan, std::move(config), std::move(listeners));
+  STREAMS_TRY(core->instance.directory.lock(*runtime::make_system_random()));
   return KafkaStreams(std::move(core));
 }
 
@@ -193,7 +189,7 @@ Result<> KafkaStreams::clean_up() { return core_->clean_up(); }
 Result<> KafkaStreams::start() { return core_->start(); }
 
 Result<> KafkaStreams::wait() {
-  if (Result<> allowed = core_->check_may_block(); !allowed) return allowed;
+  STREAMS_TRY(core_->check_may_block());
   return core_->instance.wait();
 }
 
@@ -215,9 +211,8 @@ std::string KafkaStreams::prometheus_metrics() const { return core_->instance.pr
 Result<> KafkaStreams::query_raw(std::string_view store, const detail::StoreSignature& type,
                                  const QueryOptions& options, const void* key,
                                  const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const {
-  if (Result<> allowed = core_->check_may_block(); !allowed) return allowed;
-  const auto subtopology = detail::subtopology_of(*core_->instance.plan, store);
-  if (!subtopology) return subtopology.error();
+  STREAMS_TRY(core_->check_may_block());
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(*core_->instance.plan, store));
   // A partition that is between two threads, or being started again, would look like a key that does not exist.
   const auto is_settled = [&] {
     return options.partition || options.stale_stores || core_->instance.state() == State::kRunning;
@@ -225,7 +220,7 @@ Result<> KafkaStreams::query_raw(std::string_view store, const detail::StoreSign
   const Error unsettled{ErrorCode::kRebalanceInProgress,
                         fmt::format("The instance is {}", to_string(core_->instance.state()))};
   if (!is_settled()) return unsettled;
-  detail::StoreVisit query{store, **subtopology, type, options, find};
+  detail::StoreVisit query{store, *subtopology, type, options, find};
   if (key != nullptr && !options.partition) query.lookup.emplace(key);
   for (const auto& thread : core_->threads()) {
     thread->guest.run([&] { query.run_on(*thread); });
@@ -240,18 +235,17 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
                                               const void* key) const {
   const auto ownership = core_->instance.ownership();
   const detail::TopologyPlan& plan = *ownership->plan;
-  const auto subtopology = detail::subtopology_of(plan, store);
-  if (!subtopology) return subtopology.error();
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(plan, store));
   const std::optional<HostInfo>& self = core_->instance.config.server;
   if (!self) return Error{ErrorCode::kInvalidConfig, "application.server is not set"};
-  if ((*subtopology)->is_global) return KeyQueryMetadata{*self, {}, -1};
+  if (subtopology->is_global) return KeyQueryMetadata{*self, {}, -1};
   const detail::DataType& key_type = plan.graph.stores().at(std::string(store)).key;
   if (*key_type.id != type)
     return Error{ErrorCode::kInvalidRequest, fmt::format("Store {} has another key type", store)};
 
   TopicPartition input;
   std::int32_t count = 0;
-  for (const std::string& topic : detail::input_topics_of(**subtopology)) {
+  for (const std::string& topic : detail::input_topics_of(*subtopology)) {
     const auto found = ownership->partition_counts.find(topic);
     if (found == ownership->partition_counts.end() || found->second <= count) continue;
     input.topic = topic;
@@ -260,21 +254,19 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
   const Error unknown{ErrorCode::kRebalanceInProgress,
                       fmt::format("The key's owner in store {} is not known yet", store)};
   if (count == 0) return unknown;
-  const Result<std::string> bytes = detail::try_write(key_type.codec.get(), input.topic, key);
-  if (!bytes) return bytes.error();
-  input.partition = client::partition_for_key(as_bytes(*bytes), count);
+  STREAMS_ASSIGN(const std::string bytes, detail::try_write(key_type.codec.get(), input.topic, key));
+  input.partition = client::partition_for_key(as_bytes(bytes), count);
   if (!ownership->active.contains(input)) return unknown;
   return KeyQueryMetadata{ownership->active.at(input), to_vector(find_or(ownership->standby, input)), input.partition};
 }
 
 Result<std::vector<HostInfo>> KafkaStreams::hosts_for_store(std::string_view store) const {
   const auto ownership = core_->instance.ownership();
-  const auto subtopology = detail::subtopology_of(*ownership->plan, store);
-  if (!subtopology) return subtopology.error();
-  const std::vector<std::string> topics = detail::input_topics_of(**subtopology);
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(*ownership->plan, store));
+  const std::vector<std::string> topics = detail::input_topics_of(*subtopology);
   std::set<HostInfo> hosts;
   for (const auto& [partition, host] : ownership->active) {
-    if ((*subtopology)->is_global || std::ranges::count(topics, partition.topic) > 0) hosts.insert(host);
+    if (subtopology->is_global || std::ranges::count(topics, partition.topic) > 0) hosts.insert(host);
   }
   return std::vector<HostInfo>(hosts.begin(), hosts.end());
 }

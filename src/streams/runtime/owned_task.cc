@@ -58,8 +58,7 @@ Result<> clear_outdated_stores(const OwnedTask& owned, const Instance& instance)
     StoreDefinition store = known.plan->graph.stores().at(name);
     if (!store.has_changelog() || store.kind == StoreKind::kSuppressionBuffer) continue;
     store.partition = owned.id.partition;
-    const Result<ByteStore*> rows = owned.state->open(store);
-    if (!rows) return rows.error();
+    STREAMS_ASSIGN(ByteStore * rows, owned.state->open(store));
     const std::string topic = known.plan->changelog_topic(name);
     const OffsetRange range = known.changelogs.at({topic, owned.id.partition});
     const std::int64_t offset = owned.state->committed_offset(name).value_or(range.end);
@@ -69,10 +68,10 @@ Result<> clear_outdated_stores(const OwnedTask& owned, const Instance& instance)
     CatchUpTime caught_up = empty;
     caught_up.load(*owned.state, name);
     if (!caught_up.may_miss_tombstones(known.wall_ms)) continue;
-    if (Result<> cleared = clear_outdated_store(**rows, name, topic); !cleared) return cleared;
+    STREAMS_TRY(clear_outdated_store(*rows, name, topic));
     std::map<std::string, std::int64_t> next_offsets = {{name, range.start}};
     empty.save(name, next_offsets);
-    if (Result<> committed = owned.state->commit(next_offsets); !committed) return committed;
+    STREAMS_TRY(owned.state->commit(next_offsets));
   }
   return {};
 }
@@ -118,11 +117,9 @@ Result<> OwnedTask::open(Instance& instance) {
   }
   state = instance.directory.acquire(id.to_string(), known.fingerprint);
   if (!state) return {};
-  if (Result<> cleared = clear_outdated_stores(*this, instance); !cleared) return cleared;
-  auto opened = Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
-                           {state.get(), instance.global_backend, nullptr, &instance.budget});
-  if (!opened) return opened.error();
-  task = std::move(*opened);
+  STREAMS_TRY(clear_outdated_stores(*this, instance));
+  STREAMS_ASSIGN(task, Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
+                                  {state.get(), instance.global_backend, nullptr, &instance.budget}));
   const auto start_again = [&] {
     Result<> deleted = close(instance, StateDirectory::Release::kInvalid);
     phase = Phase::kLookingUp;

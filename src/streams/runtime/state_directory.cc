@@ -118,7 +118,7 @@ void StateDirectory::expire(std::int64_t now_ms, std::int64_t delete_after_ms) {
 Result<> StateDirectory::clear() {
   const auto hold = monitor_.enter();
   for (const auto& [task, entry] : entries_) {
-    if (Result<> removed = remove(task); !removed) return removed;
+    STREAMS_TRY(remove(task));
   }
   entries_.clear();
   return {};

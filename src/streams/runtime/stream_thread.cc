@@ -156,9 +156,9 @@ Result<> StreamThread::process() {
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase != Phase::kRunning) continue;
     const std::int64_t wall_ms = shard_.clock().wall_ms();
-    if (Result<> done = process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs); !done) return done;
-    if (Result<> punctuated = owned->task->punctuate(wall_ms); !punctuated) return punctuated;
-    if (Result<> emitted = owned->task->emit_deferred(wall_ms); !emitted) return emitted;
+    STREAMS_TRY(process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs));
+    STREAMS_TRY(owned->task->punctuate(wall_ms));
+    STREAMS_TRY(owned->task->emit_deferred(wall_ms));
   }
   if (const std::int64_t took_ms = now_ms() - began_ms; took_ms > kSliceMs) {
     slice_records_ = std::max<std::size_t>(slice_records_ * kSliceMs / took_ms, 1);
@@ -174,10 +174,9 @@ Result<> StreamThread::process_slice(Task& task, std::int64_t wall_ms, std::int6
   std::size_t left = now_ms() < deadline_ms ? slice_records_ : 1;
   while (left > 0) {
     const std::size_t count = std::min(left, kRecordsPerClockRead);
-    const Result<std::size_t> processed = task.process(wall_ms, count);
-    if (!processed) return processed.error();
+    STREAMS_ASSIGN(const std::size_t processed, task.process(wall_ms, count));
     if (task.is_commit_requested()) break;
-    if (*processed < count) return {};
+    if (processed < count) return {};
     left = now_ms() < deadline_ms ? left - count : 0;
   }
   has_more_work_ = true;
@@ -223,13 +222,13 @@ runtime::Task<Result<>> StreamThread::commit_offsets(client::Offsets offsets) {
 
 // All running tasks commit together, since they share the transaction. Local state follows the brokers, never leads.
 runtime::Task<Result<>> StreamThread::commit() {
-  if (const Result<> confirmed = co_await confirm_ownership(); !confirmed) co_return confirmed;
+  STREAMS_CO_TRY(co_await confirm_ownership());
   const std::int64_t began_ms = committed_at_ms_ = now_ms();
   std::vector<OwnedTask*> committing;
   client::Offsets offsets;
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase != Phase::kRunning) continue;
-    if (const Result<> flushed = owned->task->flush(); !flushed) co_return flushed;
+    STREAMS_CO_TRY(owned->task->flush());
     committing.push_back(owned.get());
     if (!owned->task->is_commit_needed() && !owned->must_commit) continue;
     for (auto& [partition, next] : owned->task->committable_offsets()) {
@@ -237,10 +236,10 @@ runtime::Task<Result<>> StreamThread::commit() {
     }
   }
   if (committing.empty()) co_return Result<>();
-  if (const Result<> sent = co_await output_->flush(); !sent) co_return sent;
+  STREAMS_CO_TRY(co_await output_->flush());
   for (OwnedTask* owned : committing) {
     TaskOutput& producer = output_->changelogs();
-    if (const Result<> same = producer.check_topic_ids((*owned->offsets)->changelog_ids); !same) co_return same;
+    STREAMS_CO_TRY(producer.check_topic_ids((*owned->offsets)->changelog_ids));
     for (Changelog& changelog : owned->changelogs) {
       changelog.next_offset = std::max(changelog.next_offset, producer.acknowledged_offset(changelog.partition));
       if (member_.has_lease()) changelog.caught_up.advance(shard_.clock().wall_ms());
@@ -249,13 +248,13 @@ runtime::Task<Result<>> StreamThread::commit() {
     }
   }
   if (!offsets.empty() || output_->is_in_transaction()) {
-    if (const Result<> done = co_await commit_offsets(offsets); !done) co_return done;
+    STREAMS_CO_TRY(co_await commit_offsets(offsets));
     ++commits_;
     commit_time_ms_ += now_ms() - began_ms;
     failing_since_ms_.reset();
   }
   for (OwnedTask* owned : committing) {
-    if (const Result<> stored = owned->commit_state(offsets); !stored) co_return stored;
+    STREAMS_CO_TRY(owned->commit_state(offsets));
     owned->task->mark_committed();
     owned->must_commit = false;
     for (const InternalTopic& topic : instance_.plan->subtopologies[owned->id.subtopology].repartition_source_topics) {

@@ -21,7 +21,7 @@ runtime::Task<Result<>> StreamThread::reconcile() {
     co_return Result<>();
   }
   const Assignment target = *member_.target();
-  if (const Result<> fits = co_await check_upgrade(admin_, instance_, *target.plan); !fits) co_return fits;
+  STREAMS_CO_TRY(co_await check_upgrade(admin_, instance_, *target.plan));
   if (!first_inputs_) {
     std::vector<std::string> sources;
     for (const Subtopology& subtopology : target.plan->subtopologies) {
@@ -38,11 +38,11 @@ runtime::Task<Result<>> StreamThread::reconcile() {
     return owned.is_active ? restarts || !target.active.contains(owned.id) : !target.standby.contains(owned.id);
   };
   if (std::ranges::any_of(tasks_, is_revoked)) {
-    if (const Result<> committed = co_await commit(); !committed) co_return committed;
+    STREAMS_CO_TRY(co_await commit());
     if (changelogs_.error()) co_return *changelogs_.error();
     for (const auto& entry : tasks_) {
       if (!is_revoked(entry)) continue;
-      if (const Result<> closed = close(*entry.second, Release::kCommitted); !closed) co_return closed;
+      STREAMS_CO_TRY(close(*entry.second, Release::kCommitted));
     }
     std::erase_if(tasks_, is_revoked);
   }
@@ -50,7 +50,7 @@ runtime::Task<Result<>> StreamThread::reconcile() {
   // Before any offset is read, since it ends the transaction that this thread may have left open.
   if (!output_) {
     output_ = std::make_shared<ThreadOutput>(shard_, instance_, index_, output_context_);
-    if (const Result<> opened = co_await output_->open(); !opened) co_return opened;
+    STREAMS_CO_TRY(co_await output_->open());
   }
   for (const bool is_active : {true, false}) {
     for (const TaskId id : is_active ? target.active : target.standby) {
@@ -89,11 +89,11 @@ Result<> StreamThread::advance_tasks() {
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase == Phase::kLookingUp && owned->offsets) {
       if (!*owned->offsets) return owned->offsets->error();
-      if (Result<> opened = owned->open(instance_); !opened) return opened;
+      STREAMS_TRY(owned->open(instance_));
       if (owned->phase == Phase::kRestoring) changelogs_.add(*owned);
     }
     if (owned->phase == Phase::kRestoring && owned->is_active && owned->is_restored() && !changelogs_.error()) {
-      if (Result<> started = start(*owned); !started) return started;
+      STREAMS_TRY(start(*owned));
     }
   }
   return {};
@@ -115,7 +115,7 @@ Result<> StreamThread::start(OwnedTask& owned) {
                         const TopologySummary committed = CommitMetadata::decode(entry.second.metadata).summary;
                         return committed.topology != summary.topology || committed.stores != summary.stores;
                       });
-  if (Result<> started = owned.task->start(shard_.clock().wall_ms(), offsets.committed); !started) return started;
+  STREAMS_TRY(owned.task->start(shard_.clock().wall_ms(), offsets.committed));
   for (std::size_t input = 0; input < owned.inputs.size(); ++input) {
     const auto found = offsets.inputs.find(owned.inputs[input]);
     const bool exists = found != offsets.inputs.end();

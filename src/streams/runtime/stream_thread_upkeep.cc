@@ -1,7 +1,6 @@
 // What a stream thread does besides processing: purging, checkpoints, metrics, and enforcing the close timeout.
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -151,7 +150,7 @@ Result<> StreamThread::checkpoint() {
   checkpoint_at_ms_ = committed_at_ms_;
   for (const auto& [id, owned] : tasks_) {
     if (!owned->state) continue;
-    if (Result<> written = owned->state->checkpoint(); !written) return written;
+    STREAMS_TRY(owned->state->checkpoint());
   }
   return {};
 }

@@ -133,9 +133,7 @@ void warn_about_ignored(const std::string& name, bool is_classic) {
 
 Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_patterns) {
   StreamsConfig config;
-  Result<TaskConfig> task = TaskConfig::parse_for_cluster(settings);
-  if (!task) return task.error();
-  config.task = std::move(*task);
+  STREAMS_ASSIGN(config.task, TaskConfig::parse_for_cluster(settings));
 
   std::string guarantee = "at_least_once";
   std::string protocol = has_patterns ? "classic" : "streams";
@@ -145,16 +143,16 @@ Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_pa
       choice_key("group.protocol", protocol, {"streams", "classic"}, "The rebalance protocol."),
       config_key("application.server", server, "The host:port of this instance, for interactive queries."),
       config_key("num.standby.replicas", config.standby_replicas, 0, INT16_MAX, "Copies of state.")};
-  if (const Result<> read = read_settings(settings, keys); !read) return read.error();
+  STREAMS_TRY(read_settings(settings, keys));
   config.is_exactly_once = guarantee == "exactly_once_v2";
   config.is_classic = protocol == "classic";
   if (has_patterns && !config.is_classic) {
     return invalid_config("A topic pattern needs group.protocol=classic, since streams groups have no patterns");
   }
   if (config.is_exactly_once) config.commit_interval_ms = 100;
-  if (const Result<> read = read_settings(settings, instance_keys(config)); !read) return read.error();
+  STREAMS_TRY(read_settings(settings, instance_keys(config)));
   if (config.replication_factor == 0) return invalid_config("replication.factor must be -1, or from 1 to 32767");
-  if (const Result<> read = read_clients(settings, config); !read) return read.error();
+  STREAMS_TRY(read_clients(settings, config));
 
   if (config.state_dir.empty()) return invalid_config("state.dir must not be empty");
   if (!server.empty()) {

@@ -1,7 +1,6 @@
 #include "runtime/task_offsets.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <set>
@@ -33,13 +32,11 @@ runtime::Task<Result<std::int64_t>> reset_offset(client::Admin& admin, const Ins
   PartitionOffsets times;
   // With read_committed the end is the last stable offset, so that the records of open transactions are not skipped.
   times[partition] = client::kLatestTimestamp;
-  const auto end = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
-  if (!end) co_return to_error(end.error());
-  if (policy == client::OffsetReset::kLatest) co_return end->offset;
+  STREAMS_CO_ASSIGN(const auto end, (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition));
+  if (policy == client::OffsetReset::kLatest) co_return end.offset;
   times[partition] = now_ms - std::min(consumer.auto_offset_reset_duration_ms, now_ms);
-  const auto listed = (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition);
-  if (!listed) co_return to_error(listed.error());
-  co_return listed->offset < 0 ? end->offset : listed->offset;
+  STREAMS_CO_ASSIGN(const auto listed, (co_await admin.list_offsets(times, consumer.isolation_level)).at(partition));
+  co_return listed.offset < 0 ? end.offset : listed.offset;
 }
 
 // The brokers delete a topic's committed offsets with it, but a later commit by name brings them back.
@@ -58,12 +55,11 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       partitions.push_back({std::move(topic), id.partition});
   }
   if (partitions.empty()) co_return Error{ErrorCode::kUnknownTopicOrPartition, "No input has the task's partition"};
-  const auto committed = co_await group_offsets(admin, instance.plan->application_id, partitions, true);
-  if (!committed) co_return committed.error();
-  const auto ranges = co_await offset_ranges(admin, partitions);
-  if (!ranges) co_return ranges.error();
-  for (const auto& [partition, offset] : *committed) {
-    const OffsetRange range = ranges->at(partition);
+  STREAMS_CO_ASSIGN(const auto committed,
+                    co_await group_offsets(admin, instance.plan->application_id, partitions, true));
+  STREAMS_CO_ASSIGN(const auto ranges, co_await offset_ranges(admin, partitions));
+  for (const auto& [partition, offset] : committed) {
+    const OffsetRange range = ranges.at(partition);
     if (offset.offset >= 0) {
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
@@ -105,9 +101,8 @@ runtime::Task<Result<>> look_up_inherited_times(client::Admin& admin, TaskId id,
     for (const StoreSummary& store : summary.stores) missing.erase(store.id);
   }
   if (missing.empty()) co_return Result<>();
-  const auto committed = co_await group_offsets(admin, out.plan->application_id, std::nullopt);
-  if (!committed) co_return to_error(committed.error());
-  for (const auto& [partition, offset] : *committed) {
+  STREAMS_CO_ASSIGN(const auto committed, co_await group_offsets(admin, out.plan->application_id, std::nullopt));
+  for (const auto& [partition, offset] : committed) {
     if (partition.partition != id.partition) continue;
     const CommitMetadata metadata = CommitMetadata::decode(offset.metadata);
     if (std::ranges::none_of(metadata.summary.stores, [&](const auto& store) { return missing.contains(store.id); })) {
@@ -159,7 +154,7 @@ runtime::Task<Result<TopicInfos>> existing_topics(client::Cluster& cluster,
   if (names && names->empty()) co_return topics;
   const std::set<std::string> wanted = names ? std::set(names->begin(), names->end()) : std::set<std::string>();
   if (names) names->assign(wanted.begin(), wanted.end());
-  if (const auto fresh = co_await cluster.refresh_metadata(names); !fresh) co_return to_error(fresh.error());
+  STREAMS_CO_TRY(co_await cluster.refresh_metadata(names));
   for (const auto& [name, topic] : cluster.metadata().topics) {
     if ((names && !wanted.contains(name)) || topic.error == protocol::ErrorCode::kUnknownTopicOrPartition) continue;
     if (topic.error != protocol::ErrorCode::kNone) {
@@ -173,7 +168,7 @@ runtime::Task<Result<TopicInfos>> existing_topics(client::Cluster& cluster,
 
 runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics) {
   if (topics.empty()) co_return Result<>();
-  if (const auto fresh = co_await cluster.refresh_metadata(topics); !fresh) co_return to_error(fresh.error());
+  STREAMS_CO_TRY(co_await cluster.refresh_metadata(topics));
   for (const std::string& name : topics) {
     const client::TopicInfo* topic = cluster.metadata().topic(name);
     const protocol::ErrorCode code = topic == nullptr ? protocol::ErrorCode::kUnknownTopicOrPartition : topic->error;
@@ -245,7 +240,7 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
     topics.push_back(topic.name);
     changelogs.push_back({topic.name, id.partition});
   }
-  if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
+  STREAMS_CO_TRY(co_await require_topics(admin.cluster(), topics));
   TaskOffsets offsets;
   offsets.plan = plan;
   for (const std::string& name : subtopology.stores) {
@@ -269,9 +264,7 @@ runtime::Task<Result<TaskOffsets>> look_up_offsets(client::Admin& admin, const I
     STREAMS_CO_TRY(co_await look_up_inherited_times(admin, id, offsets));
   }
   offsets.wall_ms = admin.cluster().shard().clock().wall_ms();
-  auto ranges = co_await offset_ranges(admin, changelogs);
-  if (!ranges) co_return ranges.error();
-  offsets.changelogs = std::move(*ranges);
+  STREAMS_CO_ASSIGN(offsets.changelogs, co_await offset_ranges(admin, changelogs));
   for (auto& [partition, range] : offsets.changelogs) {
     if (std::ranges::count(subtopology.source_topics, partition.topic) == 0) continue;
     std::int64_t limit = find_or(offsets.inputs, partition, -1);

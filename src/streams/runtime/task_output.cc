@@ -53,7 +53,7 @@ runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
 
 runtime::Task<Result<>> TaskOutput::open() {
   if (is_transactional()) {
-    if (const auto ready = co_await producer_.init_transactions(); !ready) co_return to_error(ready.error());
+    STREAMS_CO_TRY(co_await producer_.init_transactions());
   }
   for (const std::string& topic : context_.partitioned_topics) {
     const auto found = co_await cluster_.topic(topic, max_block_ms_, true);

@@ -33,19 +33,17 @@ using DescribedGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
 
 // Of these topics, or of all. Those that do not exist are left out.
 runtime::Task<Result<TopicIds>> topic_ids(client::Cluster& cluster, std::optional<std::vector<std::string>> names) {
-  const auto topics = co_await existing_topics(cluster, std::move(names));
-  if (!topics) co_return topics.error();
+  STREAMS_CO_ASSIGN(const auto topics, co_await existing_topics(cluster, std::move(names)));
   TopicIds ids;
-  for (const client::TopicInfo& topic : *topics) ids[topic.name] = topic.id;
+  for (const client::TopicInfo& topic : topics) ids[topic.name] = topic.id;
   co_return ids;
 }
 
 // Of all its partitions; empty if it does not exist.
 runtime::Task<Result<OffsetRanges>> ranges_of(client::Admin& admin, std::string topic) {
-  const auto described = co_await existing_topics(admin.cluster(), std::vector(1, topic));
-  if (!described) co_return described.error();
+  STREAMS_CO_ASSIGN(const auto described, co_await existing_topics(admin.cluster(), std::vector(1, topic)));
   std::vector<Partition> partitions;
-  for (const client::TopicInfo& found : *described) {
+  for (const client::TopicInfo& found : described) {
     for (const client::PartitionInfo& partition : found.partitions) partitions.push_back({topic, partition.index});
   }
   co_return co_await offset_ranges(admin, std::move(partitions));
@@ -131,11 +129,9 @@ runtime::Task<Result<std::vector<std::string>>> repeated_inputs(client::Admin& a
       const bool skips = policy == client::OffsetReset::kLatest || policy == client::OffsetReset::kNone;
       if (skips && std::ranges::count(subtopology.source_topics, topic) > 0) continue;
       if (std::ranges::any_of(committed, [&](const auto& entry) { return entry.first.topic == topic; })) continue;
-      const auto ranges = co_await ranges_of(admin, topic);
-      if (!ranges) co_return ranges.error();
-      const Result<bool> found = co_await has_unread_records(admin, *ranges, committed);
-      if (!found) co_return found.error();
-      if (*found) repeated.push_back(topic);
+      STREAMS_CO_ASSIGN(const auto ranges, co_await ranges_of(admin, topic));
+      STREAMS_CO_ASSIGN(const bool found, co_await has_unread_records(admin, ranges, committed));
+      if (found) repeated.push_back(topic);
     }
   }
   co_return repeated;
@@ -146,33 +142,31 @@ runtime::Task<Result<bool>> applies(client::Admin& admin, const Instance& instan
                                     UpgradeFinding& finding, const client::Offsets& committed) {
   using Condition = UpgradeFinding::Condition;
   if (finding.condition == Condition::kNone) co_return true;
-  const auto ranges = co_await ranges_of(admin, finding.topic);
-  if (!ranges) co_return ranges.error();
-  if (finding.condition == Condition::kUnreadRecords) co_return co_await has_unread_records(admin, *ranges, committed);
+  STREAMS_CO_ASSIGN(const auto ranges, co_await ranges_of(admin, finding.topic));
+  if (finding.condition == Condition::kUnreadRecords) co_return co_await has_unread_records(admin, ranges, committed);
   if (finding.condition == Condition::kRepeatedInput) {
-    const Result<bool> has_state = co_await has_unread_records(admin, *ranges, committed);
+    const Result<bool> has_state = co_await has_unread_records(admin, ranges, committed);
     if (!has_state || !*has_state) co_return has_state;
-    const auto repeated = co_await repeated_inputs(admin, instance, plan, finding.subtopology, committed);
-    if (!repeated) co_return repeated.error();
-    finding.message += fmt::format(". Topics without offsets: {}", fmt::join(*repeated, ", "));
-    co_return !repeated->empty();
+    STREAMS_CO_ASSIGN(const auto repeated,
+                      co_await repeated_inputs(admin, instance, plan, finding.subtopology, committed));
+    finding.message += fmt::format(". Topics without offsets: {}", fmt::join(repeated, ", "));
+    co_return !repeated.empty();
   }
-  if (finding.condition == Condition::kLiveRecords) co_return co_await has_live_records(admin, *ranges);
+  if (finding.condition == Condition::kLiveRecords) co_return co_await has_live_records(admin, ranges);
   if (finding.condition == Condition::kMisplacedKeys) {
-    co_return co_await has_misplaced_keys(admin, *ranges, finding.key_suffix_bytes);
+    co_return co_await has_misplaced_keys(admin, ranges, finding.key_suffix_bytes);
   }
-  co_return std::ranges::any_of(*ranges, [](const auto& entry) { return entry.second.start > 0; });
+  co_return std::ranges::any_of(ranges, [](const auto& entry) { return entry.second.start > 0; });
 }
 
 // `described` is the group's topology, if it is known. It also covers stores whose offsets Java has committed.
 runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::Admin& admin, Instance& instance,
                                                                         const TopologyPlan& plan,
                                                                         std::vector<Subtopology> described) {
-  const auto committed = co_await group_offsets(admin, plan.application_id, std::nullopt);
-  if (!committed) co_return to_error(committed.error());
+  STREAMS_CO_ASSIGN(const auto committed, co_await group_offsets(admin, plan.application_id, std::nullopt));
   std::vector<CommittedSummary> commits;
   std::uint32_t epoch = 0;
-  for (const auto& [partition, offset] : *committed) {
+  for (const auto& [partition, offset] : committed) {
     commits.push_back({partition.topic, CommitMetadata::decode(offset.metadata).summary, !offset.metadata.empty()});
     epoch = std::max(epoch, commits.back().summary.epoch);
     if (!offset.metadata.empty()) continue;
@@ -195,9 +189,8 @@ runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::
   if (!topics) co_return topics.error();
   std::vector<UpgradeFinding> findings;
   for (UpgradeFinding& finding : compare_topology(plan, commits, *topics, instance.config.trusted_names)) {
-    const Result<bool> is_confirmed = co_await applies(admin, instance, plan, finding, *committed);
-    if (!is_confirmed) co_return is_confirmed.error();
-    if (*is_confirmed) findings.push_back(std::move(finding));
+    STREAMS_CO_ASSIGN(const bool is_confirmed, co_await applies(admin, instance, plan, finding, committed));
+    if (is_confirmed) findings.push_back(std::move(finding));
   }
   co_return findings;
 }
@@ -288,9 +281,9 @@ runtime::Task<Result<bool>> convert_to_classic(client::Cluster& cluster, std::in
   request.rebalance_timeout_ms = request.session_timeout_ms;
   request.protocol_type = "consumer";
   request.protocols.emplace_back().name = "dohle-streams-upgrade";
-  const auto reply = co_await cluster.send(coordinator, std::move(request), {.min_version = kFirstTwoStepVersion});
-  if (!reply) co_return to_error(reply.error());
-  const protocol::ErrorCode code = protocol::error_code_from(reply->body.error_code);
+  STREAMS_CO_ASSIGN(const auto reply,
+                    co_await cluster.send(coordinator, std::move(request), {.min_version = kFirstTwoStepVersion}));
+  const protocol::ErrorCode code = protocol::error_code_from(reply.body.error_code);
   if (code == protocol::ErrorCode::kMemberIdRequired) co_return true;
   if (code == protocol::ErrorCode::kInconsistentGroupProtocol) co_return false;
   co_return Error{static_cast<ErrorCode>(code), fmt::format("Cannot replace the topology of group {}: {}",
@@ -307,19 +300,16 @@ runtime::Task<Result<>> check_upgrade(client::Admin& admin, Instance& instance, 
 runtime::Task<Result<bool>> drop_group_topology(client::Admin& admin, Instance& instance, std::string member_id) {
   client::Cluster& cluster = admin.cluster();
   const std::string& group_id = instance.plan->application_id;
-  const auto coordinator = co_await cluster.coordinator(client::CoordinatorType::kGroup, group_id);
-  if (!coordinator) co_return to_error(coordinator.error());
+  STREAMS_CO_ASSIGN(const auto coordinator, co_await cluster.coordinator(client::CoordinatorType::kGroup, group_id));
   protocol::StreamsGroupDescribeRequest request;
   request.group_ids.emplace_back(group_id);
-  const auto reply = co_await cluster.send(*coordinator, std::move(request));
-  if (!reply) co_return to_error(reply.error());
-  if (reply->body.groups.empty()) co_return false;
-  const DescribedGroup& group = reply->body.groups.front();
+  STREAMS_CO_ASSIGN(const auto reply, co_await cluster.send(coordinator, std::move(request)));
+  if (reply.body.groups.empty()) co_return false;
+  const DescribedGroup& group = reply.body.groups.front();
   if (group.error_code != 0) co_return to_error(client::failure(group.error_code).error());
-  if (!co_await remove_departed(cluster, *coordinator, group, std::move(member_id))) co_return false;
-  const Result<> checked = co_await check_against(admin, instance, *instance.plan, described_subtopologies(group));
-  if (!checked) co_return checked.error();
-  const Result<bool> converted = co_await convert_to_classic(cluster, *coordinator, instance);
+  if (!co_await remove_departed(cluster, coordinator, group, std::move(member_id))) co_return false;
+  STREAMS_CO_TRY(co_await check_against(admin, instance, *instance.plan, described_subtopologies(group)));
+  const Result<bool> converted = co_await convert_to_classic(cluster, coordinator, instance);
   if (!converted || !*converted) co_return converted;
   log::info("streams", "Replacing the topology of group {}; its offsets are kept", group_id);
   co_return true;

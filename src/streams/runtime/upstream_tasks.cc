@@ -64,7 +64,7 @@ std::vector<Upstream> upstream_of(const TopologyPlan& plan, std::int32_t subtopo
 runtime::Task<Result<PartitionOffsets>> input_ends(client::Admin& admin, const Instance& instance,
                                                    const TopologyPlan& plan, std::int32_t subtopology) {
   const std::vector<std::string> topics = input_topics_of(plan.subtopologies[subtopology]);
-  if (const Result<> known = co_await require_topics(admin.cluster(), topics); !known) co_return known.error();
+  STREAMS_CO_TRY(co_await require_topics(admin.cluster(), topics));
   std::map<client::IsolationLevel, PartitionOffsets> requests;
   for (const std::string& topic : topics) {
     const bool is_own =
@@ -95,13 +95,11 @@ runtime::Task<Result<std::int64_t>> await_upstream(client::Admin& admin, const I
   std::int64_t held_ms = kEndOfTimeMs;
   const std::vector<Upstream> upstream = upstream_of(plan, subtopology);
   for (const Upstream& level : upstream) {
-    const auto ends = co_await input_ends(admin, instance, plan, level.subtopology);
-    if (!ends) co_return ends.error();
-    if (ends->empty()) continue;  // a pattern without matches
+    STREAMS_CO_ASSIGN(const auto ends, co_await input_ends(admin, instance, plan, level.subtopology));
+    if (ends.empty()) continue;  // a pattern without matches
     for (int attempt = 1;; ++attempt) {
-      const auto committed = co_await admin.list_group_offsets(plan.application_id, map_keys(*ends));
-      if (!committed) co_return to_error(committed.error());
-      if (const auto held = held_at_ends(*ends, *committed, admin.cluster().metadata())) {
+      STREAMS_CO_ASSIGN(const auto committed, co_await admin.list_group_offsets(plan.application_id, map_keys(ends)));
+      if (const auto held = held_at_ends(ends, committed, admin.cluster().metadata())) {
         if (!level.is_in_cycle) held_ms = std::min(held_ms, *held);
         break;
       }

@@ -63,13 +63,13 @@ class TestDriverCore final : public RecordCollector {
     backend_ = make_memory_backend(budget_);
     STREAMS_ASSIGN(task_, open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}));
     for (const std::string& topic : std::exchange(matched_topics_, {})) {
-      if (Result<> matched = match_patterns(topic); !matched) return matched;
+      STREAMS_TRY(match_patterns(topic));
     }
     for (StateStore* store : task_->stores()) {
       std::int64_t offset = 0;
       for (const TestBytes& bytes : changelogs_[store->changelog_topic()]) {
         const FetchedRecord fetched(store->changelog_topic(), offset++, bytes);
-        if (Result<> restored = task_->restore(*store, {&fetched.record, 1}); !restored) return restored;
+        STREAMS_TRY(task_->restore(*store, {&fetched.record, 1}));
       }
     }
     return task_->start(now_ms_, committed);
@@ -87,7 +87,7 @@ class TestDriverCore final : public RecordCollector {
 
   Result<> pipe(const std::string& topic, const TestBytes& bytes) {
     if (!has_task()) return no_task();
-    if (Result<> matched = match_patterns(topic); !matched) return matched;
+    STREAMS_TRY(match_patterns(topic));
     if (!enqueue(*task_, topic, bytes) && !enqueue(*global_task_, topic, bytes)) {
       return Error{ErrorCode::kUnknownTopicOrPartition, "The topology does not read topic " + topic};
     }
@@ -99,7 +99,7 @@ class TestDriverCore final : public RecordCollector {
     if (advance.count() < 0) return Error{ErrorCode::kInvalidRequest, "The wall clock cannot go back"};
     now_ms_ = add_ms(now_ms_, advance.count());
     for (Task* task : {global_task_.get(), task_.get()}) {
-      if (Result<> punctuated = task->punctuate(now_ms_); !punctuated) return punctuated;
+      STREAMS_TRY(task->punctuate(now_ms_));
     }
     if (is_auto_commit) STREAMS_TRY(flush());
     return drain();
@@ -109,7 +109,7 @@ class TestDriverCore final : public RecordCollector {
     if (!has_task()) return no_task();
     while (true) {
       if (Result<> flushed = flush(); !flushed || in_flight_.empty()) return flushed;
-      if (Result<> drained = drain(); !drained) return drained;
+      STREAMS_TRY(drain());
     }
   }
 
@@ -140,9 +140,8 @@ class TestDriverCore final : public RecordCollector {
   // A topic exists from its first record on.
   Result<> match_patterns(const std::string& topic) {
     if (!plan_->graph.has_patterns() || std::ranges::count(task_->input_topics(), topic) > 0) return {};
-    const auto source = plan_->pattern_source_of(topic);
-    if (!source) return source.error();
-    if (*source) task_->set_position(task_->add_input(**source, topic), -1, 0);
+    STREAMS_ASSIGN(const auto source, plan_->pattern_source_of(topic));
+    if (source) task_->set_position(task_->add_input(*source, topic), -1, 0);
     matched_topics_.insert(topic);
     return {};
   }
@@ -168,7 +167,7 @@ class TestDriverCore final : public RecordCollector {
   Result<> drain() {
     while (true) {
       for (const auto& [topic, bytes] : std::exchange(in_flight_, {})) {
-        if (Result<> matched = match_patterns(topic); !matched) return matched;
+        STREAMS_TRY(match_patterns(topic));
         if (!enqueue(*task_, topic, bytes)) enqueue(*global_task_, topic, bytes);
       }
       STREAMS_ASSIGN(const std::size_t global_records, global_task_->process(now_ms_, 1));
@@ -220,17 +219,14 @@ Result<TopologyTestDriver> TopologyTestDriver::open(const Topology& topology, co
                                                     std::int64_t wall_clock_ms) {
   Settings all = settings;
   all.emplace("application.id", "test");
-  auto plan = detail::plan_topology(topology, all);
-  if (!plan) return plan.error();
-  auto config = detail::TaskConfig::parse(all);
-  if (!config) return config.error();
+  STREAMS_ASSIGN(auto plan, detail::plan_topology(topology, all));
+  STREAMS_ASSIGN(auto config, detail::TaskConfig::parse(all));
   std::int64_t cache_bytes = 10 << 20;
   const ConfigKey cache = config_key("statestore.cache.max.bytes", cache_bytes, 0, INT64_MAX, "Record cache size.");
-  if (const Result<> read = detail::read_settings(all, {cache}); !read) return read.error();
-  auto core =
-      std::make_unique<detail::TestDriverCore>(std::move(*plan), std::move(*config), cache_bytes, wall_clock_ms);
-  if (const Result<> started = core->start_global_task(); !started) return started.error();
-  if (const Result<> started = core->start_task(); !started) return started.error();
+  STREAMS_TRY(detail::read_settings(all, {cache}));
+  auto core = std::make_unique<detail::TestDriverCore>(std::move(plan), std::move(config), cache_bytes, wall_clock_ms);
+  STREAMS_TRY(core->start_global_task());
+  STREAMS_TRY(core->start_task());
   return TopologyTestDriver(std::move(core));
 }
 
@@ -241,7 +237,7 @@ void TopologyTestDriver::set_auto_commit(bool is_enabled) { core_->is_auto_commi
 Result<> TopologyTestDriver::commit() { return core_->commit(); }
 
 Result<> TopologyTestDriver::restart() {
-  if (Result<> committed = commit(); !committed) return committed;
+  STREAMS_TRY(commit());
   return core_->start_task();
 }
 
