@@ -1,10 +1,11 @@
-#include "dsl/build_optimizations.h"
-
+// The rewrites of `topology.optimization`. Their results must be Java's, since instances share the internal topics.
 #include <algorithm>
 #include <functional>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "dsl/build_graph.h"
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -110,7 +111,7 @@ Result<> merge_repartitions_of(const KeyChange& change, StepGraph& graph) {
 Result<> merge_repartitions(StepGraph& graph) {
   for (const KeyChange& change : moved_to_merges(find_key_changes(graph.steps), graph.steps)) {
     if (change.repartitions.empty()) continue;
-    if (Result<> merged = merge_repartitions_of(change, graph); !merged) return merged;
+    STREAMS_TRY(merge_repartitions_of(change, graph));
   }
   return {};
 }

@@ -29,7 +29,7 @@ class StreamTableJoin final : public Operator {
   }
 
   void process_raw(const RawRecord& record) override {
-    if (record.value == nullptr) return drop(DropReason::kNullValue);
+    if (record.value == nullptr) return drop(dropped::kNullValue);
     if (buffer_ == nullptr || record.key == nullptr || record.timestamp_ms < due_ms()) return join(record);
     hold(record);
     advance_time(record.timestamp_ms);
@@ -82,7 +82,7 @@ class StreamTableJoin final : public Operator {
     append_number(key->assign(1, '\0'), record.timestamp_ms);
     buffer_->key_codec().append(buffer_->changelog_topic(), record.key, *key);
     append_number(*key, sequence_ = (sequence_ + 1) & 0x7fffffffU);
-    const Serialized value = value_in(*buffer_, record.value);
+    const Serialized value = buffer_->value_bytes(record.value);
     BufferedRecord held = BufferedRecord::current(task());
     held.new_value = value.bytes();
     const Scratch encoded;
@@ -94,10 +94,8 @@ class StreamTableJoin final : public Operator {
   void release(std::string_view key_bytes, const BufferedRecord& held) {
     const ScopedValue origin(task().origin, held.origin(task()));
     task().guard(node().name(), [&] {
-      Box key;
-      Box value;
-      buffer_->key_codec().read(buffer_->changelog_topic(), key_bytes, key);
-      deserialize(buffer_->value_codec(), buffer_->changelog_topic(), held.new_value, value);
+      const Deserialized key = buffer_->key_from(key_bytes);
+      const Deserialized value = buffer_->value_from(held.new_value);
       join({key.get(), value.get(), held.timestamp_ms, held.headers});
     });
   }
@@ -106,13 +104,13 @@ class StreamTableJoin final : public Operator {
     const auto emit = [&](const void* other, std::int64_t /*timestamp_ms*/) {
       if (other == nullptr && join_.join.kind == kInner) return;
       const Computed joined(*join_.join.joiner, record.key, record.value, other);
-      if (!joined.was_called()) return drop(DropReason::kNullArgument);
+      if (!joined.was_called()) return drop(dropped::kNullArgument);
       forward({record.key, joined.get(), record.timestamp_ms, record.headers});
     };
     Computed selected;
     const void* key = join_.key_selector ? selected.compute(*join_.key_selector, record.key, record.value) : record.key;
     if (key != nullptr) return lookup_(key, record.timestamp_ms, emit);
-    join_.join.kind == kInner ? drop(DropReason::kNullJoinKey) : emit(nullptr, kNoTimeMs);
+    join_.join.kind == kInner ? drop(dropped::kNullJoinKey) : emit(nullptr, kNoTimeMs);
   }
 
   LookupJoin join_;
@@ -139,8 +137,8 @@ class TableJoin final : public Operator {
   void init() override { lookup_ = other_.open(node(), Reading::kPublished); }
 
   void process_raw(const RawRecord& update) override {
-    if (update.key == nullptr) return drop(DropReason::kNullKey);
-    if (output_.is_input_versioned && !update.is_latest) return drop(DropReason::kOutOfOrder);
+    if (update.key == nullptr) return drop(dropped::kNullKey);
+    if (output_.is_input_versioned && !update.is_latest) return drop(dropped::kOutOfOrder);
     lookup_(update.key, kEndOfTimeMs, [&](const void* other, std::int64_t other_ms) {
       const bool needs_other = is_left_ ? join_.kind == kInner : join_.kind != kOuter;
       if (other == nullptr && (needs_other || (update.value == nullptr && update.old_value == nullptr))) return;

@@ -29,21 +29,14 @@ runtime::Task<Result<>> create_topics(client::Cluster& cluster, std::vector<Inte
       request.topics.back().configs.push_back({.name = name, .value = Text(value)});
   }
   client::Admin admin(cluster);
-  const auto reply = co_await admin.call(std::move(request));
-  if (!reply) co_return to_error(reply.error());
-  for (const auto& topic : reply->body.topics) {
+  STREAMS_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
+  for (const auto& topic : reply.body.topics) {
     const auto code = static_cast<ErrorCode>(topic.error_code);
     if (topic.error_code == 0 || code == ErrorCode::kTopicAlreadyExists) continue;
     const auto cause = client::outcome_of(topic);
     co_return Error{code, fmt::format("Cannot create topic {}: {}", topic.name.get(), cause.error().message)};
   }
   co_return Result<>();
-}
-
-std::set<std::string> names_of(const PartitionCounts& topics) {
-  std::set<std::string> names;
-  for (const auto& [name, count] : topics) names.insert(name);
-  return names;
 }
 
 Ownership ownership_of(const std::shared_ptr<const TopologyPlan>& plan, const ClassicAssignment& assignment) {
@@ -63,15 +56,10 @@ Ownership ownership_of(const std::shared_ptr<const TopologyPlan>& plan, const Cl
 
 std::vector<AssignedTasks> assign_to(const std::vector<ClassicSubscription>& subscriptions, const TopologyPlan& plan,
                                      const TopicLayout& layout, std::int64_t standby_replicas) {
-  std::vector<MemberTasks> members;
-  members.reserve(subscriptions.size());
-  for (const ClassicSubscription& subscription : subscriptions) members.push_back(subscription.tasks);
-  std::vector<TaskGroup> groups;
-  groups.reserve(plan.subtopologies.size());
-  for (const Subtopology& subtopology : plan.subtopologies) {
-    groups.push_back({layout.task_counts[subtopology.id], !subtopology.changelog_topics.empty()});
-  }
-  return assign_tasks(members, groups, standby_replicas);
+  const auto groups = to_vector(plan.subtopologies, [&](const Subtopology& subtopology) {
+    return TaskGroup{layout.task_counts[subtopology.id], !subtopology.changelog_topics.empty()};
+  });
+  return assign_tasks(to_vector(subscriptions, &ClassicSubscription::tasks), groups, standby_replicas);
 }
 
 }  // namespace
@@ -223,10 +211,8 @@ void ClassicMember::handle_assignment(const std::vector<std::uint8_t>& bytes) {
 }
 
 Result<> ClassicMember::adopt(const ClassicAssignment& assignment) {
-  if (plan_->graph.has_patterns() && names_of(assignment.partitions) != names_of(partitions_)) {
-    auto resolved = resolve_patterns(*instance_.plan, names_of(assignment.partitions));
-    if (!resolved) return resolved.error();
-    plan_ = std::move(*resolved);
+  if (plan_->graph.has_patterns() && map_keys(assignment.partitions) != map_keys(partitions_)) {
+    STREAMS_ASSIGN(plan_, resolve_patterns(*instance_.plan, map_keys(assignment.partitions)));
   }
   partitions_ = assignment.partitions;
   for (const auto* tasks : {&assignment.tasks.active, &assignment.tasks.standby}) {
@@ -267,20 +253,16 @@ runtime::Task<Result<ClassicMember::Topics>> ClassicMember::look_up_topics() {
       for (const InternalTopic& topic : subtopology.changelog_topics) names->push_back(topic.name);
     }
   }
-  const auto topics = co_await existing_topics(cluster_, std::move(names));
-  if (!topics) co_return topics.error();
+  STREAMS_CO_ASSIGN(const auto topics, co_await existing_topics(cluster_, std::move(names)));
   PartitionCounts existing;
-  for (const client::TopicInfo& topic : *topics) {
+  for (const client::TopicInfo& topic : topics) {
     if (!topic.internal) existing[topic.name] = static_cast<std::int32_t>(topic.partitions.size());
   }
   if (plan->graph.has_patterns()) {
-    auto resolved = resolve_patterns(*plan, names_of(existing));
-    if (!resolved) co_return resolved.error();
-    plan = std::move(*resolved);
+    STREAMS_CO_ASSIGN(plan, resolve_patterns(*plan, map_keys(existing)));
   }
-  Result<TopicLayout> layout = lay_out_topics(*plan, existing);
-  if (!layout) co_return layout.error();
-  co_return Topics{plan, std::move(*layout)};
+  STREAMS_CO_ASSIGN(TopicLayout layout, lay_out_topics(*plan, existing));
+  co_return Topics{plan, std::move(layout)};
 }
 
 runtime::Task<Result<ClassicMember::Topics>> ClassicMember::prepare_topics() {
@@ -294,8 +276,7 @@ runtime::Task<Result<ClassicMember::Topics>> ClassicMember::prepare_topics() {
   }
   if (!topics) co_return topics;
   const auto replication_factor = static_cast<std::int16_t>(instance_.config.replication_factor);
-  const Result<> created = co_await create_topics(cluster_, topics->layout.missing, replication_factor);
-  if (!created) co_return created.error();
+  STREAMS_CO_TRY(co_await create_topics(cluster_, topics->layout.missing, replication_factor));
   co_return topics;
 }
 

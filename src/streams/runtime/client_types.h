@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <span>
 #include <vector>
 
@@ -13,6 +12,8 @@
 #include <client/requests.h>
 #include <dohle/record.h>
 #include <dohle/result.h>
+
+#include "core/try.h"
 
 namespace dohle::v1::streams::detail {
 

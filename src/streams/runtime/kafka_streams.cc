@@ -36,7 +36,7 @@ class KafkaStreamsCore {
                  [this](MemoryBudget& budget) { return rocksdb_opener(budget, *files_); }) {}
 
   Result<> start() {
-    if (Result<> allowed = check_may_block(); !allowed) return allowed;
+    STREAMS_TRY(check_may_block());
     const auto hold = monitor_.enter();
     if (!instance.start()) return Error{ErrorCode::kInvalidRequest, "An instance can be started only once"};
     const auto count = static_cast<std::size_t>(instance.live_threads());
@@ -50,7 +50,7 @@ class KafkaStreamsCore {
   }
 
   Result<> clean_up() {
-    if (Result<> allowed = check_may_block(); !allowed) return allowed;
+    STREAMS_TRY(check_may_block());
     const auto hold = monitor_.enter();
     if (instance.state() != State::kCreated)
       return Error{ErrorCode::kInvalidRequest, "clean_up() comes before start()"};
@@ -110,8 +110,8 @@ struct StoreVisit {
   const Subtopology& subtopology;
   const StoreSignature& type;
   const QueryOptions& options;
-  const std::function<void(std::shared_ptr<RawStore>)>& visit;
-  KeyLookup* lookup = nullptr;
+  const std::function<bool(std::shared_ptr<RawStore>)>& find;
+  std::optional<KeyLookup> lookup = {};
   std::set<std::int32_t> visited = {};
   std::optional<Error> error = {};
 
@@ -127,8 +127,9 @@ struct StoreVisit {
     }
     try {
       if (!visited.insert(partition).second) return;
-      visit({std::shared_ptr<void>(), store});
-      if (lookup != nullptr) lookup->note_partition(*store, partition, partition_count);
+      const bool is_found = find({std::shared_ptr<void>(), store});
+      if (lookup && is_found) lookup->note_found();
+      if (lookup) lookup->note_partition(*store, partition, partition_count);
     } catch (const TaskFailure& failure) {
       error = failure.error;
     } catch (const std::exception& failure) {
@@ -152,29 +153,6 @@ struct StoreVisit {
   }
 };
 
-Result<> run_query(const KafkaStreamsCore& core, std::string_view store, const StoreSignature& type,
-                   const QueryOptions& options, const std::function<void(std::shared_ptr<RawStore>)>& visit,
-                   KeyLookup* lookup) {
-  if (Result<> allowed = core.check_may_block(); !allowed) return allowed;
-  const auto subtopology = subtopology_of(*core.instance.plan, store);
-  if (!subtopology) return subtopology.error();
-  // A partition that is between two threads, or being started again, would look like a key that does not exist.
-  const auto is_settled = [&] {
-    return options.partition || options.stale_stores || core.instance.state() == State::kRunning;
-  };
-  const Error unsettled{ErrorCode::kRebalanceInProgress,
-                        fmt::format("The instance is {}", to_string(core.instance.state()))};
-  if (!is_settled()) return unsettled;
-  StoreVisit query{store, **subtopology, type, options, visit, lookup};
-  for (const auto& thread : core.threads()) {
-    thread->guest.run([&] { query.run_on(*thread); });
-    if (query.error) return *query.error;
-  }
-  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
-  if (!query.visited.empty()) return {};
-  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
-}
-
 }  // namespace
 }  // namespace detail
 
@@ -185,15 +163,10 @@ std::string_view to_string(State state) {
 }
 
 Result<KafkaStreams> KafkaStreams::open(const Topology& topology, const Settings& settings, Listeners listeners) {
-  auto plan = detail::plan_topology(topology, settings);
-  if (!plan) return plan.error();
-  if ((*plan)->subtopologies.empty()) return Error{ErrorCode::kStreamsInvalidTopology, "The topology has no source"};
-  auto config = detail::StreamsConfig::parse(settings, (*plan)->graph.has_patterns());
-  if (!config) return config.error();
-  auto core = std::make_unique<detail::KafkaStreamsCore>(*plan, std::move(*config), std::move(listeners));
-  if (const Result<> locked = core->instance.directory.lock(*runtime::make_system_random()); !locked) {
-    return locked.error();
-  }
+  STREAMS_ASSIGN(auto plan, detail::plan_topology(topology, settings));
+  STREAMS_ASSIGN(auto config, detail::StreamsConfig::parse(settings, plan->graph.has_patterns()));
+  auto core = std::make_unique<detail::KafkaStreamsCore>(plan, std::move(config), std::move(listeners));
+  STREAMS_TRY(core->instance.directory.lock(*runtime::make_system_random()));
   return KafkaStreams(std::move(core));
 }
 
@@ -216,7 +189,7 @@ Result<> KafkaStreams::clean_up() { return core_->clean_up(); }
 Result<> KafkaStreams::start() { return core_->start(); }
 
 Result<> KafkaStreams::wait() {
-  if (Result<> allowed = core_->check_may_block(); !allowed) return allowed;
+  STREAMS_TRY(core_->check_may_block());
   return core_->instance.wait();
 }
 
@@ -236,38 +209,43 @@ Metrics KafkaStreams::metrics() const { return core_->instance.metrics(); }
 std::string KafkaStreams::prometheus_metrics() const { return core_->instance.prometheus_metrics(); }
 
 Result<> KafkaStreams::query_raw(std::string_view store, const detail::StoreSignature& type,
-                                 const QueryOptions& options,
-                                 const std::function<void(std::shared_ptr<detail::RawStore>)>& visit) const {
-  return detail::run_query(*core_, store, type, options, visit, nullptr);
-}
-
-Result<> KafkaStreams::query_key(std::string_view store, const detail::StoreSignature& type,
                                  const QueryOptions& options, const void* key,
                                  const std::function<bool(std::shared_ptr<detail::RawStore>)>& find) const {
-  detail::KeyLookup lookup(key);
-  const auto visit = [&](std::shared_ptr<detail::RawStore> partition) {
-    if (find(std::move(partition))) lookup.note_found();
+  STREAMS_TRY(core_->check_may_block());
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(*core_->instance.plan, store));
+  // A partition that is between two threads, or being started again, would look like a key that does not exist.
+  const auto is_settled = [&] {
+    return options.partition || options.stale_stores || core_->instance.state() == State::kRunning;
   };
-  Result<> read = detail::run_query(*core_, store, type, options, visit, options.partition ? nullptr : &lookup);
-  return !read || options.partition ? read : lookup.verdict(store);
+  const Error unsettled{ErrorCode::kRebalanceInProgress,
+                        fmt::format("The instance is {}", to_string(core_->instance.state()))};
+  if (!is_settled()) return unsettled;
+  detail::StoreVisit query{store, *subtopology, type, options, find};
+  if (key != nullptr && !options.partition) query.lookup.emplace(key);
+  for (const auto& thread : core_->threads()) {
+    thread->guest.run([&] { query.run_on(*thread); });
+    if (query.error) return *query.error;
+  }
+  if (!is_settled()) return Error{ErrorCode::kRebalanceInProgress, "A rebalance began during the query"};
+  if (!query.visited.empty()) return query.lookup ? query.lookup->verdict(store) : Result<>();
+  return Error{ErrorCode::kNotLeaderOrFollower, fmt::format("This instance has no such partition of store {}", store)};
 }
 
 Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std::type_info& type,
                                               const void* key) const {
   const auto ownership = core_->instance.ownership();
   const detail::TopologyPlan& plan = *ownership->plan;
-  const auto subtopology = detail::subtopology_of(plan, store);
-  if (!subtopology) return subtopology.error();
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(plan, store));
   const std::optional<HostInfo>& self = core_->instance.config.server;
   if (!self) return Error{ErrorCode::kInvalidConfig, "application.server is not set"};
-  if ((*subtopology)->is_global) return KeyQueryMetadata{*self, {}, -1};
+  if (subtopology->is_global) return KeyQueryMetadata{*self, {}, -1};
   const detail::DataType& key_type = plan.graph.stores().at(std::string(store)).key;
   if (*key_type.id != type)
     return Error{ErrorCode::kInvalidRequest, fmt::format("Store {} has another key type", store)};
 
   TopicPartition input;
   std::int32_t count = 0;
-  for (const std::string& topic : detail::input_topics_of(**subtopology)) {
+  for (const std::string& topic : detail::input_topics_of(*subtopology)) {
     const auto found = ownership->partition_counts.find(topic);
     if (found == ownership->partition_counts.end() || found->second <= count) continue;
     input.topic = topic;
@@ -276,25 +254,19 @@ Result<KeyQueryMetadata> KafkaStreams::locate(std::string_view store, const std:
   const Error unknown{ErrorCode::kRebalanceInProgress,
                       fmt::format("The key's owner in store {} is not known yet", store)};
   if (count == 0) return unknown;
-  const Result<std::string> bytes = detail::try_write(key_type.codec.get(), input.topic, key);
-  if (!bytes) return bytes.error();
-  input.partition = client::partition_for_key(as_bytes(*bytes), count);
+  STREAMS_ASSIGN(const std::string bytes, detail::try_write(key_type.codec.get(), input.topic, key));
+  input.partition = client::partition_for_key(as_bytes(bytes), count);
   if (!ownership->active.contains(input)) return unknown;
-  KeyQueryMetadata metadata{ownership->active.at(input), {}, input.partition};
-  if (const auto found = ownership->standby.find(input); found != ownership->standby.end()) {
-    metadata.standby_hosts.assign(found->second.begin(), found->second.end());
-  }
-  return metadata;
+  return KeyQueryMetadata{ownership->active.at(input), to_vector(find_or(ownership->standby, input)), input.partition};
 }
 
 Result<std::vector<HostInfo>> KafkaStreams::hosts_for_store(std::string_view store) const {
   const auto ownership = core_->instance.ownership();
-  const auto subtopology = detail::subtopology_of(*ownership->plan, store);
-  if (!subtopology) return subtopology.error();
-  const std::vector<std::string> topics = detail::input_topics_of(**subtopology);
+  STREAMS_ASSIGN(const auto subtopology, detail::subtopology_of(*ownership->plan, store));
+  const std::vector<std::string> topics = detail::input_topics_of(*subtopology);
   std::set<HostInfo> hosts;
   for (const auto& [partition, host] : ownership->active) {
-    if ((*subtopology)->is_global || std::ranges::count(topics, partition.topic) > 0) hosts.insert(host);
+    if (subtopology->is_global || std::ranges::count(topics, partition.topic) > 0) hosts.insert(host);
   }
   return std::vector<HostInfo>(hosts.begin(), hosts.end());
 }

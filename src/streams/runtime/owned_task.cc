@@ -44,10 +44,6 @@ bool check_unlogged_store(const OwnedTask& owned, const StateStore& store) {
   return true;
 }
 
-bool has_windows(const StoreDefinition& store) {
-  return store.kind == StoreKind::kWindow || store.kind == StoreKind::kSession;
-}
-
 // A commit stores the offset after its last changelog record, which is that of the transaction's marker.
 bool lacks_only_a_marker(const Instance& instance, const StoreDefinition& store, std::int64_t offset,
                          OffsetRange range) {
@@ -62,21 +58,20 @@ Result<> clear_outdated_stores(const OwnedTask& owned, const Instance& instance)
     StoreDefinition store = known.plan->graph.stores().at(name);
     if (!store.has_changelog() || store.kind == StoreKind::kSuppressionBuffer) continue;
     store.partition = owned.id.partition;
-    const Result<ByteStore*> rows = owned.state->open(store);
-    if (!rows) return rows.error();
+    STREAMS_ASSIGN(ByteStore * rows, owned.state->open(store));
     const std::string topic = known.plan->changelog_topic(name);
     const OffsetRange range = known.changelogs.at({topic, owned.id.partition});
     const std::int64_t offset = owned.state->committed_offset(name).value_or(range.end);
     if (offset >= range.end || lacks_only_a_marker(instance, store, offset, range)) continue;
-    if (has_windows(store) && range.start > 0) continue;  // it may have open windows that the changelog has deleted
+    if (store.has_windows() && range.start > 0) continue;  // it may have open windows that the changelog has deleted
     const CatchUpTime empty(known.tombstone_retention_ms.at(topic), known.wall_ms);
     CatchUpTime caught_up = empty;
     caught_up.load(*owned.state, name);
     if (!caught_up.may_miss_tombstones(known.wall_ms)) continue;
-    if (Result<> cleared = clear_outdated_store(**rows, name, topic); !cleared) return cleared;
+    STREAMS_TRY(clear_outdated_store(*rows, name, topic));
     std::map<std::string, std::int64_t> next_offsets = {{name, range.start}};
     empty.save(name, next_offsets);
-    if (Result<> committed = owned.state->commit(next_offsets); !committed) return committed;
+    STREAMS_TRY(owned.state->commit(next_offsets));
   }
   return {};
 }
@@ -97,7 +92,7 @@ std::optional<Changelog> locate_in_changelog(const OwnedTask& owned, const Insta
               owned.id.to_string(), offset);
     return std::nullopt;
   }
-  if (!stored && has_windows(definition) && range.start > 0 && range.start == range.end) {
+  if (!stored && definition.has_windows() && range.start > 0 && range.start == range.end) {
     log::warn("streams",
               "Store {} of task {} starts empty, because all records of its changelog have expired; windows that were "
               "still open are lost. Raise the retention.ms of topic {}",
@@ -122,11 +117,9 @@ Result<> OwnedTask::open(Instance& instance) {
   }
   state = instance.directory.acquire(id.to_string(), known.fingerprint);
   if (!state) return {};
-  if (Result<> cleared = clear_outdated_stores(*this, instance); !cleared) return cleared;
-  auto opened = Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
-                           {state.get(), instance.global_backend, nullptr, &instance.budget});
-  if (!opened) return opened.error();
-  task = std::move(*opened);
+  STREAMS_TRY(clear_outdated_stores(*this, instance));
+  STREAMS_ASSIGN(task, Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
+                                  {state.get(), instance.global_backend, nullptr, &instance.budget}));
   const auto start_again = [&] {
     Result<> deleted = close(instance, StateDirectory::Release::kInvalid);
     phase = Phase::kLookingUp;

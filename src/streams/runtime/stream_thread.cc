@@ -60,7 +60,7 @@ runtime::Task<void> StreamThread::run() {
   runtime::spawn(watch());
   runtime::spawn(maintain());
   runtime::spawn(follow_topics());
-  if (instance_.plan->graph.is_optimized()) runtime::spawn(follow_commits());
+  if (instance_.plan->graph.is_optimized) runtime::spawn(follow_commits());
   for (const Subtopology& subtopology : instance_.plan->subtopologies) {
     if (config_.task.stream_time_idle_ms >= 0) runtime::spawn(follow_input_ends(subtopology.id));
   }
@@ -83,17 +83,15 @@ runtime::Task<Result<>> StreamThread::step() {
     co_await abandon_work();
     member_.rejoin();
   }
-  Result<> result = co_await reconcile();
-  if (result) result = advance_tasks();
-  if (result) result = co_await poll();
-  if (!result || !output_) co_return result;
-  if (member_.is_lost()) co_return result;
+  STREAMS_CO_TRY(co_await reconcile());
+  STREAMS_CO_TRY(advance_tasks());
+  STREAMS_CO_TRY(co_await poll());
+  if (!output_ || member_.is_lost()) co_return Result<>();
   output_->begin_slice(now_ms() < slow_until_ms_);
-  if (may_process()) result = process();
-  if (result && output_->is_congested()) result = co_await output_->drain();
-  if (result && is_commit_due()) result = co_await commit();
-  if (result) result = checkpoint();
-  co_return result;
+  if (may_process()) STREAMS_CO_TRY(process());
+  if (output_->is_congested()) STREAMS_CO_TRY(co_await output_->drain());
+  if (is_commit_due()) STREAMS_CO_TRY(co_await commit());
+  co_return checkpoint();
 }
 
 runtime::Task<Result<>> StreamThread::poll() {
@@ -158,9 +156,9 @@ Result<> StreamThread::process() {
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase != Phase::kRunning) continue;
     const std::int64_t wall_ms = shard_.clock().wall_ms();
-    if (Result<> done = process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs); !done) return done;
-    if (Result<> punctuated = owned->task->punctuate(wall_ms); !punctuated) return punctuated;
-    if (Result<> emitted = owned->task->emit_deferred(wall_ms); !emitted) return emitted;
+    STREAMS_TRY(process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs));
+    STREAMS_TRY(owned->task->punctuate(wall_ms));
+    STREAMS_TRY(owned->task->emit_deferred(wall_ms));
   }
   if (const std::int64_t took_ms = now_ms() - began_ms; took_ms > kSliceMs) {
     slice_records_ = std::max<std::size_t>(slice_records_ * kSliceMs / took_ms, 1);
@@ -176,10 +174,9 @@ Result<> StreamThread::process_slice(Task& task, std::int64_t wall_ms, std::int6
   std::size_t left = now_ms() < deadline_ms ? slice_records_ : 1;
   while (left > 0) {
     const std::size_t count = std::min(left, kRecordsPerClockRead);
-    const Result<std::size_t> processed = task.process(wall_ms, count);
-    if (!processed) return processed.error();
+    STREAMS_ASSIGN(const std::size_t processed, task.process(wall_ms, count));
     if (task.is_commit_requested()) break;
-    if (*processed < count) return {};
+    if (processed < count) return {};
     left = now_ms() < deadline_ms ? left - count : 0;
   }
   has_more_work_ = true;
@@ -225,13 +222,13 @@ runtime::Task<Result<>> StreamThread::commit_offsets(client::Offsets offsets) {
 
 // All running tasks commit together, since they share the transaction. Local state follows the brokers, never leads.
 runtime::Task<Result<>> StreamThread::commit() {
-  if (const Result<> confirmed = co_await confirm_ownership(); !confirmed) co_return confirmed;
+  STREAMS_CO_TRY(co_await confirm_ownership());
   const std::int64_t began_ms = committed_at_ms_ = now_ms();
   std::vector<OwnedTask*> committing;
   client::Offsets offsets;
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase != Phase::kRunning) continue;
-    if (const Result<> flushed = owned->task->flush(); !flushed) co_return flushed;
+    STREAMS_CO_TRY(owned->task->flush());
     committing.push_back(owned.get());
     if (!owned->task->is_commit_needed() && !owned->must_commit) continue;
     for (auto& [partition, next] : owned->task->committable_offsets()) {
@@ -239,10 +236,10 @@ runtime::Task<Result<>> StreamThread::commit() {
     }
   }
   if (committing.empty()) co_return Result<>();
-  if (const Result<> sent = co_await output_->flush(); !sent) co_return sent;
+  STREAMS_CO_TRY(co_await output_->flush());
   for (OwnedTask* owned : committing) {
     TaskOutput& producer = output_->changelogs();
-    if (const Result<> same = producer.check_topic_ids((*owned->offsets)->changelog_ids); !same) co_return same;
+    STREAMS_CO_TRY(producer.check_topic_ids((*owned->offsets)->changelog_ids));
     for (Changelog& changelog : owned->changelogs) {
       changelog.next_offset = std::max(changelog.next_offset, producer.acknowledged_offset(changelog.partition));
       if (member_.has_lease()) changelog.caught_up.advance(shard_.clock().wall_ms());
@@ -251,13 +248,13 @@ runtime::Task<Result<>> StreamThread::commit() {
     }
   }
   if (!offsets.empty() || output_->is_in_transaction()) {
-    if (const Result<> done = co_await commit_offsets(offsets); !done) co_return done;
+    STREAMS_CO_TRY(co_await commit_offsets(offsets));
     ++commits_;
     commit_time_ms_ += now_ms() - began_ms;
     failing_since_ms_.reset();
   }
   for (OwnedTask* owned : committing) {
-    if (const Result<> stored = owned->commit_state(offsets); !stored) co_return stored;
+    STREAMS_CO_TRY(owned->commit_state(offsets));
     owned->task->mark_committed();
     owned->must_commit = false;
     for (const InternalTopic& topic : instance_.plan->subtopologies[owned->id.subtopology].repartition_source_topics) {

@@ -1,7 +1,6 @@
 // What a stream thread does besides processing: purging, checkpoints, metrics, and enforcing the close timeout.
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -112,8 +111,8 @@ runtime::Task<void> StreamThread::follow_commits() {
       }
     }
     for (const Partition& partition : partitions) {
-      const Result<std::int64_t> offset = co_await committed_offset(admin_, instance_, partition);
-      if (offset) changelogs_.raise_limit(partition, *offset);
+      const auto committed = co_await group_offsets(admin_, instance_.plan->application_id, std::vector(1, partition));
+      if (committed) changelogs_.raise_limit(partition, committed->at(partition).offset);
     }
   }
 }
@@ -151,7 +150,7 @@ Result<> StreamThread::checkpoint() {
   checkpoint_at_ms_ = committed_at_ms_;
   for (const auto& [id, owned] : tasks_) {
     if (!owned->state) continue;
-    if (Result<> written = owned->state->checkpoint(); !written) return written;
+    STREAMS_TRY(owned->state->checkpoint());
   }
   return {};
 }

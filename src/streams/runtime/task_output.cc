@@ -53,7 +53,7 @@ runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
 
 runtime::Task<Result<>> TaskOutput::open() {
   if (is_transactional()) {
-    if (const auto ready = co_await producer_.init_transactions(); !ready) co_return to_error(ready.error());
+    STREAMS_CO_TRY(co_await producer_.init_transactions());
   }
   for (const std::string& topic : context_.partitioned_topics) {
     const auto found = co_await cluster_.topic(topic, max_block_ms_, true);
@@ -214,10 +214,9 @@ Result<> TaskOutput::check_topic_ids(const std::map<std::string, dohle::Uuid>& e
 }
 
 runtime::Task<Result<>> TaskOutput::commit_transaction(client::Offsets offsets, client::GroupMetadata group) {
-  client::Answer<> result = begin_transaction();
-  if (result) result = co_await producer_.send_offsets(std::move(offsets), std::move(group));
-  if (result) result = co_await producer_.commit_transaction();
-  if (!result) co_return to_error(result.error());
+  STREAMS_CO_TRY(begin_transaction());
+  STREAMS_CO_TRY(co_await producer_.send_offsets(std::move(offsets), std::move(group)));
+  STREAMS_CO_TRY(co_await producer_.commit_transaction());
   is_in_transaction_ = false;
   co_return Result<>();
 }

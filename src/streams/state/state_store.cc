@@ -44,7 +44,7 @@ bool StateStore::matches(const StoreSignature& signature) const {
 
 bool StateStore::get(const void* key, Window at, RawEntry& out) {
   StoredValue stored;
-  if (!read(Serialized(key_codec(), changelog_topic_, key).text(), at, stored)) return false;
+  if (!read(key_bytes(key).text(), at, stored)) return false;
   value_codec().read(changelog_topic_, *stored.bytes, out.value);
   out.timestamp_ms = stored.timestamp_ms;
   return true;
@@ -56,8 +56,7 @@ PutResult StateStore::put(const void* key, Window at, const void* value, std::op
     fail_record("Store " + definition_.name + " was given a negative time, or a window that ends before it starts");
   }
   task_.is_commit_needed = true;
-  return write(Serialized(key_codec(), changelog_topic_, key).text(), at,
-               Serialized(value_codec(), changelog_topic_, value).bytes(),
+  return write(key_bytes(key).text(), at, value_bytes(value).bytes(),
                timestamp_ms.value_or(task_.record->timestamp_ms));
 }
 
@@ -65,8 +64,8 @@ std::unique_ptr<RawCursor> StateStore::scan(const StoreQuery& query) {
   if (!query.prefix.is_null()) {
     return std::make_unique<ObjectCursor>(*this, ByteQuery{.from_key = query.prefix, .is_prefix = true});
   }
-  const Serialized from(key_codec(), changelog_topic_, query.from_key);
-  const Serialized to(key_codec(), changelog_topic_, query.to_key);
+  const Serialized from = key_bytes(query.from_key);
+  const Serialized to = key_bytes(query.to_key);
   return std::make_unique<ObjectCursor>(
       *this, ByteQuery{from.bytes(), to.bytes(), query.backward, query.from_ms, query.to_ms, query.latest_start_ms});
 }
@@ -103,12 +102,12 @@ void StateStore::store_row(std::string_view row, Bytes value, std::int64_t times
   rows_.put(row, stored->append(value.text()));
 }
 
-bool StateStore::load_row(std::string_view row, std::string& value, std::int64_t& timestamp_ms) {
+bool StateStore::load_row(std::string_view row, StoredValue& out) {
   const Scratch stored;
   if (!rows_.get(row, *stored)) return false;
   FieldReader fields(*stored);
-  timestamp_ms = fields.number<std::int64_t>();
-  value = fields.rest();
+  out.timestamp_ms = fields.number<std::int64_t>();
+  *out.bytes = fields.rest();
   return true;
 }
 
@@ -122,7 +121,7 @@ void StateStore::log(std::string_view key, Bytes value, std::int64_t timestamp_m
 CacheEntry& StateStore::load_entry(std::string_view row) {
   ++task_.metrics.cache_misses;
   StoredValue stored;
-  const bool is_present = load_row(row, *stored.bytes, stored.timestamp_ms);
+  const bool is_present = load_row(row, stored);
   CacheEntry& entry = cache_->insert(row);
   entry.is_present = entry.was_present = is_present;
   entry.value = *stored.bytes;
@@ -131,7 +130,7 @@ CacheEntry& StateStore::load_entry(std::string_view row) {
 }
 
 bool StateStore::read_row(std::string_view row, StoredValue& out) {
-  if (!cache_) return load_row(row, *out.bytes, out.timestamp_ms);
+  if (!cache_) return load_row(row, out);
   CacheEntry* entry = cache_->find(row);
   task_.metrics.cache_hits += entry != nullptr ? 1 : 0;
   if (entry == nullptr) entry = &load_entry(row);
@@ -190,7 +189,7 @@ bool StateStore::set_listener(std::function<void(const StoreUpdate&)> listener, 
 // Unstored entries are the newest dirty ones, since a write moves its entry to the end.
 void StateStore::write_through() {
   if (!cache_) return;
-  for (CacheEntry* entry = cache_->newest_dirty(); entry != nullptr && entry->is_unstored; entry = entry->previous) {
+  for (auto entry = cache_->dirty().rbegin(); entry != cache_->dirty().rend() && entry->is_unstored; ++entry) {
     store_row(entry->key, entry->bytes(), entry->timestamp_ms);
     entry->is_unstored = false;
   }
@@ -219,11 +218,11 @@ void StateStore::publish(CacheEntry& entry) {
 }
 
 void StateStore::flush() {
-  while (is_dirty()) publish(*cache_->oldest_dirty());
+  while (is_dirty()) publish(cache_->dirty().front());
 }
 
 void StateStore::evict() {
-  if (!cache_->evict_clean() && is_dirty()) publish(*cache_->oldest_dirty());
+  if (!cache_->evict_clean() && is_dirty()) publish(cache_->dirty().front());
 }
 
 Cursor::Cursor(StateStore& store, const ByteQuery& query) : store_(store), query_(query) {

@@ -59,6 +59,10 @@ class StateStore : public RawStore {
   [[nodiscard]] const std::string& changelog_topic() const { return changelog_topic_; }
   [[nodiscard]] const Codec& key_codec() const { return *definition_.key.codec; }
   [[nodiscard]] const Codec& value_codec() const { return *definition_.value.codec; }
+  [[nodiscard]] Serialized key_bytes(const void* key) const { return {key_codec(), changelog_topic_, key}; }
+  [[nodiscard]] Serialized value_bytes(const void* value) const { return {value_codec(), changelog_topic_, value}; }
+  [[nodiscard]] Deserialized key_from(Bytes bytes) const { return {key_codec(), changelog_topic_, bytes}; }
+  [[nodiscard]] Deserialized value_from(Bytes bytes) const { return {value_codec(), changelog_topic_, bytes}; }
   [[nodiscard]] bool matches(const StoreSignature& signature) const;
 
   // Objects. These throw std::exception if a serde fails, and TaskFailure if the backend does.
@@ -88,7 +92,7 @@ class StateStore : public RawStore {
   // Like read(), but without the writes that the cache still holds back from the nodes downstream.
   [[nodiscard]] bool read_published(std::string_view key, Window at, StoredValue& out);
   [[nodiscard]] std::int64_t cache_bytes() const { return cache_ ? cache_->bytes() : 0; }
-  [[nodiscard]] bool is_dirty() const { return cache_ && cache_->oldest_dirty() != nullptr; }
+  [[nodiscard]] bool is_dirty() const { return cache_ && !cache_->dirty().empty(); }
   // Drops one cache entry, after publishing it if all are dirty. Only between records.
   void evict();
 
@@ -118,7 +122,7 @@ class StateStore : public RawStore {
   [[nodiscard]] TaskContext& task() const { return task_; }
 
  private:
-  [[nodiscard]] bool load_row(std::string_view row, std::string& value, std::int64_t& timestamp_ms);
+  [[nodiscard]] bool load_row(std::string_view row, StoredValue& out);
   CacheEntry& load_entry(std::string_view row);
   void publish(CacheEntry& entry);
   void write_through();

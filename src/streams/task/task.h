@@ -139,7 +139,6 @@ class Task {
   void shrink_caches();
   void flush_caches();
   void advance_if_idle();
-  [[nodiscard]] std::int64_t held_time_ms() const;
 
   std::shared_ptr<const TopologyPlan> plan_;
   TaskContext context_;
@@ -148,7 +147,6 @@ class Task {
   TopologySummary summary_;
   std::vector<std::size_t> node_indexes_;
   std::vector<std::unique_ptr<TaskNode>> nodes_;
-  std::size_t attached_nodes_ = 0;
   std::vector<std::string> input_topics_;
   std::vector<std::unique_ptr<Input>> inputs_;
   TimeHeap<Input*> ready_inputs_;

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "task/task.h"
 
 namespace dohle::v1::streams {
@@ -50,9 +52,7 @@ class TestDriverCore final : public RecordCollector {
         now_ms_(now_ms) {}
 
   Result<> start_global_task() {
-    if (Result<> opened = open_task(true, {global_backend_.get(), nullptr, this, &budget_}, global_task_); !opened) {
-      return opened;
-    }
+    STREAMS_ASSIGN(global_task_, open_task(true, {global_backend_.get(), nullptr, this, &budget_}));
     return global_task_->start(now_ms_, {});
   }
 
@@ -61,17 +61,15 @@ class TestDriverCore final : public RecordCollector {
     const Offsets committed = task_ ? task_->committable_offsets() : Offsets();
     task_.reset();
     backend_ = make_memory_backend(budget_);
-    if (Result<> opened = open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}, task_); !opened) {
-      return opened;
-    }
+    STREAMS_ASSIGN(task_, open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}));
     for (const std::string& topic : std::exchange(matched_topics_, {})) {
-      if (Result<> matched = match_patterns(topic); !matched) return matched;
+      STREAMS_TRY(match_patterns(topic));
     }
     for (StateStore* store : task_->stores()) {
       std::int64_t offset = 0;
       for (const TestBytes& bytes : changelogs_[store->changelog_topic()]) {
         const FetchedRecord fetched(store->changelog_topic(), offset++, bytes);
-        if (Result<> restored = task_->restore(*store, {&fetched.record, 1}); !restored) return restored;
+        STREAMS_TRY(task_->restore(*store, {&fetched.record, 1}));
       }
     }
     return task_->start(now_ms_, committed);
@@ -89,7 +87,7 @@ class TestDriverCore final : public RecordCollector {
 
   Result<> pipe(const std::string& topic, const TestBytes& bytes) {
     if (!has_task()) return no_task();
-    if (Result<> matched = match_patterns(topic); !matched) return matched;
+    STREAMS_TRY(match_patterns(topic));
     if (!enqueue(*task_, topic, bytes) && !enqueue(*global_task_, topic, bytes)) {
       return Error{ErrorCode::kUnknownTopicOrPartition, "The topology does not read topic " + topic};
     }
@@ -101,9 +99,9 @@ class TestDriverCore final : public RecordCollector {
     if (advance.count() < 0) return Error{ErrorCode::kInvalidRequest, "The wall clock cannot go back"};
     now_ms_ = add_ms(now_ms_, advance.count());
     for (Task* task : {global_task_.get(), task_.get()}) {
-      if (Result<> punctuated = task->punctuate(now_ms_); !punctuated) return punctuated;
+      STREAMS_TRY(task->punctuate(now_ms_));
     }
-    if (Result<> flushed = is_auto_commit ? flush() : Result<>(); !flushed) return flushed;
+    if (is_auto_commit) STREAMS_TRY(flush());
     return drain();
   }
 
@@ -111,7 +109,7 @@ class TestDriverCore final : public RecordCollector {
     if (!has_task()) return no_task();
     while (true) {
       if (Result<> flushed = flush(); !flushed || in_flight_.empty()) return flushed;
-      if (Result<> drained = drain(); !drained) return drained;
+      STREAMS_TRY(drain());
     }
   }
 
@@ -129,24 +127,21 @@ class TestDriverCore final : public RecordCollector {
   bool is_auto_commit = true;
 
  private:
-  Result<> open_task(bool is_global, const TaskEnvironment& environment, std::unique_ptr<Task>& out) {
+  Result<std::unique_ptr<Task>> open_task(bool is_global, const TaskEnvironment& environment) {
     std::vector<std::int32_t> ids;
     for (const Subtopology& subtopology : plan_->subtopologies) {
       if (subtopology.is_global == is_global) ids.push_back(subtopology.id);
     }
-    Result<std::unique_ptr<Task>> task = Task::open(plan_, {}, ids, config_, environment);
-    if (!task) return task.error();
-    out = std::move(*task);
-    for (std::size_t input = 0; input < out->input_topics().size(); ++input) out->set_position(input, -1, 0);
-    return {};
+    STREAMS_ASSIGN(auto task, Task::open(plan_, {}, ids, config_, environment));
+    for (std::size_t input = 0; input < task->input_topics().size(); ++input) task->set_position(input, -1, 0);
+    return task;
   }
 
   // A topic exists from its first record on.
   Result<> match_patterns(const std::string& topic) {
     if (!plan_->graph.has_patterns() || std::ranges::count(task_->input_topics(), topic) > 0) return {};
-    const auto source = plan_->pattern_source_of(topic);
-    if (!source) return source.error();
-    if (*source) task_->set_position(task_->add_input(**source, topic), -1, 0);
+    STREAMS_ASSIGN(const auto source, plan_->pattern_source_of(topic));
+    if (source) task_->set_position(task_->add_input(*source, topic), -1, 0);
     matched_topics_.insert(topic);
     return {};
   }
@@ -172,17 +167,14 @@ class TestDriverCore final : public RecordCollector {
   Result<> drain() {
     while (true) {
       for (const auto& [topic, bytes] : std::exchange(in_flight_, {})) {
-        if (Result<> matched = match_patterns(topic); !matched) return matched;
+        STREAMS_TRY(match_patterns(topic));
         if (!enqueue(*task_, topic, bytes)) enqueue(*global_task_, topic, bytes);
       }
-      Result<std::size_t> processed = global_task_->process(now_ms_, 1);
-      if (processed && *processed > 0) continue;
-      if (processed) processed = task_->process(now_ms_, 1);
-      if (!processed) return processed.error();
-      if (*processed == 0) return {};
-      if (Result<> flushed = is_auto_commit || task_->is_commit_requested() ? flush() : Result<>(); !flushed) {
-        return flushed;
-      }
+      STREAMS_ASSIGN(const std::size_t global_records, global_task_->process(now_ms_, 1));
+      if (global_records > 0) continue;
+      STREAMS_ASSIGN(const std::size_t records, task_->process(now_ms_, 1));
+      if (records == 0) return {};
+      if (is_auto_commit || task_->is_commit_requested()) STREAMS_TRY(flush());
     }
   }
 
@@ -205,15 +197,12 @@ Result<> pipe(TestDriverCore& driver, const std::string& topic, const DataType& 
               const RawRecord& record, bool has_timestamp) {
   TestBytes bytes = owned(
       OutputRecord{.timestamp_ms = has_timestamp ? record.timestamp_ms : driver.now_ms(), .headers = record.headers});
-  const auto write = [&](const DataType& type, const void* object, std::optional<std::string>& out) -> Result<> {
-    if (object == nullptr) return {};
-    Result<std::string> written = try_write(type.codec.get(), topic, object);
-    if (!written) return written.error();
-    out = std::move(*written);
-    return {};
-  };
-  if (Result<> written = write(key_type, record.key, bytes.key); !written) return written;
-  if (Result<> written = write(value_type, record.value, bytes.value); !written) return written;
+  if (record.key != nullptr) {
+    STREAMS_ASSIGN(bytes.key, try_write(key_type.codec.get(), topic, record.key));
+  }
+  if (record.value != nullptr) {
+    STREAMS_ASSIGN(bytes.value, try_write(value_type.codec.get(), topic, record.value));
+  }
   return driver.pipe(topic, bytes);
 }
 
@@ -230,32 +219,25 @@ Result<TopologyTestDriver> TopologyTestDriver::open(const Topology& topology, co
                                                     std::int64_t wall_clock_ms) {
   Settings all = settings;
   all.emplace("application.id", "test");
-  auto plan = detail::plan_topology(topology, all);
-  if (!plan) return plan.error();
-  auto config = detail::TaskConfig::parse(all);
-  if (!config) return config.error();
+  STREAMS_ASSIGN(auto plan, detail::plan_topology(topology, all));
+  STREAMS_ASSIGN(auto config, detail::TaskConfig::parse(all));
   std::int64_t cache_bytes = 10 << 20;
   const ConfigKey cache = config_key("statestore.cache.max.bytes", cache_bytes, 0, INT64_MAX, "Record cache size.");
-  if (const Result<> read = detail::read_settings(all, {cache}); !read) return read.error();
-  auto core =
-      std::make_unique<detail::TestDriverCore>(std::move(*plan), std::move(*config), cache_bytes, wall_clock_ms);
-  if (const Result<> started = core->start_global_task(); !started) return started.error();
-  if (const Result<> started = core->start_task(); !started) return started.error();
+  STREAMS_TRY(detail::read_settings(all, {cache}));
+  auto core = std::make_unique<detail::TestDriverCore>(std::move(plan), std::move(config), cache_bytes, wall_clock_ms);
+  STREAMS_TRY(core->start_global_task());
+  STREAMS_TRY(core->start_task());
   return TopologyTestDriver(std::move(core));
 }
 
-std::vector<std::string> TopologyTestDriver::produced_topic_names() const {
-  std::vector<std::string> names;
-  for (const auto& [name, records] : core_->output()) names.push_back(name);
-  return names;
-}
+std::vector<std::string> TopologyTestDriver::produced_topic_names() const { return map_keys(core_->output()); }
 
 Result<> TopologyTestDriver::advance_wall_clock_time(Duration advance) { return core_->advance(advance); }
 void TopologyTestDriver::set_auto_commit(bool is_enabled) { core_->is_auto_commit = is_enabled; }
 Result<> TopologyTestDriver::commit() { return core_->commit(); }
 
 Result<> TopologyTestDriver::restart() {
-  if (Result<> committed = commit(); !committed) return committed;
+  STREAMS_TRY(commit());
   return core_->start_task();
 }
 
