@@ -60,7 +60,8 @@ class DirectoryStore final : public ObjectStore {
   DirectoryStore(DirectoryOptions options, runtime::FileSystem& files, runtime::IoThread& thread, std::uint64_t id)
       : options_(std::move(options)), shared_(new SharedDirectory{{options_.root, files}}), thread_(thread), id_(id) {}
 
-  Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition) override {
+  Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition,
+                                 ObjectMetadata /*metadata*/) override {
     const auto copy = std::make_shared<WriteBuffer>();
     co_await copy->assign(bytes, 0);
     auto work = [upload = next_upload(), key = std::move(key), copy,
@@ -76,7 +77,7 @@ class DirectoryStore final : public ObjectStore {
     co_return co_await call<WriteReceipt>(bytes.size(), std::move(work));
   }
 
-  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override;
+  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key, ObjectMetadata metadata) override;
 
   Task<Result<std::string>> get(std::string key, ByteRange range) override {
     return call<std::string>(std::min(range.length, kMaxTimedBytes),
@@ -182,7 +183,7 @@ class DirectoryUpload final : public Upload {
   std::shared_ptr<WriteBuffer> spare_;  // the memory of the last part
 };
 
-Task<Result<std::unique_ptr<Upload>>> DirectoryStore::begin_upload(std::string key) {
+Task<Result<std::unique_ptr<Upload>>> DirectoryStore::begin_upload(std::string key, ObjectMetadata /*metadata*/) {
   std::string name = next_upload();
   auto work = [key, name](ObjectDirectory& directory) { return directory.begin(key, name); };
   DOHLE_CO_TRY(co_await call<void>(0, std::move(work)));

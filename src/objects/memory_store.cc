@@ -48,11 +48,12 @@ class MemoryStore final : public ObjectStore {
   MemoryStore(MemoryBucket& bucket, const runtime::Clock& clock, Timeouts timeouts)
       : bucket_(bucket), clock_(clock), timeouts_(timeouts) {}
 
-  Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition) override {
+  Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition,
+                                 ObjectMetadata /*metadata*/) override {
     return write(Operation::kPut, std::move(key), bytes, std::move(condition));
   }
 
-  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override;
+  Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key, ObjectMetadata metadata) override;
 
   Task<Result<std::string>> get(std::string key, ByteRange range) override {
     return call<std::string>(Operation::kGet, key, [this, key, range](Fault::Kind fault) -> Result<std::string> {
@@ -194,7 +195,7 @@ class MemoryUpload final : public Upload {
   bool is_open_ = true;
 };
 
-Task<Result<std::unique_ptr<Upload>>> MemoryStore::begin_upload(std::string key) {
+Task<Result<std::unique_ptr<Upload>>> MemoryStore::begin_upload(std::string key, ObjectMetadata /*metadata*/) {
   return call<std::unique_ptr<Upload>>(Operation::kBeginUpload, key, [this, key](Fault::Kind /*fault*/) {
     return Result<std::unique_ptr<Upload>>(std::make_unique<MemoryUpload>(*this, bucket_, key));
   });
@@ -213,17 +214,13 @@ FaultPlan random_faults(FaultRates rates, runtime::Random& random) {
                                                                   {rates.late_effect, {kLateEffect}},
                                                                   {rates.lose_object, {kLoseObject}},
                                                                   {rates.corrupt, {kCorrupt}}}};
-    Fault out;
     std::uint64_t draw = random.below(1000);
+    const runtime::Duration delay(random.below(static_cast<std::uint64_t>(rates.max_delay.count()) + 1));
     for (const auto& [rate, fault] : choices) {
-      if (draw < rate) {
-        out = fault;
-        break;
-      }
+      if (draw < rate) return Fault{fault.kind, fault.error, delay};
       draw -= rate;
     }
-    out.delay = runtime::Duration(random.below(static_cast<std::uint64_t>(rates.max_delay.count()) + 1));
-    return out;
+    return Fault{.delay = delay};
   };
 }
 

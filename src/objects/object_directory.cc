@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/crc32c.h>
 #include <fmt/format.h>
 #include <runtime/live/direct_io.h>
@@ -87,13 +88,6 @@ Result<> ObjectDirectory::write(const std::string& upload, std::uint64_t offset,
   return (*file)->sync();
 }
 
-Result<> ObjectDirectory::check_size(const std::string& upload, std::uint64_t expected) {
-  const auto size = files_.file_size(upload_path(upload));
-  if (!size) return fail(Errc::kIo, size.error().message);
-  if (*size == expected) return {};
-  return fail(Errc::kCorrupt, fmt::format("{} does not hold the bytes that were written", upload_path(upload)));
-}
-
 // Any of them may have been created for this object.
 Result<> ObjectDirectory::sync_parents(std::string_view key) {
   while (!key.empty()) {
@@ -107,7 +101,11 @@ Result<> ObjectDirectory::sync_parents(std::string_view key) {
 Result<WriteReceipt> ObjectDirectory::publish(const std::string& upload, const std::string& key, WriteReceipt expected,
                                               const WriteCondition& condition) {
   DOHLE_TRY(check_root());
-  DOHLE_TRY(check_size(upload, expected.size));
+  const auto size = files_.file_size(upload_path(upload));
+  if (!size) return fail(Errc::kIo, size.error().message);
+  if (*size != expected.size) {
+    return fail(Errc::kCorrupt, fmt::format("{} does not hold the bytes that were written", upload_path(upload)));
+  }
   if (condition.kind != WriteCondition::Kind::kNone) {
     const auto current = head(key);
     if (!current && current.error().code != Errc::kNotFound) return fail(current.error());
@@ -157,9 +155,8 @@ Result<> ObjectDirectory::list_folder(const std::string& folder, const ListReque
                                       std::vector<ObjectInfo>& out) {
   auto entries = files_.list(path_of(folder), [](std::string_view /*name*/) { return false; });
   if (!entries) return entries.error().code == Errc::kNotFound ? check_root() : fail(entries.error());
-  std::vector<std::string> keys;
-  keys.reserve(entries->size());
-  for (const auto& entry : *entries) keys.push_back(folder + entry.name + (entry.is_directory ? "/" : ""));
+  auto keys =
+      to_vector(*entries, [&](const auto& entry) { return folder + entry.name + (entry.is_directory ? "/" : ""); });
   std::ranges::sort(keys);
   for (const std::string& key : keys) {
     if (out.size() == max) break;

@@ -33,7 +33,6 @@ class ObjectDirectory {
   [[nodiscard]] Result<> check_root();
   // Tells a missing object from a missing root.
   [[nodiscard]] std::unexpected<Error> explain(const std::string& key, Error error);
-  [[nodiscard]] Result<> check_size(const std::string& upload, std::uint64_t expected);
   [[nodiscard]] Result<> sync_parents(std::string_view key);
   void remove_stale_uploads(const std::string& newest);
   // `folder` is empty, or ends with '/'. Stops after `max` objects.

@@ -13,6 +13,16 @@ bool is_transient(const Error& error) {
          code == kNoSpace;
 }
 
+runtime::Task<Result<std::string>> ObjectStore::read_metadata(std::string /*key*/, std::string /*name*/) {
+  co_return std::string();
+}
+
+runtime::Task<Result<>> ObjectStore::check_bucket() { co_return Result<>(); }
+
+runtime::Task<Result<>> ObjectStore::put_tags(std::string /*key*/, ObjectTags /*tags*/) {
+  co_return fail(Errc::kUnsupported, "the store has no tags");
+}
+
 Result<> check_key(std::string_view key) {
   if (key.empty() || key.size() > kMaxKeyBytes) {
     return fail(Errc::kInvalidRequest, fmt::format("an object's key must have 1 to {} bytes", kMaxKeyBytes));

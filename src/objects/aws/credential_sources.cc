@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/json.h>
 #include <base/properties.h>
 #include <base/trim.h>
@@ -134,13 +135,10 @@ class CredentialSources {
   }
 
   [[nodiscard]] Result<AwsCredentials> from_properties_file() const {
-    const auto text = runtime::read_file(context_.files, options_.file, kMaxCredentialsBytes);
-    if (!text) return no_credentials("the AWS credentials cannot be read: " + text.error().message);
-    const PropertyMap properties = parse_java_properties(*text).value_or(PropertyMap());
+    DOHLE_ASSIGN(const std::string text, read_secret_file(context_, options_.file));
+    const PropertyMap properties = parse_java_properties(text).value_or(PropertyMap());
     const auto value_of = [&properties](const std::string& name) {
-      auto found = properties.find("rsm.config.storage." + name);
-      if (found == properties.end()) found = properties.find(name);
-      return found == properties.end() ? std::string() : std::string(trimmed(found->second));
+      return std::string(trimmed(find_or(properties, "rsm.config.storage." + name, find_or(properties, name))));
     };
     AwsCredentials out{value_of("aws.access.key.id"), value_of("aws.secret.access.key"), value_of("aws.session.token")};
     if (has_keys(out)) return out;
@@ -202,18 +200,11 @@ class CredentialSources {
     return credentials ? assume_role(role, *credentials) : credentials;
   }
 
-  // Kubernetes replaces such a file before its token expires, so it is read every time.
-  [[nodiscard]] Result<std::string> read_token(const std::string& path) const {
-    const auto text = runtime::read_file(context_.files, path, kMaxCredentialsBytes);
-    if (!text) return no_credentials("the token for AWS cannot be read: " + text.error().message);
-    return std::string(trimmed(*text));
-  }
-
   Result<AwsCredentials> from_web_identity(const AssumedRole& role, const std::string& token_file) {
     if (role.arn.empty() || token_file.empty()) {
       return no_credentials("a web identity needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE");
     }
-    DOHLE_ASSIGN(const std::string token, read_token(token_file));
+    DOHLE_ASSIGN(const std::string token, read_secret_file(context_, token_file));
     return call_sts("Action=AssumeRoleWithWebIdentity&WebIdentityToken=" + http::encode_percent(token), role, nullptr);
   }
 
@@ -268,7 +259,7 @@ class CredentialSources {
                                 .max_response_bytes = kMaxCredentialsBytes};
     std::string token = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
     if (const std::string file = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
-      DOHLE_ASSIGN(token, read_token(file));
+      DOHLE_ASSIGN(token, read_secret_file(context_, file));
     }
     if (!token.empty()) request.headers.push_back({"authorization", token});
     DOHLE_ASSIGN(const std::string body, body_from(kService, context_.send_locally(request)));
@@ -323,6 +314,12 @@ class CredentialSources {
 };
 
 }  // namespace
+
+Result<std::string> read_secret_file(const CredentialsContext& context, const std::string& path) {
+  const auto text = runtime::read_file(context.files, path, kMaxCredentialsBytes);
+  if (!text) return no_credentials("the credentials cannot be read: " + text.error().message);
+  return std::string(trimmed(*text));
+}
 
 Result<AwsCredentials> parse_sts_credentials(std::string_view xml) {
   const XmlDocument document(xml);

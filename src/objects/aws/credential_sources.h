@@ -30,6 +30,8 @@ struct CredentialsContext {
 // secret. Not for kAnonymous.
 [[nodiscard]] Result<AwsCredentials> fetch_credentials(const CredentialsOptions& options,
                                                        const CredentialsContext& context);
+// Reads a key or a token each time, because it may be replaced.
+[[nodiscard]] Result<std::string> read_secret_file(const CredentialsContext& context, const std::string& path);
 
 // The responses of STS, and the JSON of the other services and of a credential_process. No I/O.
 [[nodiscard]] Result<AwsCredentials> parse_sts_credentials(std::string_view xml);

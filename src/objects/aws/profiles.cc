@@ -64,11 +64,6 @@ Environment process_environment() {
   };
 }
 
-std::string Profile::get(std::string_view key) const {
-  const auto at = values.find(key);
-  return at == values.end() ? "" : at->second;
-}
-
 void parse_profiles(std::string_view text, bool is_config_file, Profiles& profiles) {
   Profile* profile = nullptr;
   std::size_t parent_indent = std::string_view::npos;  // of a key without a value, which may have sub-properties
@@ -115,11 +110,6 @@ std::string SharedSettings::get(const char* variable_name, std::string_view key)
   const std::string value = variable(variable_name);
   const Profile* profile = find_profile(profile_name_);
   return value.empty() && profile != nullptr ? profile->get(key) : value;
-}
-
-const Profile* SharedSettings::find_profile(std::string_view name) const {
-  const auto at = profiles_.find(name);
-  return at == profiles_.end() ? nullptr : &at->second;
 }
 
 std::string SharedSettings::region() const {

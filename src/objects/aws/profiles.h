@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include <base/collections.h>
 #include <base/result.h>
 #include <http/url.h>
 #include <objects/aws_credentials.h>
@@ -17,7 +18,7 @@ struct Profile {
   std::map<std::string, std::string, std::less<>> values = {};
 
   // Empty if it is not set.
-  [[nodiscard]] std::string get(std::string_view key) const;
+  [[nodiscard]] std::string get(std::string_view key) const { return find_or(values, key); }
 };
 using Profiles = std::map<std::string, Profile, std::less<>>;
 
@@ -33,7 +34,7 @@ class SharedSettings {
   [[nodiscard]] std::string variable(const char* name) const { return environment_(name); }
   // The variable, or else the key of the selected profile.
   [[nodiscard]] std::string get(const char* variable_name, std::string_view key) const;
-  [[nodiscard]] const Profile* find_profile(std::string_view name) const;
+  [[nodiscard]] const Profile* find_profile(std::string_view name) const { return find_or_null(profiles_, name); }
   [[nodiscard]] const std::string& profile_name() const { return profile_name_; }
   // The files that exist but cannot be read, and why; for messages.
   [[nodiscard]] const std::string& file_errors() const { return file_errors_; }

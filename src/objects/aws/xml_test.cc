@@ -32,10 +32,10 @@ TEST(Xml, ReturnsNoTruncatedValue) {
   const std::string xml =
       "<ListBucketResult><IsTruncated>false</IsTruncated>\n<Contents><Key>key</Key><Size>12</Size>"
       "<LastModified>2020-01-01T00:00:00Z</LastModified></Contents></ListBucketResult>";
-  EXPECT_EQ(parse_listing(xml, "b").value().objects.at(0).size, 12U);
+  EXPECT_EQ(parse_listing(xml).value().objects.at(0).size, 12U);
   for (std::size_t size = 0; size < xml.size(); ++size) {
     const std::string part = xml.substr(0, size);
-    EXPECT_FALSE(parse_listing(part, "b")) << part;
+    EXPECT_FALSE(parse_listing(part)) << part;
     const std::string key = xml_text(part, "Key");
     EXPECT_TRUE(key == "key" || (key.empty() && !part.contains("<Size>"))) << part;
   }

@@ -48,15 +48,15 @@ class AzureClient final : public RestClient {
   AzureClient(RestContext& context, HttpSend send, AzureContainer container)
       : RestClient(context, std::move(send)), container_(std::move(container)) {}
 
-  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition) override {
-    DOHLE_TRY(check_key(key));
+  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                          const ObjectMetadata& /*metadata*/) override {
     http::ClientRequest request = request_for("PUT", key, "", bytes);
     request.headers.push_back({"x-ms-blob-type", "BlockBlob"});
     return commit(std::move(request), key, condition);
   }
 
   // There is no request. The id keeps the blocks of two uploads of one blob apart.
-  Result<MultipartUpload> begin_upload(const std::string& key) override {
+  Result<MultipartUpload> begin_upload(const std::string& key, const ObjectMetadata& /*metadata*/) override {
     return MultipartUpload{key, fmt::format("{:016x}", clock().now().since_start.count())};
   }
 
@@ -99,9 +99,7 @@ class AzureClient final : public RestClient {
     return request_for("GET", "", query);
   }
 
-  [[nodiscard]] Result<ListPage> parse_page(std::string_view body, std::string_view name) const override {
-    return parse_azure_listing(body, name);
-  }
+  std::optional<ListPage> parse_page(std::string_view body) const override { return parse_azure_listing(body); }
 
   void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const override {
     request.headers.push_back({"x-ms-version", "2021-12-02"});
@@ -163,18 +161,17 @@ class AzureClient final : public RestClient {
 
 }  // namespace
 
-Result<ListPage> parse_azure_listing(std::string_view xml, std::string_view name) {
-  const auto invalid = fail(Errc::kCorrupt, fmt::format("{}: the server's listing is incomplete or not valid", name));
+std::optional<ListPage> parse_azure_listing(std::string_view xml) {
   const XmlDocument document(xml);
   const pugi::xml_node result = document.find("EnumerationResults");
-  if (result.empty()) return invalid;
+  if (result.empty()) return std::nullopt;
   ListPage out{.next_page_token = xml_text(result.child("NextMarker"))};
   for (const pugi::xml_node blob : result.child("Blobs").children("Blob")) {
     const pugi::xml_node properties = blob.child("Properties");
     std::string key = xml_text(blob.child("Name"));
     const auto size = parse_unsigned(xml_text(properties.child("Content-Length")));
     const auto modified_ms = parse_time_ms(xml_text(properties.child("Last-Modified")));
-    if (key.empty() || !size || !modified_ms) return invalid;
+    if (key.empty() || !size || !modified_ms) return std::nullopt;
     out.objects.push_back({std::move(key), *size, quoted_etag(xml_text(properties.child("Etag"))), *modified_ms});
   }
   return out;

@@ -26,7 +26,7 @@ struct AzureContainer {
                                                             AzureContainer container);
 // Blocks. Errors are those of fetch_credentials().
 [[nodiscard]] Result<Credentials> fetch_azure_token(const CredentialsContext& context);
-// No I/O.
-[[nodiscard]] Result<ListPage> parse_azure_listing(std::string_view xml, std::string_view name);
+// Nothing if the listing is incomplete or not valid. No I/O.
+[[nodiscard]] std::optional<ListPage> parse_azure_listing(std::string_view xml);
 
 }  // namespace dohle::objects

@@ -99,15 +99,15 @@ Result<std::unique_ptr<ObjectStore>> make_azure_store(const AzureOptions& option
                                                       runtime::FileSystem& files, const runtime::Clock& clock) {
   DOHLE_ASSIGN(const AzureContainer container, azure_container(options));
   const bool uses_tokens = container.key.empty() && container.sas_token.empty();
-  auto pool = std::make_unique<ConnectionPool>(
+  auto store = std::make_unique<RestStore>(
       "azure://" + container.name, RetryPolicy{.timeouts = options.timeouts, .refreshes_credentials = uses_tokens},
       CredentialsContext{options.environment, files, clock}, [uses_tokens](const CredentialsContext& context) {
         return uses_tokens ? fetch_azure_token(context) : Credentials();
       });
-  DOHLE_TRY(pool->open({}, container.server.is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
+  DOHLE_TRY(store->open({}, container.server.is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
     return make_azure_client(context, std::move(send), container);
   }));
-  return std::make_unique<RestStore<>>(std::move(pool));
+  return store;
 }
 
 }  // namespace dohle::objects

@@ -124,7 +124,7 @@ TEST_F(CloudClientTest, AzureTakesItsAddressAndSignatureFromAConnectionString) {
 TEST_F(CloudClientTest, GcsRepeatsAPartThatWasStoredInPartAndStaysOnItsServer) {
   const auto client = make_gcs_client(context_, server_.sender(), {.host = "127.0.0.1", .port = 6}, "b");
   server_.respond(200, "", {{"Location", "http://127.0.0.2:7/upload/storage/v1/b/b/o?upload_id=1"}});
-  MultipartUpload upload = client->begin_upload("k").value();
+  MultipartUpload upload = client->begin_upload("k", {}).value();
   server_.respond(308, "", {{"Range", "bytes=0-262143"}});
   server_.respond(308, "", {{"Range", "bytes=0-524287"}});
   EXPECT_TRUE(client->put_part(upload, std::string(524'290, 'x')));

@@ -13,7 +13,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace objects = dohle::objects;
   const std::string text(dohle::as_text(dohle::Bytes(data, size)));
-  for (const auto& page : {objects::parse_gcs_listing(text, "name"), objects::parse_azure_listing(text, "name")}) {
+  for (const auto& page : {objects::parse_gcs_listing(text), objects::parse_azure_listing(text)}) {
     if (!page) continue;
     for (const auto& object : page->objects) DOHLE_CHECK(!object.key.empty() && object.modified_ms >= 0);
   }

@@ -37,8 +37,8 @@ class GcsClient final : public RestClient {
   GcsClient(RestContext& context, HttpSend send, http::Url server, std::string bucket)
       : RestClient(context, std::move(send)), server_(std::move(server)), bucket_(std::move(bucket)) {}
 
-  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition) override {
-    DOHLE_TRY(check_key(key));
+  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                          const ObjectMetadata& /*metadata*/) override {
     http::ClientRequest request = request_for("POST", upload_target("media", key), bytes);
     if (condition.kind == WriteCondition::Kind::kIfAbsent) request.target += "&ifGenerationMatch=0";
     if (condition.kind == WriteCondition::Kind::kIfMatch) {
@@ -48,7 +48,7 @@ class GcsClient final : public RestClient {
     return send_last_bytes(request, key, bytes.size());
   }
 
-  Result<MultipartUpload> begin_upload(const std::string& key) override {
+  Result<MultipartUpload> begin_upload(const std::string& key, const ObjectMetadata& /*metadata*/) override {
     http::ClientRequest request = request_for("POST", upload_target("resumable", key), "{}");
     request.headers = {{"content-type", "application/json"}, {"x-upload-content-type", "application/octet-stream"}};
     DOHLE_ASSIGN(const http::ClientResponse response, send(request, key));
@@ -117,9 +117,7 @@ class GcsClient final : public RestClient {
                                           http::encode_percent(listing.prefix), page));
   }
 
-  [[nodiscard]] Result<ListPage> parse_page(std::string_view body, std::string_view name) const override {
-    return parse_gcs_listing(body, name);
-  }
+  std::optional<ListPage> parse_page(std::string_view body) const override { return parse_gcs_listing(body); }
 
   void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t /*now_ms*/) const override {
     if (credentials.session_token.empty()) return;
@@ -179,16 +177,15 @@ class GcsClient final : public RestClient {
 
 }  // namespace
 
-Result<ListPage> parse_gcs_listing(std::string_view text, std::string_view name) {
-  const auto invalid = fail(Errc::kCorrupt, fmt::format("{}: the server's listing is incomplete or not valid", name));
+std::optional<ListPage> parse_gcs_listing(std::string_view text) {
   const Json page = parse_json(text).value_or(Json());
-  if (page.text_of("kind") != "storage#objects") return invalid;
+  if (page.text_of("kind") != "storage#objects") return std::nullopt;
   ListPage out{.next_page_token = page.text_of("nextPageToken")};
   const Json* const items = page.find("items");
   if (items == nullptr) return out;
   for (const Json& item : items->items()) {
     auto object = parse_gcs_object(item);
-    if (!object) return invalid;
+    if (!object) return std::nullopt;
     out.objects.push_back(std::move(*object));
   }
   return out;

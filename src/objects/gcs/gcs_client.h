@@ -14,7 +14,7 @@ namespace dohle::objects {
                                                           std::string bucket);
 // Blocks. Errors are those of fetch_credentials().
 [[nodiscard]] Result<Credentials> fetch_google_token(const GcsOptions& options, const CredentialsContext& context);
-// No I/O.
-[[nodiscard]] Result<ListPage> parse_gcs_listing(std::string_view text, std::string_view name);
+// Nothing if the listing is incomplete or not valid. No I/O.
+[[nodiscard]] std::optional<ListPage> parse_gcs_listing(std::string_view text);
 
 }  // namespace dohle::objects

@@ -74,13 +74,13 @@ Result<std::unique_ptr<ObjectStore>> make_gcs_store(const GcsOptions& options,
   }
   const auto server = http::parse_url(options.endpoint.empty() ? "https://storage.googleapis.com" : options.endpoint);
   if (!server) return fail(Errc::kInvalidConfig, "the endpoint for GCS: " + server.error().message);
-  auto pool = std::make_unique<ConnectionPool>(
+  auto store = std::make_unique<RestStore>(
       "gs://" + options.bucket, RetryPolicy{options.timeouts}, CredentialsContext{options.environment, files, clock},
       [options](const CredentialsContext& context) { return fetch_google_token(options, context); });
-  DOHLE_TRY(pool->open({}, server->is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
+  DOHLE_TRY(store->open({}, server->is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
     return make_gcs_client(context, std::move(send), *server, options.bucket);
   }));
-  return std::make_unique<RestStore<>>(std::move(pool));
+  return store;
 }
 
 }  // namespace dohle::objects

@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include <base/json.h>
-#include <base/trim.h>
 #include <fmt/format.h>
 
 #include "aws/xml.h"
@@ -62,12 +61,6 @@ Result<Credentials> request_instance_token(const CredentialsContext& context, co
                                            http::Header header) {
   return fetch_token(context.send_locally, url, {.headers = {std::move(header)}, .timeout = std::chrono::seconds(5)},
                      context.clock.wall_ms());
-}
-
-Result<std::string> read_secret_file(const CredentialsContext& context, const std::string& path) {
-  const auto text = runtime::read_file(context.files, path, kMaxTokenBytes);
-  if (!text) return fail(Errc::kAuthenticationFailed, "the credentials cannot be read: " + text.error().message);
-  return std::string(trimmed(*text));
 }
 
 }  // namespace dohle::objects

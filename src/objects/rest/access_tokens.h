@@ -20,7 +20,5 @@ using FormFields = std::initializer_list<std::pair<std::string_view, std::string
                                                          http::Header header);
 // No I/O.
 [[nodiscard]] Result<Credentials> parse_token_response(std::string_view text, std::int64_t now_ms);
-// Reads a key or a token each time, because it may be replaced.
-[[nodiscard]] Result<std::string> read_secret_file(const CredentialsContext& context, const std::string& path);
 
 }  // namespace dohle::objects

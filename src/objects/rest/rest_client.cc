@@ -12,6 +12,26 @@
 #include "store_rules.h"
 
 namespace dohle::objects {
+namespace {
+
+// Verifies that the response holds exactly the requested bytes.
+Result<std::string> parse_range_response(http::ClientResponse response, ByteRange range, std::string_view name) {
+  const std::uint64_t size = response.body.size();
+  if (response.status != 206) {
+    // The whole object.
+    if (range.offset >= size) return range_beyond_end(name, range);
+    return response.body.substr(range.offset, range.length);
+  }
+  const std::string_view header = response.header("Content-Range");
+  const std::string expected = fmt::format("bytes {}-{}/", range.offset, range.offset + size - 1);
+  const bool is_whole =
+      size == range.length || (size < range.length && header == fmt::format("{}{}", expected, range.offset + size));
+  if (size > 0 && header.starts_with(expected) && is_whole) return std::move(response.body);
+  return fail(Errc::kCorrupt, fmt::format("{}: the server sent {} bytes as '{}' instead of {} bytes at {}", name, size,
+                                          header.substr(0, 100), range.length, range.offset));
+}
+
+}  // namespace
 
 Error error_for_status(int status, std::string_view name, std::string_view detail) {
   const auto error = [&](Errc code, std::string_view sentence) {
@@ -28,22 +48,6 @@ Error error_for_status(int status, std::string_view name, std::string_view detai
   // By itself, status 404 may come from a proxy or another kind of server, and says nothing about the object.
   if (status < 400 || status == 404) return error(Errc::kInvalidConfig, "the region or endpoint is wrong");
   return error(Errc::kInvalidRequest, "the server rejects the request");
-}
-
-Result<std::string> parse_range_response(http::ClientResponse response, ByteRange range, std::string_view name) {
-  const std::uint64_t size = response.body.size();
-  if (response.status != 206) {
-    // The whole object.
-    if (range.offset >= size) return range_beyond_end(name, range);
-    return response.body.substr(range.offset, range.length);
-  }
-  const std::string_view header = response.header("Content-Range");
-  const std::string expected = fmt::format("bytes {}-{}/", range.offset, range.offset + size - 1);
-  const bool is_whole =
-      size == range.length || (size < range.length && header == fmt::format("{}{}", expected, range.offset + size));
-  if (size > 0 && header.starts_with(expected) && is_whole) return std::move(response.body);
-  return fail(Errc::kCorrupt, fmt::format("{}: the server sent {} bytes as '{}' instead of {} bytes at {}", name, size,
-                                          header.substr(0, 100), range.length, range.offset));
 }
 
 void add_condition(http::ClientRequest& request, const WriteCondition& condition) {
@@ -139,15 +143,16 @@ Result<ListPage> RestClient::list(const ListRequest& listing) {
   return with_retries<ListPage>([&]() -> Result<ListPage> {
     const std::string name = name_of(listing.prefix);
     DOHLE_ASSIGN(const http::ClientResponse response, send_once(request, listing.prefix));
-    DOHLE_ASSIGN(ListPage page, parse_page(response.body, name));
+    auto page = parse_page(response.body);
+    if (!page) return fail(Errc::kCorrupt, fmt::format("{}: the server's listing is incomplete or not valid", name));
     // Callers delete what they list, and loop until the token is empty.
     const auto is_foreign = [&](const ObjectInfo& object) { return !object.key.starts_with(listing.prefix); };
-    const bool is_stuck = !listing.page_token.empty() && page.next_page_token == listing.page_token;
-    if (is_stuck || std::ranges::any_of(page.objects, is_foreign)) {
+    const bool is_stuck = !listing.page_token.empty() && page->next_page_token == listing.page_token;
+    if (is_stuck || std::ranges::any_of(page->objects, is_foreign)) {
       return fail(Errc::kCorrupt, fmt::format("{}: the server ignored the listing's prefix or page", name));
     }
-    std::ranges::sort(page.objects, {}, &ObjectInfo::key);
-    return page;
+    std::ranges::sort(page->objects, {}, &ObjectInfo::key);
+    return std::move(*page);
   });
 }
 

@@ -51,19 +51,17 @@ struct MultipartUpload {
 
 // The error for a status whose meaning is the same on all servers. `detail` is the server's own code and message.
 [[nodiscard]] Error error_for_status(int status, std::string_view name, std::string_view detail);
-// Verifies that the response holds exactly the requested bytes.
-[[nodiscard]] Result<std::string> parse_range_response(http::ClientResponse response, ByteRange range,
-                                                       std::string_view name);
 
 class RestClient {
  public:
   RestClient(RestContext& context, HttpSend send) : context_(context), send_(std::move(send)) {}
   virtual ~RestClient() = default;
 
-  // The writes return an ETag.
+  // The writes take a valid key, and return an ETag.
   [[nodiscard]] virtual Result<std::string> put(const std::string& key, std::string_view bytes,
-                                                const WriteCondition& condition) = 0;
-  [[nodiscard]] virtual Result<MultipartUpload> begin_upload(const std::string& key) = 0;
+                                                const WriteCondition& condition, const ObjectMetadata& metadata) = 0;
+  [[nodiscard]] virtual Result<MultipartUpload> begin_upload(const std::string& key,
+                                                             const ObjectMetadata& metadata) = 0;
   // Uploads the part after those in `upload.etags`. A failure leaves `upload` unchanged.
   [[nodiscard]] virtual Result<std::string> put_part(MultipartUpload& upload, std::string_view bytes) = 0;
   // The upload has at least one part, which may be empty.
@@ -79,7 +77,7 @@ class RestClient {
   // GET for the object's bytes, or DELETE.
   [[nodiscard]] virtual http::ClientRequest object_request(std::string method, const std::string& key) const = 0;
   [[nodiscard]] virtual http::ClientRequest list_request(const ListRequest& listing) const = 0;
-  [[nodiscard]] virtual Result<ListPage> parse_page(std::string_view body, std::string_view name) const = 0;
+  [[nodiscard]] virtual std::optional<ListPage> parse_page(std::string_view body) const = 0;
   virtual void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const = 0;
   // Nothing for a success.
   [[nodiscard]] virtual std::optional<Error> error_of(const http::ClientRequest& request,

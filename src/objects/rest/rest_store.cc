@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include <base/check.h>
+#include <base/crc32c.h>
 #include <runtime/live/program.h>
 #include <security/http_client_factory.h>
 
@@ -26,14 +27,14 @@ Result<std::string> run_credential_process(const std::string& command, RestConte
 
 class RestUpload final : public Upload {
  public:
-  RestUpload(ConnectionPool& pool, MultipartUpload upload) : pool_(pool), upload_(std::move(upload)) {}
+  RestUpload(RestStore& store, MultipartUpload upload) : store_(store), upload_(std::move(upload)) {}
 
   Task<Result<>> append(std::string_view part) override {
-    return pool_.call<void>([this, part](RestClient& client) { return add_part(client, part); });
+    return store_.call<void>([this, part](RestClient& client) { return add_part(client, part); });
   }
 
   Task<Result<WriteReceipt>> complete(WriteCondition condition) override {
-    return pool_.call<WriteReceipt>(
+    return store_.call<WriteReceipt>(
         [this, condition = std::move(condition)](RestClient& client) -> Result<WriteReceipt> {
           if (upload_.etags.empty()) DOHLE_TRY(add_part(client, ""));
           WriteReceipt out = parts_.receipt();
@@ -44,7 +45,7 @@ class RestUpload final : public Upload {
 
   Task<void> abort() override {
     auto work = [this](RestClient& client) { return client.abort(upload_); };
-    static_cast<void>(co_await pool_.call<void>(work));
+    static_cast<void>(co_await store_.call<void>(work));
   }
 
  private:
@@ -57,22 +58,22 @@ class RestUpload final : public Upload {
     return {};
   }
 
-  ConnectionPool& pool_;
+  RestStore& store_;
   MultipartUpload upload_;
   PartLedger parts_;
 };
 
 }  // namespace
 
-ConnectionPool::ConnectionPool(std::string location, RetryPolicy retries, CredentialsContext sources, Fetch fetch)
+RestStore::RestStore(std::string location, RetryPolicy retries, CredentialsContext sources, Fetch fetch)
     : sources_(std::move(sources)),
       context_{std::move(location), retries, sources_.clock,
                CredentialsCache([this, fetch = std::move(fetch)] { return fetch(sources_); }, sources_.clock)} {
   sources_.run_command = [this](const std::string& command) { return run_credential_process(command, context_); };
 }
 
-Result<> ConnectionPool::open(const http::ClientOptions& options, bool is_https,
-                              std::vector<std::unique_ptr<runtime::IoThread>> threads, const MakeClient& make_client) {
+Result<> RestStore::open(const http::ClientOptions& options, bool is_https,
+                         std::vector<std::unique_ptr<runtime::IoThread>> threads, const MakeClient& make_client) {
   DOHLE_CHECK(!threads.empty());
   const security::HttpClientFactory factory(options, sources_.files);
   DOHLE_ASSIGN(sources_.send_to_sts, add_connection(factory.make(is_https)));
@@ -85,31 +86,42 @@ Result<> ConnectionPool::open(const http::ClientOptions& options, bool is_https,
   return {};
 }
 
-Task<Result<std::unique_ptr<Upload>>> ConnectionPool::begin_upload(
-    std::function<Result<MultipartUpload>(RestClient&)> begin) {
-  DOHLE_CO_ASSIGN(MultipartUpload upload, co_await call<MultipartUpload>(std::move(begin)));
+Task<Result<WriteReceipt>> RestStore::put(std::string key, std::string_view bytes, WriteCondition condition,
+                                          ObjectMetadata metadata) {
+  const auto work = [&](RestClient& client) -> Result<WriteReceipt> {
+    DOHLE_TRY(check_key(key));
+    DOHLE_ASSIGN(std::string etag, client.put(key, bytes, condition, metadata));
+    return WriteReceipt{bytes.size(), crc32c(as_bytes(bytes)), std::move(etag)};
+  };
+  co_return co_await call<WriteReceipt>(work);
+}
+
+Task<Result<std::unique_ptr<Upload>>> RestStore::begin_upload(std::string key, ObjectMetadata metadata) {
+  DOHLE_CO_TRY(check_key(key));
+  const auto work = [&](RestClient& client) { return client.begin_upload(key, metadata); };
+  DOHLE_CO_ASSIGN(MultipartUpload upload, co_await call<MultipartUpload>(work));
   co_return std::make_unique<RestUpload>(*this, std::move(upload));
 }
 
-void ConnectionPool::cancel() {
+void RestStore::cancel() {
   context_.cancellation.cancel();
   for (const auto& connection : connections_) connection->cancel();
 }
 
-Result<HttpSend> ConnectionPool::add_connection(Result<std::unique_ptr<http::Client>> connection) {
+Result<HttpSend> RestStore::add_connection(Result<std::unique_ptr<http::Client>> connection) {
   if (!connection) return fail(connection.error());
   http::Client* const client = connections_.emplace_back(std::move(*connection)).get();
   return HttpSend([client](const http::ClientRequest& request) { return client->send(request); });
 }
 
-runtime::Future<std::size_t> ConnectionPool::take_worker() {
+runtime::Future<std::size_t> RestStore::take_worker() {
   auto future = waiting_.emplace_back().future();
   hand_out_workers();
   return future;
 }
 
 // The most recently used one first, whose connection is still open.
-void ConnectionPool::hand_out_workers() {
+void RestStore::hand_out_workers() {
   for (; !idle_.empty() && !waiting_.empty(); waiting_.pop_front(), idle_.pop_back()) {
     waiting_.front().set(idle_.back());
   }

@@ -9,21 +9,19 @@
 #include <utility>
 #include <vector>
 
-#include <base/crc32c.h>
 #include <runtime/io_thread.h>
 
 #include "rest/rest_client.h"
-#include "store_rules.h"
 
 namespace dohle::objects {
 
-class ConnectionPool {
+class RestStore : public ObjectStore {
  public:
   using Fetch = std::function<Result<Credentials>(const CredentialsContext&)>;
   using MakeClient = std::function<std::unique_ptr<RestClient>(RestContext&, HttpSend)>;
 
   // `sources` lacks its connections, which open() adds.
-  ConnectionPool(std::string location, RetryPolicy retries, CredentialsContext sources, Fetch fetch);
+  RestStore(std::string location, RetryPolicy retries, CredentialsContext sources, Fetch fetch);
   [[nodiscard]] Result<> open(const http::ClientOptions& options, bool is_https,
                               std::vector<std::unique_ptr<runtime::IoThread>> threads, const MakeClient& make_client);
 
@@ -38,10 +36,24 @@ class ConnectionPool {
     hand_out_workers();
     co_return result;
   }
-  [[nodiscard]] runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload(
-      std::function<Result<MultipartUpload>(RestClient&)> begin);
-  void cancel();
-  [[nodiscard]] const std::string& location() const { return context_.location; }
+
+  runtime::Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition,
+                                          ObjectMetadata metadata) override;
+  runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key, ObjectMetadata metadata) override;
+  runtime::Task<Result<std::string>> get(std::string key, ByteRange range) override {
+    return call<std::string>([key = std::move(key), range](RestClient& client) { return client.get(key, range); });
+  }
+  runtime::Task<Result<ObjectInfo>> head(std::string key) override {
+    return call<ObjectInfo>([key = std::move(key)](RestClient& client) { return client.head(key); });
+  }
+  runtime::Task<Result<ListPage>> list(ListRequest request) override {
+    return call<ListPage>([request = std::move(request)](RestClient& client) { return client.list(request); });
+  }
+  runtime::Task<Result<>> remove(std::string key) override {
+    return call<void>([key = std::move(key)](RestClient& client) { return client.remove(key); });
+  }
+  void cancel() override;
+  [[nodiscard]] std::string location() const override { return context_.location; }
 
  private:
   struct Worker {
@@ -59,48 +71,6 @@ class ConnectionPool {
   std::vector<std::size_t> idle_;
   std::deque<runtime::Promise<std::size_t>> waiting_;
   std::vector<Worker> workers_;  // last: their threads use the other members
-};
-
-// `Interface` is ObjectStore, or extends it.
-template <typename Interface = ObjectStore>
-class RestStore : public Interface {
- public:
-  explicit RestStore(std::unique_ptr<ConnectionPool> pool) : pool_(std::move(pool)) {}
-
-  runtime::Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes, WriteCondition condition) override {
-    return pool_->call<WriteReceipt>(
-        [key = std::move(key), bytes, condition = std::move(condition)](RestClient& client) -> Result<WriteReceipt> {
-          DOHLE_ASSIGN(std::string etag, client.put(key, bytes, condition));
-          return WriteReceipt{bytes.size(), crc32c(as_bytes(bytes)), std::move(etag)};
-        });
-  }
-  runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) override {
-    return pool_->begin_upload([key = std::move(key)](RestClient& client) -> Result<MultipartUpload> {
-      DOHLE_TRY(check_key(key));
-      return client.begin_upload(key);
-    });
-  }
-  runtime::Task<Result<std::string>> get(std::string key, ByteRange range) override {
-    return pool_->call<std::string>(
-        [key = std::move(key), range](RestClient& client) { return client.get(key, range); });
-  }
-  runtime::Task<Result<ObjectInfo>> head(std::string key) override {
-    return pool_->call<ObjectInfo>([key = std::move(key)](RestClient& client) { return client.head(key); });
-  }
-  runtime::Task<Result<ListPage>> list(ListRequest request) override {
-    return pool_->call<ListPage>([request = std::move(request)](RestClient& client) { return client.list(request); });
-  }
-  runtime::Task<Result<>> remove(std::string key) override {
-    return pool_->call<void>([key = std::move(key)](RestClient& client) { return client.remove(key); });
-  }
-  void cancel() override { pool_->cancel(); }
-  [[nodiscard]] std::string location() const override { return pool_->location(); }
-
- protected:
-  [[nodiscard]] ConnectionPool& pool() { return *pool_; }
-
- private:
-  std::unique_ptr<ConnectionPool> pool_;
 };
 
 }  // namespace dohle::objects

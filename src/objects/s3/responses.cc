@@ -84,22 +84,21 @@ std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml
   return error;
 }
 
-Result<ListPage> parse_listing(std::string_view xml, std::string_view name) {
-  const auto invalid = fail(Errc::kCorrupt, fmt::format("{}: the server's listing is incomplete or not valid", name));
+std::optional<ListPage> parse_listing(std::string_view xml) {
   const XmlDocument document(xml);
   const pugi::xml_node result = document.find("ListBucketResult");
-  if (result.empty()) return invalid;
+  if (result.empty()) return std::nullopt;
   ListPage out;
   const std::string is_truncated = xml_text(result.child("IsTruncated"));
   if (is_truncated == "true") out.next_page_token = xml_text(result.child("NextContinuationToken"));
-  if (is_truncated != "false" && out.next_page_token.empty()) return invalid;
+  if (is_truncated != "false" && out.next_page_token.empty()) return std::nullopt;
   const bool is_encoded = xml_text(result.child("EncodingType")) == "url";
   for (const pugi::xml_node entry : result.children("Contents")) {
     std::optional<std::string> key = xml_text(entry.child("Key"));
     if (is_encoded) key = decode_percent(*key, PercentForm::kQuery);
     const auto size = parse_unsigned(xml_text(entry.child("Size")));
     const auto modified_ms = parse_time_ms(xml_text(entry.child("LastModified")));
-    if (!key || key->empty() || !size || !modified_ms) return invalid;
+    if (!key || key->empty() || !size || !modified_ms) return std::nullopt;
     out.objects.push_back({std::move(*key), *size, xml_text(entry.child("ETag")), *modified_ms});
   }
   return out;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include <http/client.h>
@@ -10,12 +9,11 @@
 
 namespace dohle::objects {
 
-// In each function, `name` is "s3://bucket/key", for messages.
-
-// Nothing for a success. If `has_xml_body`, an error inside a response with status 200 counts.
+// Nothing for a success. If `has_xml_body`, an error inside a response with status 200 counts. `name` is
+// "s3://bucket/key", for messages.
 [[nodiscard]] std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body,
                                             std::string_view name);
-// Of ListObjectsV2.
-[[nodiscard]] Result<ListPage> parse_listing(std::string_view xml, std::string_view name);
+// Of ListObjectsV2. Nothing if the listing is incomplete or not valid.
+[[nodiscard]] std::optional<ListPage> parse_listing(std::string_view xml);
 
 }  // namespace dohle::objects

@@ -63,7 +63,6 @@ Result<BucketAddress> bucket_address(const S3Options& options, runtime::FileSyst
 
 http::ClientRequest S3Client::request_for(std::string method, std::string_view key, const std::string& query,
                                           std::string_view body) const {
-  const S3Options& options = options_;
   http::ClientRequest out{.method = std::move(method),
                           .server = address_.server,
                           .target = fmt::format("{}/{}{}{}", address_.path, http::encode_percent(key, "/"),
@@ -71,8 +70,8 @@ http::ClientRequest S3Client::request_for(std::string method, std::string_view k
                           .body = body,
                           .timeout = timeout_for(body.size())};
   // S3 requires the digest for tags, and an unsigned request has no other.
-  const bool needs_md5 = query == "tagging=" || options.credentials.source == CredentialsSource::kAnonymous;
-  if (!body.empty() && (options.sends_md5 || needs_md5)) out.headers.push_back({"content-md5", base64_md5(body)});
+  const bool needs_md5 = query == "tagging=" || options_.credentials.source == CredentialsSource::kAnonymous;
+  if (!body.empty() && (options_.sends_md5 || needs_md5)) out.headers.push_back({"content-md5", base64_md5(body)});
   return out;
 }
 
@@ -85,15 +84,14 @@ void S3Client::add_customer_key(http::ClientRequest& request) const {
 }
 
 void S3Client::add_object_headers(http::ClientRequest& request, const ObjectMetadata& metadata) const {
-  const S3Options& options = options_;
   const auto add_if_set = [&](const char* name, const std::string& value) {
     if (!value.empty()) request.headers.push_back({name, value});
   };
   add_customer_key(request);
-  if (options.customer_key.empty()) add_if_set("x-amz-server-side-encryption", options.server_side_encryption);
-  add_if_set("x-amz-server-side-encryption-aws-kms-key-id", options.kms_key_id);
-  add_if_set("x-amz-acl", options.canned_acl);
-  add_if_set("x-amz-storage-class", options.storage_class);
+  if (options_.customer_key.empty()) add_if_set("x-amz-server-side-encryption", options_.server_side_encryption);
+  add_if_set("x-amz-server-side-encryption-aws-kms-key-id", options_.kms_key_id);
+  add_if_set("x-amz-acl", options_.canned_acl);
+  add_if_set("x-amz-storage-class", options_.storage_class);
   for (const auto& [name, value] : metadata) add_if_set(("x-amz-meta-" + name).c_str(), value);
   request.headers.push_back({"content-type", "application/octet-stream"});
 }
@@ -118,9 +116,8 @@ Result<> S3Client::check_bucket() {
   return fail(response.error());
 }
 
-Result<std::string> S3Client::put_with_metadata(const std::string& key, std::string_view bytes,
-                                                const WriteCondition& condition, const ObjectMetadata& metadata) {
-  DOHLE_TRY(check_key(key));
+Result<std::string> S3Client::put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                                  const ObjectMetadata& metadata) {
   http::ClientRequest request = request_for("PUT", key, "", bytes);
   add_object_headers(request, metadata);
   add_condition(request, condition);
@@ -134,8 +131,7 @@ Result<std::string> S3Client::put_with_metadata(const std::string& key, std::str
   return quoted_etag(response->header("ETag"));
 }
 
-Result<MultipartUpload> S3Client::begin_upload_with_metadata(const std::string& key, const ObjectMetadata& metadata) {
-  DOHLE_TRY(check_key(key));
+Result<MultipartUpload> S3Client::begin_upload(const std::string& key, const ObjectMetadata& metadata) {
   http::ClientRequest request = request_for("POST", key, "uploads=");
   add_object_headers(request, metadata);
   DOHLE_ASSIGN(const http::ClientResponse response, send(request, key));
@@ -192,7 +188,7 @@ Result<> S3Client::abort(const MultipartUpload& upload) {
   return {};
 }
 
-Result<> S3Client::put_tags(const std::string& key, const std::map<std::string, std::string>& tags) {
+Result<> S3Client::put_tags(const std::string& key, const ObjectTags& tags) {
   DOHLE_TRY(check_key(key));
   std::string xml = "<Tagging><TagSet>";
   for (const auto& [name, value] : tags) {
@@ -238,8 +234,6 @@ http::ClientRequest S3Client::list_request(const ListRequest& listing) const {
   return request_for("GET", "", query);
 }
 
-Result<ListPage> S3Client::parse_page(std::string_view body, std::string_view name) const {
-  return parse_listing(body, name);
-}
+std::optional<ListPage> S3Client::parse_page(std::string_view body) const { return parse_listing(body); }
 
 }  // namespace dohle::objects

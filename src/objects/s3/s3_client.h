@@ -1,12 +1,9 @@
 // S3Client: the REST API of S3 as a RestClient.
 #pragma once
 
-#include <cstddef>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <objects/s3_store.h>
 
@@ -30,17 +27,12 @@ class S3Client final : public RestClient {
       : RestClient(context, std::move(send)), options_(std::move(options)), address_(std::move(address)) {}
 
   [[nodiscard]] Result<> check_bucket();
-  [[nodiscard]] Result<> put_tags(const std::string& key, const std::map<std::string, std::string>& tags);
-  [[nodiscard]] Result<std::string> put_with_metadata(const std::string& key, std::string_view bytes,
-                                                      const WriteCondition& condition, const ObjectMetadata& metadata);
-  [[nodiscard]] Result<MultipartUpload> begin_upload_with_metadata(const std::string& key,
-                                                                   const ObjectMetadata& metadata);
+  [[nodiscard]] Result<> put_tags(const std::string& key, const ObjectTags& tags);
   [[nodiscard]] Result<std::string> read_metadata(const std::string& key, const std::string& name);
 
-  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition) override {
-    return put_with_metadata(key, bytes, condition, {});
-  }
-  Result<MultipartUpload> begin_upload(const std::string& key) override { return begin_upload_with_metadata(key, {}); }
+  Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition,
+                          const ObjectMetadata& metadata) override;
+  Result<MultipartUpload> begin_upload(const std::string& key, const ObjectMetadata& metadata) override;
   Result<std::string> put_part(MultipartUpload& upload, std::string_view bytes) override;
   Result<std::string> complete(const MultipartUpload& upload, const WriteCondition& condition) override;
   Result<> abort(const MultipartUpload& upload) override;
@@ -49,7 +41,7 @@ class S3Client final : public RestClient {
  private:
   [[nodiscard]] http::ClientRequest object_request(std::string method, const std::string& key) const override;
   [[nodiscard]] http::ClientRequest list_request(const ListRequest& listing) const override;
-  [[nodiscard]] Result<ListPage> parse_page(std::string_view body, std::string_view name) const override;
+  [[nodiscard]] std::optional<ListPage> parse_page(std::string_view body) const override;
   void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const override;
   std::optional<Error> error_of(const http::ClientRequest& request, const http::ClientResponse& response,
                                 std::string_view name) override;

@@ -63,7 +63,7 @@ TEST_F(S3ClientTest, HeadTellsAMissingBucketFromAMissingObject) {
 TEST_F(S3ClientTest, RefreshesCredentialsThatTheServerRejects) {
   server_.respond_with_error(400, "ExpiredToken");
   server_.respond(200, "", {{"etag", "\"e\""}});
-  EXPECT_EQ(client_.put("k", "x", WriteCondition::if_absent()).value(), "\"e\"");
+  EXPECT_EQ(client_.put("k", "x", WriteCondition::if_absent(), {}).value(), "\"e\"");
   EXPECT_THAT(server_.requests.back(), testing::AllOf(HasSubstr("Credential=key2/"), HasSubstr("if-none-match: *")));
 }
 

@@ -2,42 +2,26 @@
 
 #include <utility>
 
-#include <base/crc32c.h>
-
 #include "rest/rest_store.h"
 #include "s3/s3_client.h"
 
 namespace dohle::objects {
 namespace {
 
-class LiveS3Store final : public RestStore<S3Store> {
+class S3Store final : public RestStore {
  public:
   using RestStore::RestStore;
 
-  runtime::Task<Result<WriteReceipt>> put_with_metadata(std::string key, std::string_view bytes,
-                                                        WriteCondition condition, ObjectMetadata metadata) override {
-    return pool().call<WriteReceipt>([key = std::move(key), bytes, condition = std::move(condition),
-                                      metadata = std::move(metadata)](RestClient& client) -> Result<WriteReceipt> {
-      DOHLE_ASSIGN(std::string etag, static_cast<S3Client&>(client).put_with_metadata(key, bytes, condition, metadata));
-      return WriteReceipt{bytes.size(), crc32c(as_bytes(bytes)), std::move(etag)};
-    });
-  }
-  runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload_with_metadata(std::string key,
-                                                                            ObjectMetadata metadata) override {
-    return pool().begin_upload([key = std::move(key), metadata = std::move(metadata)](RestClient& client) {
-      return static_cast<S3Client&>(client).begin_upload_with_metadata(key, metadata);
-    });
-  }
   runtime::Task<Result<std::string>> read_metadata(std::string key, std::string name) override {
-    return pool().call<std::string>([key = std::move(key), name = std::move(name)](RestClient& client) {
+    return call<std::string>([key = std::move(key), name = std::move(name)](RestClient& client) {
       return static_cast<S3Client&>(client).read_metadata(key, name);
     });
   }
   runtime::Task<Result<>> check_bucket() override {
-    return pool().call<void>([](RestClient& client) { return static_cast<S3Client&>(client).check_bucket(); });
+    return call<void>([](RestClient& client) { return static_cast<S3Client&>(client).check_bucket(); });
   }
-  runtime::Task<Result<>> put_tags(std::string key, std::map<std::string, std::string> tags) override {
-    return pool().call<void>([key = std::move(key), tags = std::move(tags)](RestClient& client) {
+  runtime::Task<Result<>> put_tags(std::string key, ObjectTags tags) override {
+    return call<void>([key = std::move(key), tags = std::move(tags)](RestClient& client) {
       return static_cast<S3Client&>(client).put_tags(key, tags);
     });
   }
@@ -45,9 +29,9 @@ class LiveS3Store final : public RestStore<S3Store> {
 
 }  // namespace
 
-Result<std::unique_ptr<S3Store>> make_s3_store(S3Options options,
-                                               std::vector<std::unique_ptr<runtime::IoThread>> threads,
-                                               runtime::FileSystem& files, const runtime::Clock& clock) {
+Result<std::unique_ptr<ObjectStore>> make_s3_store(S3Options options,
+                                                   std::vector<std::unique_ptr<runtime::IoThread>> threads,
+                                                   runtime::FileSystem& files, const runtime::Clock& clock) {
   constexpr std::size_t kAes256KeyBytes = 32;
   if (!options.customer_key.empty() && options.customer_key.size() != kAes256KeyBytes) {
     return fail(Errc::kInvalidConfig, "the customer's key for server-side encryption must have 256 bits");
@@ -59,13 +43,13 @@ Result<std::unique_ptr<S3Store>> make_s3_store(S3Options options,
   const auto fetch = [source = options.credentials](const CredentialsContext& context) {
     return source.source == CredentialsSource::kAnonymous ? Credentials() : fetch_credentials(source, context);
   };
-  auto pool = std::make_unique<ConnectionPool>(
-      "s3://" + options.bucket, retries, CredentialsContext{options.environment, files, clock, address.region}, fetch);
+  auto store = std::make_unique<S3Store>("s3://" + options.bucket, retries,
+                                         CredentialsContext{options.environment, files, clock, address.region}, fetch);
   DOHLE_TRY(
-      pool->open(options.http, address.server.is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
+      store->open(options.http, address.server.is_https, std::move(threads), [&](RestContext& context, HttpSend send) {
         return std::make_unique<S3Client>(context, std::move(send), options, address);
       }));
-  return std::make_unique<LiveS3Store>(std::move(pool));
+  return store;
 }
 
 }  // namespace dohle::objects

@@ -3,11 +3,9 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 
-#include <connect/config.h>
-#include <objects/s3_store.h>
+#include <objects/object_store.h>
 #include <runtime/live/guest_shard.h>
 
 namespace dohle::connect {
@@ -15,9 +13,7 @@ namespace dohle::connect {
 // Used by one thread at a time, except for cancel().
 class BlockingStore {
  public:
-  // `s3` is the same store if it is S3. Others have no tags and store no topic ids.
-  explicit BlockingStore(std::unique_ptr<objects::ObjectStore> store, objects::S3Store* s3 = nullptr)
-      : store_(std::move(store)), s3_(s3) {}
+  explicit BlockingStore(std::unique_ptr<objects::ObjectStore> store) : store_(std::move(store)) {}
 
   // Its calls are passed to wait().
   [[nodiscard]] objects::ObjectStore& calls() { return *store_; }
@@ -29,23 +25,21 @@ class BlockingStore {
     if (!*out && objects::is_transient(out->error())) return fail(Errc::kClosed, std::move(out->error().message));
     return std::move(*out);
   }
-  void run(runtime::Task<void> call);
-
-  [[nodiscard]] Result<> check_bucket();
-  // These two store the id of the records' topic in the object's metadata.
-  [[nodiscard]] Result<objects::WriteReceipt> put(const std::string& key, std::string_view bytes,
-                                                  const objects::WriteCondition& condition,
-                                                  const std::string& topic_id);
-  // The call is passed to wait().
-  [[nodiscard]] runtime::Task<Result<std::unique_ptr<objects::Upload>>> begin_upload(const std::string& key,
-                                                                                     const std::string& topic_id);
-  // Empty for an object of release 1.0 or of another program.
-  [[nodiscard]] Result<std::string> read_topic_id(const std::string& key);
-  [[nodiscard]] Result<> put_tags(const std::string& key, const PropertyMap& tags);
+  void run(runtime::Task<void> call) {
+    bool has_ended = false;
+    guest_.run([&] { runtime::spawn(run_and_signal(std::move(call), has_ended)); });
+    guest_.work_until([&] { return has_ended; }, std::nullopt);
+  }
   // Fails the current call and all later ones.
-  void cancel();
+  void cancel() {
+    guest_.shard().executor().post([this] { store_->cancel(); });
+  }
 
  private:
+  static runtime::Task<void> run_and_signal(runtime::Task<void> call, bool& has_ended) {
+    co_await std::move(call);
+    has_ended = true;
+  }
   template <typename R>
   static runtime::Task<void> assign_result(runtime::Task<R> call, std::optional<R>& out) {
     out.emplace(co_await std::move(call));
@@ -53,11 +47,6 @@ class BlockingStore {
 
   runtime::GuestShard guest_{runtime::GuestShard::Drive::kByCaller};
   std::unique_ptr<objects::ObjectStore> store_;
-  objects::S3Store* s3_;
 };
-
-// By the connector's settings. Sends nothing yet. `files` and `clock` outlive the store.
-[[nodiscard]] Result<std::unique_ptr<BlockingStore>> open_s3_store(const Config& config, runtime::FileSystem& files,
-                                                                   const runtime::Clock& clock);
 
 }  // namespace dohle::connect

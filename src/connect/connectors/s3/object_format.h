@@ -73,7 +73,6 @@ class ObjectBuilder {
   ObjectBuilder(const ObjectFormat& format, const EncodedDatum& first, std::string_view key);
   ObjectBuilder(const ObjectBuilder&) = delete;
   ObjectBuilder& operator=(const ObjectBuilder&) = delete;
-  ~ObjectBuilder() = default;
 
   void append(const EncodedDatum& datum);
   // Nothing may be appended afterwards. May be called again.

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <string_view>
-#include <utility>
 
+#include <absl/time/civil_time.h>
 #include <absl/time/time.h>
 #include <base/ascii.h>
 #include <fmt/format.h>
@@ -48,7 +48,35 @@ std::optional<std::int64_t> timestamp_in(const SchemaAndValue& field) {
   return field.schema && field.schema->is(kDate) ? *number * kDayMs : *number;
 }
 
+// The letters whose meaning differs from SimpleDateFormat's: Y is the calendar year, and weeks are those of ISO 8601.
+constexpr std::string_view kJodaLetters = "yYxwe";
+
+std::int64_t joda_field(const DatePattern::Piece& piece, absl::CivilDay day) {
+  const int weekday = static_cast<int>(absl::GetWeekday(day)) + 1;  // Monday is 1
+  const absl::CivilDay thursday = day + (4 - weekday);              // decides the year of its week
+  if (piece.letter == 'e') return weekday;
+  if (piece.letter == 'w') return (absl::GetYearDay(thursday) - 1) / 7 + 1;
+  const std::int64_t year = (piece.letter == 'x' ? thursday : day).year();
+  return piece.count == 2 ? year % 100 : year;
+}
+
+// Names of months and days are English.
+bool is_name_piece(const DatePattern::Piece& piece) {
+  return piece.letter == 'E' || piece.letter == 'a' || (piece.letter == 'M' && piece.count >= 3);
+}
+
 }  // namespace
+
+std::string format_path(const DatePattern& pattern, std::int64_t local_ms) {
+  const absl::CivilSecond time = absl::ToCivilSecond(absl::FromUnixMillis(local_ms), absl::UTCTimeZone());
+  std::string out;
+  for (const DatePattern::Piece& piece : pattern.pieces) {
+    out += kJodaLetters.contains(piece.letter)
+               ? fmt::format("{:0{}}", joda_field(piece, absl::CivilDay(time)), piece.count)
+               : piece.format(time, 0);
+  }
+  return out;
+}
 
 Result<ObjectPartitioner> ObjectPartitioner::make(const Config& config) {
   ObjectPartitioner out;
@@ -93,9 +121,14 @@ Result<> ObjectPartitioner::configure_time(const Config& config) {
   if (duration_ms_ <= 0 || duration_ms_ > kMaxPathTimeMs) {
     return fail(Errc::kInvalidConfig, "partition.duration.ms must be a positive duration");
   }
-  DOHLE_ASSIGN(path_format_, PathFormat::make(pattern));
+  path_format_ = DatePattern::parse(pattern, kPathLetters);
+  if (const char c = path_format_->unknown_letter; c != 0) {
+    return fail(
+        Errc::kInvalidConfig,
+        fmt::format("path.format has the letter {}; supported are {}, and text in single quotes", c, kPathLetters));
+  }
   const std::string& locale = config.text("locale");
-  if (path_format_->has_names() && !locale.starts_with("en") && locale != "US") {
+  if (std::ranges::any_of(path_format_->pieces, is_name_piece) && !locale.starts_with("en") && locale != "US") {
     return fail(Errc::kInvalidConfig,
                 fmt::format("locale is '{}'; names in path.format need an English locale", locale));
   }
@@ -156,7 +189,7 @@ Result<RecordPlace> ObjectPartitioner::place_of(const SinkRecord& record, std::i
   if (record.value.value.is_null()) {
     path = tombstone_directory_;
   } else if (path_format_) {
-    path = path_format_->format(floor_to(local_ms(out.timestamp_ms.value_or(0)), duration_ms_));
+    path = format_path(*path_format_, floor_to(local_ms(out.timestamp_ms.value_or(0)), duration_ms_));
   } else if (!fields_.empty()) {
     DOHLE_ASSIGN(path, field_path(record));
   } else {

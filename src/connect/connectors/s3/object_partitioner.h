@@ -9,10 +9,15 @@
 
 #include <connect/connector.h>
 
-#include "connectors/s3/path_format.h"
+#include "data/simple_date_format.h"
 #include "sql/types/time_zone.h"
 
 namespace dohle::connect {
+
+// The supported letters of path.format, which is a Joda-Time pattern such as 'year'=YYYY/'month'=MM.
+inline constexpr std::string_view kPathLetters = "yYxweEMDdaHkKhms";
+// `local_ms` is a local time in milliseconds since 1970, in the years 1 to 9999.
+[[nodiscard]] std::string format_path(const DatePattern& pattern, std::int64_t local_ms);
 
 struct RecordPlace {
   std::string directory;                     // "topics/orders/partition=0"
@@ -41,8 +46,8 @@ class ObjectPartitioner {
   std::string delimiter_;
   std::string tombstone_directory_;
   Affix affix_ = Affix::kNone;
-  std::vector<std::string> fields_;        // of the field partitioner
-  std::optional<PathFormat> path_format_;  // of a time-based partitioner
+  std::vector<std::string> fields_;         // of the field partitioner
+  std::optional<DatePattern> path_format_;  // of a time-based partitioner
   std::int64_t duration_ms_ = 1;
   TimeZone zone_;
   Extractor extractor_ = Extractor::kWallclock;

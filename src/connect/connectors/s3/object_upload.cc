@@ -13,10 +13,10 @@ using objects::WriteReceipt;
 ObjectUpload::ObjectUpload(UploadContext& context, std::string key, std::string topic_id)
     : context_(context),
       key_(std::move(key)),
-      topic_id_(std::move(topic_id)),
-      cutter_(
-          [this] { return context_.store.begin_upload(key_, topic_id_); },
-          context.part_bytes + (context.uses_conditions ? context.random.below((context.part_bytes / 100) + 1) : 0)) {
+      metadata_{{kTopicIdMetadata, std::move(topic_id)}},
+      cutter_(context.store.calls(), key_,
+              context.part_bytes + (context.uses_conditions ? context.random.below((context.part_bytes / 100) + 1) : 0),
+              metadata_) {
   if (context.uses_conditions) condition_ = WriteCondition::if_absent();
 }
 
@@ -34,7 +34,7 @@ Result<> ObjectUpload::send_parts(ObjectBuilder& builder, bool is_last) {
 
 Result<WriteReceipt> ObjectUpload::write_as_one_part(std::string_view bytes) {
   BlockingStore& store = context_.store;
-  DOHLE_ASSIGN(const auto upload, store.wait(store.begin_upload(key_, topic_id_)));
+  DOHLE_ASSIGN(const auto upload, store.wait(store.calls().begin_upload(key_, metadata_)));
   const Result<> sent = store.wait(upload->append(bytes));
   auto receipt = sent ? store.wait(upload->complete(condition_)) : fail(sent.error());
   if (receipt) return receipt;
@@ -43,18 +43,15 @@ Result<WriteReceipt> ObjectUpload::write_as_one_part(std::string_view bytes) {
   return receipt.error().code == Errc::kNotFound ? fail(Errc::kClosed, receipt.error().message) : std::move(receipt);
 }
 
-// One part comes first, so that the ETag of a first write does not return.
-Result<WriteReceipt> ObjectUpload::replace_small_object(std::string_view bytes) {
-  DOHLE_ASSIGN(WriteReceipt receipt, write_as_one_part(bytes));
-  if (receipt.etag != condition_.etag) return receipt;
-  return context_.store.put(key_, bytes, condition_, topic_id_);
-}
-
 Result<WriteReceipt> ObjectUpload::write(ObjectBuilder& builder) {
   BlockingStore& store = context_.store;
   if (cutter_.fits_one_request(builder.bytes())) {
-    if (condition_.kind == WriteCondition::Kind::kIfMatch) return replace_small_object(builder.bytes());
-    return store.put(key_, builder.bytes(), condition_, topic_id_);
+    // A replacement tries one part first, so that the ETag of a first write does not return.
+    if (condition_.kind == WriteCondition::Kind::kIfMatch) {
+      DOHLE_ASSIGN(WriteReceipt receipt, write_as_one_part(builder.bytes()));
+      if (receipt.etag != condition_.etag) return receipt;
+    }
+    return store.wait(store.calls().put(key_, builder.bytes(), condition_, metadata_));
   }
   DOHLE_TRY(send_parts(builder, true));
   // A server may end an upload whose condition fails, and a restarted task would meet the same object again.

@@ -19,6 +19,9 @@
 
 namespace dohle::connect {
 
+// The metadata entry with the id of the records' topic. Objects of release 1.0 and of other programs lack it.
+inline constexpr const char* kTopicIdMetadata = "kafka-topic-id";
+
 // What the uploads of a task share.
 struct UploadContext {
   BlockingStore& store;
@@ -47,13 +50,12 @@ class ObjectUpload {
   [[nodiscard]] Result<> send_parts(ObjectBuilder& builder, bool is_last);
   [[nodiscard]] Result<objects::WriteReceipt> write(ObjectBuilder& builder);
   [[nodiscard]] Result<objects::WriteReceipt> write_as_one_part(std::string_view bytes);
-  [[nodiscard]] Result<objects::WriteReceipt> replace_small_object(std::string_view bytes);
   // Sets the condition for replacing the existing object.
   [[nodiscard]] Result<> prepare_replacement();
 
   UploadContext& context_;
   std::string key_;
-  std::string topic_id_;
+  objects::ObjectMetadata metadata_;
   objects::PartCutter cutter_;
   objects::WriteCondition condition_;
   int conflicts_ = 0;

@@ -157,12 +157,9 @@ Result<> PartitionWriter::upload_due(std::int64_t now_ms) {
       object.reset();
     }
   }
-  return has_ended && !awaits_ownership_check_ ? begin_next_batch() : Result<>();
-}
-
-// Checking the next batch now lets one commit both advance the offset and announce the batch.
-Result<> PartitionWriter::begin_next_batch() {
+  if (!has_ended || awaits_ownership_check_) return {};
   batches_.pop_front();
+  // Checking the next batch now lets one commit both advance the offset and announce the batch.
   if (batches_.empty()) return {};
   return batches_.front().has_ended ? check_existing_objects(batches_.front()) : Result<>();
 }
@@ -188,7 +185,7 @@ Result<> PartitionWriter::check_existing_object(const std::string& key, const Di
   const auto read = store.wait(store.calls().get(key, {0, 1}));
   const Result<objects::ObjectInfo> existing = read ? store.wait(store.calls().head(key)) : fail(read.error());
   if (!existing) return is_worth_another_try(existing.error()) ? fail(existing.error()) : Result<>();
-  DOHLE_ASSIGN(const std::string topic_id, store.read_topic_id(key));
+  DOHLE_ASSIGN(const std::string topic_id, store.wait(store.calls().read_metadata(key, kTopicIdMetadata)));
   const bool is_older =
       existing->modified_ms > 0 && existing->modified_ms + kModifiedPrecisionMs < directory.created_ms;
   if (topic_id.empty() ? !is_older : topic_id == topic_.id) return {};
@@ -206,7 +203,8 @@ Result<> PartitionWriter::tag(const Object& object, const Directory& directory) 
   tags.emplace("startOffset", std::to_string(directory.first_offset));
   tags.emplace("endOffset", std::to_string(directory.last_offset));
   tags.emplace("recordCount", std::to_string(directory.records));
-  Result<> tagged = context_.uploads.store.put_tags(object.upload->key(), tags);
+  BlockingStore& store = context_.uploads.store;
+  Result<> tagged = store.wait(store.calls().put_tags(object.upload->key(), {tags.begin(), tags.end()}));
   if (tagged || context_.config.is("s3.object.behavior.on.tagging.error", "fail")) return tagged;
   log::warn("connect", "The object {} cannot be tagged: {}", object.upload->key(), tagged.error().message);
   return {};

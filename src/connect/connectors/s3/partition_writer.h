@@ -102,7 +102,6 @@ class PartitionWriter {
   // kInvalidConfig if the batch would replace an object that has other records.
   [[nodiscard]] Result<> check_existing_objects(Batch& batch);
   [[nodiscard]] Result<> check_existing_object(const std::string& key, const Directory& directory);
-  [[nodiscard]] Result<> begin_next_batch();
   [[nodiscard]] Result<> tag(const Object& object, const Directory& directory);
 
   WriterContext context_;

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
 
 #include "api/resuming_sink.h"
+#include "connectors/s3/bucket_settings.h"
 #include "connectors/s3/partition_writer.h"
 #include "connectors/s3/s3_settings.h"
 #include "connectors/s3/schema_projection.h"
@@ -87,8 +89,7 @@ class S3SinkTask final : public ResumingSink {
                  config.flag("enable.conditional.writes")} {}
 
   void resume(const SinkPartition& partition, std::string_view metadata, const SinkTopic& topic) override {
-    writers_.try_emplace(partition, WriterContext{config_, partitioner_, formats_, uploads_}, partition, metadata,
-                         topic);
+    writers_.try_emplace(partition, writer_context_, partition, metadata, topic);
   }
 
   void make_due(const SinkPartition& partition) override { writers_.at(partition).rotate(); }
@@ -115,9 +116,8 @@ class S3SinkTask final : public ResumingSink {
       if (*one) encoded[partition].push_back(std::move(**one));
     }
     current_schemas_ = std::move(schemas);
-    const WriterContext context{config_, partitioner_, formats_, uploads_};
     for (const auto& [partition, list] : encoded) {
-      PartitionWriter& writer = writers_.try_emplace(partition, context, partition).first->second;
+      PartitionWriter& writer = writers_.try_emplace(partition, writer_context_, partition).first->second;
       for (const EncodedRecord& record : list) writer.append(record, now_ms);
     }
     return {};
@@ -163,8 +163,7 @@ class S3SinkTask final : public ResumingSink {
       if (bytes > max) largest = &writer;
       max = std::max(max, bytes);
     }
-    const auto part_bytes = static_cast<std::size_t>(config_.number("s3.part.size"));
-    if (largest == nullptr || sum <= std::max(kMaxS3BufferBytes, 2 * part_bytes)) return {};
+    if (largest == nullptr || sum <= std::max(kMaxS3BufferBytes, 2 * uploads_.part_bytes)) return {};
     largest->rotate();
     return largest->upload_due(clock_.wall_ms());
   }
@@ -253,17 +252,27 @@ class S3SinkTask final : public ResumingSink {
   std::unique_ptr<BlockingStore> store_;
   std::unique_ptr<runtime::Random> random_ = runtime::make_system_random();
   UploadContext uploads_;
+  WriterContext writer_context_{config_, partitioner_, formats_, uploads_};
   std::size_t projected_bytes_ = 0;
   std::set<std::string> accepted_directories_;
   std::map<SinkPartition, SchemaRef> current_schemas_;
   std::map<SinkPartition, PartitionWriter> writers_;  // last: they use the others
 };
 
+// Sends nothing yet. `files` and `clock` outlive the store.
+Result<std::unique_ptr<BlockingStore>> open_s3_store(const Config& config, runtime::FileSystem& files,
+                                                     const runtime::Clock& clock) {
+  DOHLE_ASSIGN(objects::S3Options options, s3_options(config));
+  std::vector<std::unique_ptr<runtime::IoThread>> threads;
+  threads.push_back(runtime::make_live_io_thread("dohle-s3"));
+  DOHLE_ASSIGN(auto store, objects::make_s3_store(std::move(options), std::move(threads), files, clock));
+  return std::make_unique<BlockingStore>(std::move(store));
+}
+
 // For the setting that the message starts with.
 ConfigErrors s3_config_error(const Error& error) {
   const std::string first_word = error.message.substr(0, error.message.find_first_of(" :"));
-  const bool is_key = std::ranges::find(s3_keys(), first_word, &ConfigKey::name) != s3_keys().end();
-  if (is_key) return {{first_word, error.message}};
+  if (defines_key(s3_keys(), first_word)) return {{first_word, error.message}};
   return {{error.code == Errc::kAuthenticationFailed ? "aws.access.key.id" : "s3.bucket.name", error.message}};
 }
 
@@ -274,7 +283,7 @@ ConfigErrors check_s3_sink(const Config& config) {
   const auto files = runtime::make_system_files();
   const auto clock = runtime::make_system_clock();
   const auto store = open_s3_store(config, *files, *clock);
-  const Result<> checked = store ? (*store)->check_bucket() : fail(store.error());
+  const Result<> checked = store ? (*store)->wait((*store)->calls().check_bucket()) : fail(store.error());
   return checked ? ConfigErrors() : s3_config_error(checked.error());
 }
 

@@ -24,8 +24,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +54,11 @@ struct WriteCondition {
   [[nodiscard]] static WriteCondition if_absent() { return {Kind::kIfAbsent}; }
   [[nodiscard]] static WriteCondition if_match(std::string etag) { return {Kind::kIfMatch, std::move(etag)}; }
 };
+
+// The user-defined metadata of an object (x-amz-meta-NAME). Names are in lower case, and values in ASCII. Stores other
+// than S3 ignore it.
+using ObjectMetadata = std::map<std::string, std::string>;
+using ObjectTags = std::map<std::string, std::string>;
 
 // What the store has confirmed. S3 verifies each request's body against its digest, and a directory's file is synced
 // and has the right size.
@@ -114,9 +119,11 @@ class ObjectStore {
 
   // `bytes` must stay valid until the call has ended.
   [[nodiscard]] virtual runtime::Task<Result<WriteReceipt>> put(std::string key, std::string_view bytes,
-                                                                WriteCondition condition) = 0;
+                                                                WriteCondition condition,
+                                                                ObjectMetadata metadata = {}) = 0;
   // The store must outlive the upload.
-  [[nodiscard]] virtual runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key) = 0;
+  [[nodiscard]] virtual runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload(std::string key,
+                                                                                    ObjectMetadata metadata = {}) = 0;
   // To read a whole object of bounded size, ask for one byte more than the bound; an empty object then fails with
   // kOffsetOutOfRange. Larger objects are streamed range by range.
   [[nodiscard]] virtual runtime::Task<Result<std::string>> get(std::string key, ByteRange range) = 0;
@@ -128,6 +135,14 @@ class ObjectStore {
   virtual void cancel() = 0;
   // For messages: "s3://bucket", "file:///path". Contains no secret.
   [[nodiscard]] virtual std::string location() const = 0;
+
+  // Only S3 implements the rest.
+  // Empty if the object has no such entry.
+  [[nodiscard]] virtual runtime::Task<Result<std::string>> read_metadata(std::string key, std::string name);
+  // One attempt to find out whether the bucket exists and the credentials are valid. Needs no permission.
+  [[nodiscard]] virtual runtime::Task<Result<>> check_bucket();
+  // kUnsupported in other stores.
+  [[nodiscard]] virtual runtime::Task<Result<>> put_tags(std::string key, ObjectTags tags);
 };
 
 }  // namespace dohle::objects

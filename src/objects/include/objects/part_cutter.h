@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,13 +14,9 @@ namespace dohle::objects {
 // One call at a time. A call that failed may be repeated.
 class PartCutter {
  public:
-  using BeginUpload = std::function<runtime::Task<Result<std::unique_ptr<Upload>>>()>;
-
-  PartCutter(BeginUpload begin_upload, std::size_t part_bytes)
-      : begin_upload_(std::move(begin_upload)), part_bytes_(part_bytes) {}
   // The store outlives the object.
-  PartCutter(ObjectStore& store, std::string key, std::size_t part_bytes)
-      : PartCutter([&store, key = std::move(key)] { return store.begin_upload(key); }, part_bytes) {}
+  PartCutter(ObjectStore& store, std::string key, std::size_t part_bytes, ObjectMetadata metadata = {})
+      : store_(store), key_(std::move(key)), metadata_(std::move(metadata)), part_bytes_(part_bytes) {}
 
   [[nodiscard]] std::size_t parts() const { return parts_; }
   // Whether the whole object is in `pending` and fits into one part, so that ObjectStore::put() can write it.
@@ -42,7 +37,9 @@ class PartCutter {
   [[nodiscard]] runtime::Task<void> abort();
 
  private:
-  BeginUpload begin_upload_;
+  ObjectStore& store_;
+  std::string key_;
+  ObjectMetadata metadata_;
   std::size_t part_bytes_;
   std::unique_ptr<Upload> upload_;
   std::size_t parts_ = 0;

@@ -6,7 +6,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,28 +39,11 @@ struct S3Options {
   runtime::Duration retry_backoff = std::chrono::milliseconds(200);
 };
 
-// The user-defined metadata of an object (x-amz-meta-NAME). Names are in lower case, and values in ASCII.
-using ObjectMetadata = std::map<std::string, std::string>;
-
-class S3Store : public ObjectStore {
- public:
-  [[nodiscard]] virtual runtime::Task<Result<WriteReceipt>> put_with_metadata(std::string key, std::string_view bytes,
-                                                                              WriteCondition condition,
-                                                                              ObjectMetadata metadata) = 0;
-  [[nodiscard]] virtual runtime::Task<Result<std::unique_ptr<Upload>>> begin_upload_with_metadata(
-      std::string key, ObjectMetadata metadata) = 0;
-  // Empty if the object has no such entry.
-  [[nodiscard]] virtual runtime::Task<Result<std::string>> read_metadata(std::string key, std::string name) = 0;
-  // One attempt to find out whether the bucket exists and the credentials are valid. Needs no permission.
-  [[nodiscard]] virtual runtime::Task<Result<>> check_bucket() = 0;
-  [[nodiscard]] virtual runtime::Task<Result<>> put_tags(std::string key, std::map<std::string, std::string> tags) = 0;
-};
-
 // Sends nothing yet, but may read the profile's files. There are as many requests in flight as `threads`, at least one;
 // more calls wait in order. `files` and `clock` are used from those threads, and outlive the store. Fails with
 // kInvalidConfig, or with kUnsupported if libcurl is not installed.
-[[nodiscard]] Result<std::unique_ptr<S3Store>> make_s3_store(S3Options options,
-                                                             std::vector<std::unique_ptr<runtime::IoThread>> threads,
-                                                             runtime::FileSystem& files, const runtime::Clock& clock);
+[[nodiscard]] Result<std::unique_ptr<ObjectStore>> make_s3_store(
+    S3Options options, std::vector<std::unique_ptr<runtime::IoThread>> threads, runtime::FileSystem& files,
+    const runtime::Clock& clock);
 
 }  // namespace dohle::objects
