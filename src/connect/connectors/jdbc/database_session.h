@@ -15,8 +15,9 @@ namespace dohle::connect {
 class DatabaseSession {
  public:
   // `setup` gives a statement to run on each new connection, or an empty string.
-  DatabaseSession(const TaskContext& context, std::function<std::string(const Dialect&)> setup)
-      : config_(context.config), interruption_(context.interruption), setup_(std::move(setup)) {}
+  DatabaseSession(const Config& config, runtime::Cancellation& interruption,
+                  std::function<std::string(const Dialect&)> setup)
+      : config_(config), interruption_(interruption), setup_(std::move(setup)) {}
 
   // Does nothing if connected. With connection.attempts set, the error after the last attempt is not retriable.
   [[nodiscard]] Result<> connect();

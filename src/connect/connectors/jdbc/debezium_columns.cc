@@ -120,8 +120,7 @@ Result<Value> time_in_zone(const Schema& schema, std::string_view text, const Ti
   const auto micros = parse_timestamp("1970-01-01 " + std::string(text.substr(0, end)));
   if (!offset || !micros) return invalid_for(schema);
   const std::int64_t local = *micros - std::int64_t{*offset} * 1'000'000 + zone.local_of(0);
-  DOHLE_ASSIGN(std::string out, time_of_day_text(local - day_of(local) * kMicrosOfDay));
-  return out;
+  return time_of_day_text(local - day_of(local) * kMicrosOfDay);
 }
 
 }  // namespace

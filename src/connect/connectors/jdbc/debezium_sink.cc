@@ -128,9 +128,8 @@ Result<DebeziumColumn::Target> target_of(const Config& translated) {
 
 class DebeziumSinkTask final : public SinkTask {
  public:
-  // `settings` are those that `sink` refers to.
-  DebeziumSinkTask(DebeziumRecords records, std::unique_ptr<const Config> settings, std::unique_ptr<SinkTask> sink)
-      : records_(std::move(records)), settings_(std::move(settings)), sink_(std::move(sink)) {}
+  DebeziumSinkTask(DebeziumRecords records, std::unique_ptr<SinkTask> sink)
+      : records_(std::move(records)), sink_(std::move(sink)) {}
 
   Result<> put(const std::vector<SinkRecord>& records) override {
     std::vector<SinkRecord> rows;
@@ -145,26 +144,18 @@ class DebeziumSinkTask final : public SinkTask {
 
  private:
   DebeziumRecords records_;
-  std::unique_ptr<const Config> settings_;
   std::unique_ptr<SinkTask> sink_;
 };
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature of Plugin::make_sink
 Result<std::unique_ptr<SinkTask>> make_debezium_sink(TaskContext context) {
-  auto settings = std::make_unique<const Config>(translated_settings(context.config));
-  DOHLE_ASSIGN(const DebeziumColumn::Target target, target_of(*settings));
-  SinkOptions options = SinkOptions::from(*settings);
+  Config settings = translated_settings(context.config);
+  DOHLE_ASSIGN(const DebeziumColumn::Target target, target_of(settings));
+  SinkOptions options = SinkOptions::from(settings);
   options.has_column_types = true;
   options.evolution_setting = "schema.evolution=basic";
-  auto sink = make_jdbc_sink_task({.config = *settings,
-                                   .task = context.task,
-                                   .tasks = context.tasks,
-                                   .stored_offset = std::move(context.stored_offset),
-                                   .interruption = context.interruption,
-                                   .files = context.files,
-                                   .clock = context.clock},
-                                  std::move(options));
-  return std::make_unique<DebeziumSinkTask>(DebeziumRecords(context.config, target), std::move(settings),
-                                            std::move(sink));
+  auto sink = make_jdbc_sink_task(context, std::move(settings), std::move(options));
+  return std::make_unique<DebeziumSinkTask>(DebeziumRecords(context.config, target), std::move(sink));
 }
 
 ConfigErrors check_debezium_sink(const Config& config) {

@@ -16,6 +16,7 @@ namespace dohle::connect {
 
 struct SinkOptions;
 // The task of jdbc_sink(), for a connector that translates its own settings and records.
-[[nodiscard]] std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, SinkOptions options);
+[[nodiscard]] std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, Config config,
+                                                            SinkOptions options);
 
 }  // namespace dohle::connect

@@ -18,7 +18,6 @@
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
 #include "sql/url/jdbc_url.h"
-#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {
@@ -102,12 +101,12 @@ const ConfigKeys& keys() {
 
 class JdbcSinkTask final : public SinkTask {
  public:
-  JdbcSinkTask(const TaskContext& context, SinkOptions options)
-      : config_(context.config),
+  JdbcSinkTask(const TaskContext& context, Config config, SinkOptions options)
+      : config_(std::move(config)),
         clock_(context.clock),
         interruption_(context.interruption),
         options_(std::move(options)),
-        session_(context, [this](const Dialect& dialect) {
+        session_(config_, interruption_, [this](const Dialect& dialect) {
           return options_.key == KeyMode::kNone ? "" : dialect.keep_zero_keys_sql();
         }) {}
 
@@ -307,12 +306,11 @@ class JdbcSinkTask final : public SinkTask {
     const std::vector<std::string> types = list_items(ascii_lower(config_.text("table.types")));
     if (types.empty()) return {};
     const TableName& name = table.name();
-    const auto [sql, parameters] = session_.dialect().tables("", name.size() > 1 ? name[name.size() - 2] : "");
-    DOHLE_ASSIGN(const SqlRows rows, session_.database().run(sql, parameters));
+    const SqlStatement listing = session_.dialect().tables("", name.size() > 1 ? name[name.size() - 2] : "");
+    DOHLE_ASSIGN(const SqlRows rows, session_.database().run_query(listing));
     for (std::size_t row = 0; row < rows.size(); ++row) {
-      const bool is_it =
-          session_.dialect().same_name(rows.at(row, 1).value_or(""), name.back()) && rows.at(row, 3) != "1";
-      if (is_it && std::ranges::find(types, ascii_lower(rows.at(row, 2).value_or(""))) != types.end()) return {};
+      const bool is_it = session_.dialect().same_name(rows.text(row, 1), name.back()) && rows.at(row, 3) != "1";
+      if (is_it && std::ranges::find(types, ascii_lower(rows.text(row, 2))) != types.end()) return {};
     }
     return fail(Errc::kInvalidConfig,
                 fmt::format("the type of {} is not in table.types", session_.dialect().quoted(name)));
@@ -323,14 +321,13 @@ class JdbcSinkTask final : public SinkTask {
     const Dialect& dialect = session_.dialect();
     const auto [sql, parameters] = dialect.unique_columns(table.name());
     if (sql.empty()) return {};
-    auto rows = session_.database().run(sql, parameters);
-    if (!rows) return fail(rows.error());
+    DOHLE_ASSIGN(const SqlRows rows, session_.database().run(sql, parameters));
     const std::span<const SinkTable::Column> keys(table.columns().data(), table.keys());
     std::map<std::string_view, bool> indices;  // whether all columns of each are keys
-    for (std::size_t row = 0; row < rows->size(); ++row) {
-      const auto column = rows->at(row, 1);
+    for (std::size_t row = 0; row < rows.size(); ++row) {
+      const auto column = rows.at(row, 1);
       const auto is_it = [&](const SinkTable::Column& key) { return !column || dialect.same_name(key.name, *column); };
-      bool& decides = indices.try_emplace(*rows->at(row, 0), true).first->second;
+      bool& decides = indices.try_emplace(*rows.at(row, 0), true).first->second;
       decides = decides && std::ranges::any_of(keys, is_it);
     }
     if (std::ranges::any_of(indices, &std::pair<const std::string_view, bool>::second)) return {};
@@ -353,7 +350,7 @@ class JdbcSinkTask final : public SinkTask {
     return {};
   }
 
-  const Config& config_;
+  const Config config_;
   runtime::Clock& clock_;
   runtime::Cancellation& interruption_;
   SinkOptions options_;
@@ -408,8 +405,8 @@ ConfigKeys sink_vendor_keys() {
   };
 }
 
-std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, SinkOptions options) {
-  return std::make_unique<JdbcSinkTask>(context, std::move(options));
+std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, Config config, SinkOptions options) {
+  return std::make_unique<JdbcSinkTask>(context, std::move(config), std::move(options));
 }
 
 Plugin jdbc_sink() {
@@ -418,7 +415,7 @@ Plugin jdbc_sink() {
           .check = check_sink,
           .tasks = [](const Config& /*config*/, std::size_t most) { return most; },
           .make_sink = [](TaskContext context) -> Result<std::unique_ptr<SinkTask>> {
-            return make_jdbc_sink_task(context, SinkOptions::from(context.config));
+            return make_jdbc_sink_task(context, context.config, SinkOptions::from(context.config));
           },
           .permit = permit_files,
           .takes_key = is_driver_property};

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <base/crc32c.h>
@@ -38,7 +39,8 @@ ConfigKeys type_mapping_keys() {
       {.name = "timestamp.granularity",
        .otherwise = "connect_logical",
        .about = "What dates with a time become: Connect's Timestamp in ms, or numbers or strings with more precision.",
-       .allowed = timestamp_forms()},
+       .allowed = {"connect_logical", "micros_long", "nanos_long", "micros_string", "nanos_string",
+                   "nanos_iso_datetime_string", "micros_iso_datetime_string"}},
   };
 }
 
@@ -97,6 +99,14 @@ const ConfigKeys& keys() {
   return kKeys;
 }
 
+// For a setting whose allowed words are in the order of the enumerators. Any other value gives the first.
+template <typename Enum>
+Enum enum_setting(const Config& config, std::string_view name) {
+  const ConfigKey& key = *find_by(keys(), &ConfigKey::name, name);
+  const std::string_view* word = find_allowed(key, config.text(name));
+  return static_cast<Enum>(word == nullptr ? 0 : word - key.allowed.data());
+}
+
 const std::string& query_of(const Config& config) {
   return config.text(config.text("query.masked").empty() ? "query" : "query.masked");
 }
@@ -108,8 +118,8 @@ std::string isolation_statement(const Config& config, const Dialect& dialect) {
 }
 
 Result<SourceRows::Options> row_options(const Config& config) {
-  SourceRows::Options out{.form = timestamp_form(config.text("timestamp.granularity")),
-                          .mapping = numeric_mapping(config.text("numeric.mapping"))};
+  SourceRows::Options out{.form = enum_setting<TimestampForm>(config, "timestamp.granularity"),
+                          .mapping = enum_setting<NumericMapping>(config, "numeric.mapping")};
   if (config.flag("numeric.precision.mapping") && out.mapping == NumericMapping::kNone) {
     out.mapping = NumericMapping::kPrecisionOnly;
   }
@@ -144,8 +154,9 @@ class JdbcSourceTask final : public SourceTask {
         config_(context_.config),
         choice_(std::move(choice)),
         options_(options),
-        mode_(source_mode(config_.text("mode"))),
-        session_(context_, [this](const Dialect& dialect) { return isolation_statement(config_, dialect); }) {}
+        mode_(enum_setting<SourceMode>(config_, "mode")),
+        session_(config_, context_.interruption,
+                 [this](const Dialect& dialect) { return isolation_statement(config_, dialect); }) {}
 
   Result<std::vector<SourceRecord>> poll() override {
     if (bad_row_) return std::vector<SourceRecord>{*bad_row_};
@@ -224,7 +235,11 @@ class JdbcSourceTask final : public SourceTask {
 
   Result<std::vector<SourceRecord>> read() {
     if (open_ == nullptr) {
-      DOHLE_TRY(look_for_tables());
+      if (const runtime::MonotonicTime start = context_.clock.now(); start >= next_look_) {
+        expire_identities();
+        DOHLE_TRY(query_of(config_).empty() ? refresh_tables() : refresh_query());
+        next_look_ = start + std::chrono::milliseconds(config_.number("table.poll.interval.ms"));
+      }
       const runtime::MonotonicTime now = context_.clock.now();
       const auto next = std::ranges::min_element(readings_, {}, [](const auto& entry) { return entry.second.due; });
       if (next == readings_.end() || next->second.due > now) {
@@ -275,8 +290,7 @@ class JdbcSourceTask final : public SourceTask {
     const std::string cursor = dialect.time_of(query.timestamps.front());
     const auto found = session_.database().run(fmt::format("SELECT MAX({}) FROM {}", cursor, reading.table.from));
     if (!found) return is_worth_another_try(found.error()) ? fail(found.error()) : Result<>();
-    const std::string_view text = found->size() == 1 ? found->at(0, 0).value_or("") : "";
-    const std::int64_t maximum = dialect.micros_of(text).value_or(INT64_MIN);
+    const std::int64_t maximum = dialect.micros_of(found->text(0, 0)).value_or(INT64_MIN);
     reading.missed.note_maximum(maximum, now, std::chrono::milliseconds(query.delay_ms));
     return {};
   }
@@ -294,31 +308,21 @@ class JdbcSourceTask final : public SourceTask {
     }
   }
 
-  // A user who may not list tables still has the identity of the server.
-  Result<> identify_query() {
+  Result<> refresh_query() {
+    DOHLE_TRY(check_query_zones(session_.database(), query_of(config_)));
+    if (readings_.empty()) DOHLE_TRY(add({}));
     if (mode_ == SourceMode::kBulk) return {};
+    // A user who may not list tables still has the identity of the server.
     auto tables = list_tables(session_.database(), config_);
     if (!tables && is_worth_another_try(tables.error())) return fail(tables.error());
     readings_.begin()->second.source = query_source(query_of(config_), std::move(tables).value_or(std::vector<SourceTable>()));
     return {};
   }
 
-  Result<> look_for_tables() {
-    const runtime::MonotonicTime now = context_.clock.now();
-    if (now < next_look_) return {};
-    expire_identities();
-    if (!query_of(config_).empty()) {
-      DOHLE_TRY(check_query_zones(session_.database(), query_of(config_)));
-      if (readings_.empty()) DOHLE_TRY(add({}));
-      DOHLE_TRY(identify_query());
-      next_look_ = now + std::chrono::milliseconds(config_.number("table.poll.interval.ms"));
-      return {};
-    }
+  Result<> refresh_tables() {
     DOHLE_ASSIGN(std::vector<SourceTable> tables, list_tables(session_.database(), config_));
     DOHLE_ASSIGN(tables, choice_.choose(std::move(tables)));
-    std::erase_if(readings_, [&](const auto& entry) {
-      return std::ranges::find(tables, entry.first, &SourceTable::full_name) == tables.end();
-    });
+    std::erase_if(readings_, [&](const auto& entry) { return !find_by(tables, &SourceTable::full_name, entry.first); });
     const std::string missing = fmt::format("{}", fmt::join(choice_.missing(tables), ", "));
     // Retriable, so that the task's status shows what it waits for.
     if (tables.empty()) {
@@ -339,7 +343,6 @@ class JdbcSourceTask final : public SourceTask {
       }
       DOHLE_TRY(check_cursor_columns(readings_.at(name)));
     }
-    next_look_ = now + std::chrono::milliseconds(config_.number("table.poll.interval.ms"));
     return {};
   }
 
@@ -444,7 +447,7 @@ class JdbcSourceTask final : public SourceTask {
     const bool is_session_time = column.is_in_session_zone || (column.is_local && options_.times.zone.is_utc());
     if (!is_session_time) return context_.clock.wall_ms() * 1000;
     DOHLE_ASSIGN(const SqlRows now, session_.database().run(std::string(session_.dialect().traits().local_time_sql)));
-    DOHLE_ASSIGN(const std::int64_t shown, parse_timestamp(now.size() == 1 ? now.at(0, 0).value_or("") : ""));
+    DOHLE_ASSIGN(const std::int64_t shown, parse_timestamp(now.text(0, 0)));
     return options_.times.zone.moment_of(shown);
   }
 
@@ -519,7 +522,7 @@ ConfigErrors check_source(const Config& config) {
   const auto choice = TableChoice::of(config);
   if (!choice) return {choice.error()};
   ConfigErrors out;
-  const SourceMode mode = source_mode(config.text("mode"));
+  const SourceMode mode = enum_setting<SourceMode>(config, "mode");
   if (mode >= SourceMode::kTimestamp && config.list("timestamp.column.name").empty() &&
       config.list("timestamp.columns.mapping").empty()) {
     out.push_back(

@@ -104,9 +104,7 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
         column.schema->type == Type::kString || (column.schema->type == Type::kInt64 && !column.schema->is(kTimestamp));
     column.is_epoch_time =
         can_count && std::ranges::find(options.timestamp_fields, column.name) != options.timestamp_fields.end();
-  }
-  if (!options.quotes) {
-    for (Column& column : out.columns_) column.name = dialect.unquoted(column.name);
+    if (!options.quotes) column.name = dialect.unquoted(column.name);
   }
   out.stored_.resize(out.columns_.size());
   return out;

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "data/json_members.h"
-#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {
@@ -60,12 +59,6 @@ std::string bare_query(std::string_view query) {
 
 std::string subquery(std::string_view query, const DialectTraits& traits) {
   return fmt::format("({}) {}query", bare_query(query), traits.alias_keyword);
-}
-
-SourceMode source_mode(std::string_view text) {
-  if (text == "incrementing") return SourceMode::kIncrementing;
-  if (text == "timestamp") return SourceMode::kTimestamp;
-  return text == "timestamp+incrementing" ? SourceMode::kTimestampIncrementing : SourceMode::kBulk;
 }
 
 SourcePosition SourcePosition::from(const Value& offset) {

@@ -13,8 +13,8 @@
 
 namespace dohle::connect {
 
+// In the order of the values of the setting `mode`.
 enum class SourceMode : std::uint8_t { kBulk, kIncrementing, kTimestamp, kTimestampIncrementing };
-[[nodiscard]] SourceMode source_mode(std::string_view text);
 
 // The last row that was read, as far as the mode looks at it.
 struct SourcePosition {

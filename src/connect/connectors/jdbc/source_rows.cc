@@ -29,6 +29,37 @@ SchemaRef with_precision(SchemaRef decimal, const SqlRows::Column& column, std::
   return std::make_shared<const Schema>(std::move(out));
 }
 
+SchemaRef timestamp_schema(TimestampForm form, bool optional) {
+  if (form == TimestampForm::kLogical) return logical_schema(kTimestamp, optional);
+  const bool is_number = form == TimestampForm::kMicrosLong || form == TimestampForm::kNanosLong;
+  return schema_of(is_number ? Type::kInt64 : Type::kString, optional);
+}
+
+// `moment` is in microseconds since 1970, and `nanos` is 0 to 999. An ISO string has the local time of `zone`.
+Result<Value> timestamp_value(TimestampForm form, std::int64_t moment, const TimeZone& zone, std::int64_t nanos) {
+  switch (form) {
+    case TimestampForm::kMicrosLong:
+      return moment;
+    case TimestampForm::kNanosLong:
+      if (moment <= (INT64_MAX - nanos) / 1000 && moment >= INT64_MIN / 1000) return moment * 1000 + nanos;
+      return fail(Errc::kMalformed, "nanoseconds in 64 bits only cover the years 1678 to 2262");
+    case TimestampForm::kMicrosString:
+      return std::to_string(moment);
+    case TimestampForm::kNanosString:
+      return fmt::format("{}", __int128_t{moment} * 1000 + nanos);
+    case TimestampForm::kIsoString:
+    case TimestampForm::kMicrosIsoString: {
+      std::string out = timestamp_text(zone.local_of(moment)) +
+                        (form == TimestampForm::kIsoString ? fmt::format("{:03}", nanos) : "");
+      std::ranges::replace(out, ' ', 'T');
+      return out;
+    }
+    case TimestampForm::kLogical:
+      break;
+  }
+  return ms_of(moment);
+}
+
 }  // namespace
 
 SourceRows::SourceRows(Options options, Origin origin, SourceQuery query, SourcePosition position,
@@ -159,7 +190,7 @@ void SourceRows::update_schema(const SqlRows& rows) {
     if (type->is(kTime) && column.is_local) temporal_[index] = Temporal::kClock;
     if (type->is(kTimestamp)) {
       temporal_[index] = Temporal::kInstant;
-      type = schema_of(options_.form, optional);
+      type = timestamp_schema(options_.form, optional);
     }
     schema.fields.push_back({column.name, std::move(type)});
   }
@@ -205,8 +236,8 @@ Result<Value> SourceRows::value_at(const SqlRows::Column& column, std::size_t in
   DOHLE_ASSIGN(std::int64_t micros, dialect_->micros_of(text));
   micros = times.read_date(micros);
   if (temporal_[index] == Temporal::kInstant) {
-    return value_of(options_.form, shows_wall_clock(column) ? times.zone.moment_of(micros) : micros, times.zone,
-                    nanos_of(text));
+    return timestamp_value(options_.form, shows_wall_clock(column) ? times.zone.moment_of(micros) : micros, times.zone,
+                           nanos_of(text));
   }
   if (micros % kMicrosOfDay != 0) return fail(Errc::kMalformed, fmt::format("the date '{}' has a time of day", text));
   return day_of(micros);

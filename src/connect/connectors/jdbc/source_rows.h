@@ -11,9 +11,19 @@
 
 #include "connectors/jdbc/source_query.h"
 #include "sql/dialects/time_rules.h"
-#include "sql/types/timestamp_form.h"
 
 namespace dohle::connect {
+
+// In the order of the values of timestamp.granularity.
+enum class TimestampForm : std::uint8_t {
+  kLogical,  // Connect's Timestamp, in milliseconds
+  kMicrosLong,
+  kNanosLong,
+  kMicrosString,
+  kNanosString,
+  kIsoString,        // "2026-12-23T01:02:03.000004000"
+  kMicrosIsoString,  // "2026-12-23T01:02:03.000004"
+};
 
 class SourceRows {
  public:

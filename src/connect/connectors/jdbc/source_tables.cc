@@ -50,17 +50,15 @@ Result<> check_query_zones(Database& database, const std::string& query) {
 }
 
 Result<std::vector<SourceTable>> list_tables(Database& database, const Config& config) {
-  const auto [sql, parameters] =
-      database.dialect().tables(config.text("catalog.pattern"), config.text("schema.pattern"));
-  auto rows = database.run(sql, parameters);
-  if (!rows) return fail(rows.error());
+  const SqlStatement listing = database.dialect().tables(config.text("catalog.pattern"), config.text("schema.pattern"));
+  DOHLE_ASSIGN(const SqlRows rows, database.run_query(listing));
   std::vector<SourceTable> out;
-  for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.schema = rows->text(row, 0),
-                   .name = rows->text(row, 1),
-                   .type = rows->text(row, 2),
-                   .is_in_other_database = rows->at(row, 3) == "1",
-                   .catalog = std::string(rows->columns().size() > 4 ? rows->at(row, 4).value_or("") : "")});
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    out.push_back({.schema = rows.text(row, 0),
+                   .name = rows.text(row, 1),
+                   .type = rows.text(row, 2),
+                   .is_in_other_database = rows.at(row, 3) == "1",
+                   .catalog = rows.columns().size() > 4 ? rows.text(row, 4) : ""});
   }
   return out;
 }

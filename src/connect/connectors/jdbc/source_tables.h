@@ -1,7 +1,6 @@
 // The tables that a source finds, and what their columns promise.
 #pragma once
 
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>

@@ -200,7 +200,7 @@ TEST(SourcePosition, IsKeptToTheMicrosecond) {
 
 TEST(ColumnTypes, GoThereAndBack) {
   const auto same = [](const SchemaRef& schema, std::string_view text, std::string_view back) {
-    const auto value = value_of_column(*schema, text);
+    const auto value = postgres_dialect().value_of(*schema, text);
     ASSERT_TRUE(value) << value.error().message;
     EXPECT_EQ(**column_text(*schema, *value), back);
   };
@@ -212,10 +212,10 @@ TEST(ColumnTypes, GoThereAndBack) {
   same(decimal_schema(3), "-1.5", "-1.500");
   same(schema_of(Type::kBytes), "\\x00ff", "\\x00ff");
   same(schema_of(Type::kFloat64), "NaN", "NaN");
-  EXPECT_FALSE(value_of_column(*logical_schema(kTimestamp), "infinity"));
-  EXPECT_FALSE(value_of_column(*logical_schema(kTimestamp), "2026-12-23 soon"));
-  EXPECT_FALSE(value_of_column(*logical_schema(kTime), "25:00:00"));
-  EXPECT_FALSE(value_of_column(*schema_of(Type::kInt64), "18446744073709551615"));
+  EXPECT_FALSE(postgres_dialect().value_of(*logical_schema(kTimestamp), "infinity"));
+  EXPECT_FALSE(postgres_dialect().value_of(*logical_schema(kTimestamp), "2026-12-23 soon"));
+  EXPECT_FALSE(postgres_dialect().value_of(*logical_schema(kTime), "25:00:00"));
+  EXPECT_FALSE(postgres_dialect().value_of(*schema_of(Type::kInt64), "18446744073709551615"));
   EXPECT_FALSE(column_text(*schema_of(Type::kString), std::string("a\0b", 3)));
   EXPECT_EQ(decimal_schema(2)->scale(),
             schema_of_column({.name = "x", .type = SqlType::kDecimal, .modifier = (12 << 16 | 2) + 4}, false,

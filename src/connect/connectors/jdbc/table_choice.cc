@@ -12,7 +12,6 @@
 
 #include "sql/url/jdbc_url.h"
 #include "sql/url/mariadb_options.h"
-#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {
@@ -102,8 +101,7 @@ std::expected<TableChoice, ConfigError> TableChoice::of(const Config& config) {
                                      {"table.exclude.list", &out.excluded_},
                                      {"timestamp.columns.mapping", &out.timestamp_mappings_},
                                      {"incrementing.column.mapping", &out.incrementing_mappings_}}) {
-    DOHLE_ASSIGN(auto found, read(config, key));
-    *entries = std::move(found);
+    DOHLE_ASSIGN(*entries, read(config, key));
   }
   for (const std::string& type : config.list("table.types")) {
     const std::string& wanted = out.types_.emplace_back(ascii_lower(type));

@@ -73,8 +73,8 @@ std::vector<SqlStatement> storage_queries(const Dialect& dialect, const std::vec
 
 Result<std::uint32_t> read_storage_checksum(Database& database, const IdentifiedSource& source) {
   std::uint32_t sum = 0;
-  for (const auto& [sql, parameters] : storage_queries(database.dialect(), source.tables)) {
-    const auto rows = database.run(sql, parameters);
+  for (const SqlStatement& query : storage_queries(database.dialect(), source.tables)) {
+    const auto rows = database.run_query(query);
     if (!rows && is_worth_another_try(rows.error())) return fail(rows.error());
     if (rows) sum = last_row_checksum(*rows, sum);
   }

@@ -11,6 +11,7 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
+#include "data/text_syntax.h"
 #include "sql/types/column_types.h"
 
 namespace dohle::connect {
@@ -235,8 +236,8 @@ Fitted fit_float(double number, bool is_single, const ColumnType& column, const 
 
 Fitted fit_temporal(const Schema& schema, std::int64_t number, const ColumnType& column, const TimeRules& rules) {
   if (column.stores_times_as_numbers || !is_in_calendar(number)) return std::nullopt;
+  if (!holds_times(column) && !holds_numbers(column)) return std::nullopt;
   if (schema.is(kTime)) {
-    if (!holds_times(column) && !holds_numbers(column)) return std::nullopt;
     if (column.kind != ColumnKind::kTime && !column.takes_time_of_day)
       return does_not_fit(column, "a time of day is not a value");
     DOHLE_TRY(time_of_day_text(number * 1000));
@@ -244,7 +245,6 @@ Fitted fit_temporal(const Schema& schema, std::int64_t number, const ColumnType&
     DOHLE_ASSIGN(std::string text, time_of_day_text(micros));
     return Value(std::move(text));
   }
-  if (!holds_times(column) && !holds_numbers(column)) return std::nullopt;
   if (schema.is(kTimestamp)) return fit_instant(number * 1000, column, rules);
   constexpr std::int64_t kMsPerDay = 86'400'000;
   if (number < INT32_MIN || number > INT32_MAX || !is_in_calendar(number * kMsPerDay)) return std::nullopt;
@@ -315,13 +315,11 @@ std::unexpected<Error> does_not_fit(const ColumnType& column, std::string_view w
 }
 
 TypeArguments type_arguments(std::string_view declared) {
-  const auto open = declared.find('(');
-  if (open == std::string_view::npos) return {};
-  const std::string_view inside = declared.substr(open + 1, declared.find(')', open) - open - 1);
-  const auto number = [](std::string_view text) { return parse_number<std::int32_t>(trimmed(text)); };
-  const auto comma = inside.find(',');
-  return {number(inside.substr(0, comma)),
-          comma == std::string_view::npos ? std::nullopt : number(inside.substr(comma + 1))};
+  take_until(declared, '(');
+  std::string_view inside = take_until(declared, ')');
+  std::string_view first = trimmed(take_until(inside, ','));
+  std::string_view second = trimmed(inside);
+  return {take_integer<std::int32_t>(first), take_integer<std::int32_t>(second)};
 }
 
 Result<std::optional<Value>> fit_to_column(const Schema& schema, const Value& value, const ColumnType& column,

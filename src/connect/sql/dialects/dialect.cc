@@ -2,17 +2,12 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <connect/schema.h>
 
 namespace dohle::connect {
-
-SqlRows::SqlRows(std::vector<Column> columns, Cells cells) : columns_(std::move(columns)) {
-  const auto kept = std::make_shared<const Cells>(std::move(cells));
-  cells_.assign(kept->begin(), kept->end());
-  owner_ = kept;
-}
 
 std::string Dialect::quoted(const TableName& table) const {
   return joined(0, table.size(), ".", [&](std::size_t i) { return quoted(table[i]); });
@@ -34,7 +29,7 @@ Result<std::string> Dialect::scalar_type(const Schema& schema, const std::array<
   return no_column(schema);
 }
 
-bool Dialect::has_free_scale(const SqlRows::Column& /*column*/) const { return false; }
+bool Dialect::has_free_scale(const SqlRows::Column& column) const { return column.type == SqlType::kDecimal; }
 
 Result<Value> Dialect::value_of(const Schema& schema, std::string_view text) const {
   if (schema.is(kDate) || schema.is(kTimestamp)) {
@@ -73,10 +68,7 @@ std::string Dialect::default_sql(const Value& value, std::string_view /*type*/) 
 }
 
 std::vector<BindAs> Dialect::bindings(const SqlTarget& into) const {
-  std::vector<BindAs> out;
-  out.reserve(into.types.size());
-  for (const std::string& type : into.types) out.push_back(binding(type));
-  return out;
+  return to_vector(into.types, [this](const std::string& type) { return binding(type); });
 }
 
 std::string Dialect::insert_head(const SqlTarget& into) {

@@ -83,7 +83,7 @@ class Dialect {
   // For a column whose zone the driver would lose: an expression for its time in UTC. `type` is that of columns().
   [[nodiscard]] virtual std::string in_utc(std::string_view /*column*/, std::string_view /*type*/) const { return {}; }
   // Its values may have more digits after the point than it says: the `scale` of schema_of_column() is what was seen of
-  // them.
+  // them. By default this holds for all decimals: SQLite enforces no scale, and ODBC drivers guess it.
   [[nodiscard]] virtual bool has_free_scale(const SqlRows::Column& column) const;
   [[nodiscard]] virtual Result<Value> value_of(const Schema& schema, std::string_view text) const;
   // Of a date and time, in microseconds since 1970.

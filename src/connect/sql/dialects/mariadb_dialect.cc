@@ -91,6 +91,7 @@ class MariaDbDialect final : public Dialect {
         {table.size() > 1 ? Value(table[table.size() - 2]) : Value(), table.back()}};
   }
 
+  bool has_free_scale(const SqlRows::Column& /*column*/) const override { return false; }
   // Columns mostly keep whole seconds, in which more rows may still come.
   std::string settled_time(std::int64_t delay_ms, std::optional<std::int64_t> zone_offset_ms) const override {
     return fmt::format("{} - INTERVAL {} MICROSECOND", zone_offset_ms ? "UTC_TIMESTAMP()" : "NOW()",

@@ -7,8 +7,6 @@
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include "sql/url/url_parameters.h"
-
 namespace dohle::connect {
 namespace {
 
@@ -67,8 +65,6 @@ class OdbcPostgresDialect final : public OdbcDialect {
 };
 
 }  // namespace
-
-bool OdbcDialect::has_free_scale(const SqlRows::Column& column) const { return column.type == SqlType::kDecimal; }
 
 Result<Value> OdbcDialect::value_of(const Schema& schema, std::string_view text) const {
   if (schema.type == Type::kString && !looks_like_utf8(text))

@@ -10,8 +10,6 @@ namespace dohle::connect {
 
 class OdbcDialect : public Dialect {
  public:
-  // Drivers guess the scale of computed and unconstrained numbers, so the values decide.
-  [[nodiscard]] bool has_free_scale(const SqlRows::Column& column) const override;
   [[nodiscard]] Result<Value> value_of(const Schema& schema, std::string_view text) const override;
 
  protected:

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
@@ -35,10 +36,7 @@ bool may_be_bound_as_long(const Value& value) {
 
 template <typename T>
 std::vector<T> in_order(std::vector<T> elements, const std::vector<std::size_t>& order) {
-  std::vector<T> out;
-  out.reserve(order.size());
-  for (const std::size_t index : order) out.push_back(std::move(elements[index]));
-  return out;
+  return to_vector(order, [&](std::size_t index) { return std::move(elements[index]); });
 }
 
 class OracleDialect final : public OdbcDialect {

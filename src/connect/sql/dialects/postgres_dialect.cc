@@ -28,6 +28,15 @@ std::string array_of(std::span<const SqlParameters> rows, std::size_t column) {
   return out + "}";
 }
 
+std::string bytes_of_hex(std::string_view text) {
+  const auto digit = [](char c) { return c <= '9' ? c - '0' : c - 'a' + 10; };
+  std::string out;
+  out.reserve(text.size() / 2);
+  for (std::size_t i = 2; i + 1 < text.size(); i += 2)
+    out += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
+  return out;
+}
+
 class PostgresDialect final : public Dialect {
  public:
   std::string literal(std::string_view text) const override { return quoted_text(text); }
@@ -109,7 +118,9 @@ class PostgresDialect final : public Dialect {
     return column.type == SqlType::kDecimal && column.modifier < numeric_modifier(0, 0);
   }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
-    return value_of_column(schema, text);
+    if (schema.type == Type::kBytes && !schema.is(kDecimal)) return Value::Octets{bytes_of_hex(text)};
+    if (schema.type == Type::kBoolean) return text == "t";
+    return Dialect::value_of(schema, text);
   }
   Value time_value(std::int64_t micros) const override { return sql_timestamp_text(micros); }
   std::string settled_time(std::int64_t delay_ms, std::optional<std::int64_t> zone_offset_ms) const override {

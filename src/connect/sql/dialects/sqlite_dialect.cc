@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "sql/dialects/dialect.h"
-#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {
@@ -20,17 +19,16 @@ class SqliteDialect final : public Dialect {
   // By SQLite's rules for a column's affinity.
   ColumnType describe(std::string_view declared) const override {
     const std::string type = ascii_lower(declared);
-    const auto has = [&](std::string_view word) { return type.find(word) != std::string::npos; };
     ColumnType out{.kind = ColumnType::Kind::kIntegerOrDouble,
                    .takes_infinity = true,
                    .stores_times_as_numbers = true,
                    .declared = std::string(declared)};
-    if (has("int")) return out;
-    if (has("char") || has("clob") || has("text")) {
+    if (type.contains("int")) return out;
+    if (type.contains("char") || type.contains("clob") || type.contains("text")) {
       out.kind = ColumnType::Kind::kText;
-    } else if (has("blob") || type.empty() || type == "any") {
+    } else if (type.contains("blob") || type.empty() || type == "any") {
       out.kind = ColumnType::Kind::kOther;
-    } else if (has("real") || has("floa") || has("doub")) {
+    } else if (type.contains("real") || type.contains("floa") || type.contains("doub")) {
       out.kind = ColumnType::Kind::kFloat64;
     }
     return out;
@@ -49,7 +47,6 @@ class SqliteDialect final : public Dialect {
         {table.back()}};
   }
 
-  bool has_free_scale(const SqlRows::Column& column) const override { return column.type == SqlType::kDecimal; }
   Result<Value> value_of(const Schema& schema, std::string_view text) const override {
     if (!schema.is(kTime)) return Dialect::value_of(schema, text);
     const auto ms = parse_number<std::int64_t>(text);

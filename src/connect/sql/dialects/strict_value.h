@@ -2,7 +2,6 @@
 // characters, and do not name the column in range errors; so a value is put into one canonical form first. No I/O.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -1,40 +1,22 @@
 #include "sql/drivers/database.h"
 
 #include <algorithm>
-#include <limits>
 
-#include "sql/drivers/mariadb.h"
-#include "sql/drivers/odbc.h"
+#include "sql/drivers/drivers.h"
 #include "sql/drivers/postgres.h"
-#include "sql/drivers/sqlite.h"
 #include "sql/url/jdbc_url.h"
 #include "sql/url/postgres_options.h"
 
 namespace dohle::connect {
 
-Result<> Database::begin() {
-  DOHLE_TRY(run("BEGIN"));
-  return {};
-}
-
-Result<> Database::commit() {
-  DOHLE_TRY(run("COMMIT"));
-  return {};
-}
-
-Result<> Database::roll_back() {
-  DOHLE_TRY(run("ROLLBACK"));
+Result<> Database::execute(const std::string& sql, const SqlParameters& parameters) {
+  DOHLE_TRY(run(sql, parameters));
   return {};
 }
 
 Result<> Database::run_batch(const SqlBatch& batch) {
   for (const SqlParameters& parameters : batch.runs) DOHLE_TRY(run(batch.sql, parameters));
   return {};
-}
-
-Result<SqlRows> Database::fetch(std::size_t most) {
-  DOHLE_ASSIGN(SqlPart part, fetch_part(most, std::numeric_limits<std::size_t>::max()));
-  return std::move(part.rows);
 }
 
 Result<std::unique_ptr<Database>> connect_database(const Config& config, CallLimits limits) {
@@ -71,16 +53,14 @@ Result<std::vector<std::string>> ignored_parameters(const Config& config) {
 }
 
 Result<std::vector<TableColumn>> columns_of(Database& database, const TableName& table) {
-  const auto [sql, parameters] = database.dialect().columns(table);
-  auto rows = database.run(sql, parameters);
-  if (!rows) return fail(rows.error());
+  DOHLE_ASSIGN(const SqlRows rows, database.run_query(database.dialect().columns(table)));
   std::vector<TableColumn> out;
-  for (std::size_t row = 0; row < rows->size(); ++row) {
-    out.push_back({.name = rows->text(row, 0),
-                   .type = rows->text(row, 1),
-                   .never_null = rows->at(row, 2) == "1",
-                   .is_counted = rows->at(row, 3) == "1",
-                   .declared = rows->text(row, 4)});
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    out.push_back({.name = rows.text(row, 0),
+                   .type = rows.text(row, 1),
+                   .never_null = rows.at(row, 2) == "1",
+                   .is_counted = rows.at(row, 3) == "1",
+                   .declared = rows.text(row, 4)});
   }
   return out;
 }

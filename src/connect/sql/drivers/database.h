@@ -3,17 +3,30 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <base/result.h>
 #include <connect/config.h>
+#include <runtime/live/cancellation.h>
 
 #include "sql/dialects/dialect.h"
-#include "sql/drivers/call_limits.h"
 #include "sql/types/sql_rows.h"
 
 namespace dohle::connect {
+
+// Time-outs and cancellation of blocking calls.
+struct CallLimits {
+  std::int64_t timeout_ms = 0;                    // the longest silence of the server during a call; 0: no limit
+  runtime::Cancellation* cancellation = nullptr;  // must outlive the connection
+  bool is_fixed = false;                          // the URL cannot change the time-out
+
+  // With the URL's socketTimeout, if it has one.
+  [[nodiscard]] CallLimits with_timeout(std::optional<std::int64_t> socket_timeout_ms) const {
+    return {is_fixed ? timeout_ms : socket_timeout_ms.value_or(timeout_ms), cancellation, is_fixed};
+  }
+};
 
 class Database {
  public:
@@ -22,16 +35,17 @@ class Database {
   // statement may be tried again; kTimedOut after CallLimits; kMalformed for an error that a row can cause; else
   // kInvalidRequest. With the database's own words.
   [[nodiscard]] virtual Result<SqlRows> run(const std::string& sql, const SqlParameters& parameters = {}) = 0;
-  [[nodiscard]] virtual Result<> begin();
-  [[nodiscard]] virtual Result<> commit();
-  [[nodiscard]] virtual Result<> roll_back();
+  [[nodiscard]] Result<SqlRows> run_query(const SqlStatement& query) { return run(query.sql, query.parameters); }
+  // Like run(), but discards any rows.
+  [[nodiscard]] Result<> execute(const std::string& sql, const SqlParameters& parameters = {});
+  [[nodiscard]] virtual Result<> begin() { return execute("BEGIN"); }
+  [[nodiscard]] virtual Result<> commit() { return execute("COMMIT"); }
+  [[nodiscard]] virtual Result<> roll_back() { return execute("ROLLBACK"); }
   // The runs in their order, up to the first error. Only inside a transaction.
   [[nodiscard]] virtual Result<> run_batch(const SqlBatch& batch);
   // A query whose rows are fetched in parts, so that a table of any size can be read. One at a time, and nothing else
   // in between.
   [[nodiscard]] virtual Result<> open(const std::string& query, const SqlParameters& parameters) = 0;
-  // So many rows; fewer: they were the last, and the query has ended.
-  [[nodiscard]] virtual Result<SqlRows> fetch(std::size_t most);
   // Stops after the row that reaches `max_bytes`. `max_rows` must be the same in all calls for one query.
   [[nodiscard]] virtual Result<SqlPart> fetch_part(std::size_t max_rows, std::size_t max_bytes) = 0;
   [[nodiscard]] virtual const Dialect& dialect() const = 0;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <memory>
 
 namespace dohle::connect {
 namespace {
@@ -14,8 +13,7 @@ bool is_refusal(std::string_view why) {
                                                       "no pg_hba.conf entry",
                                                       "must be superuser or replication role",
                                                       "permission denied"};
-  return std::ranges::any_of(kRefusals,
-                             [&](std::string_view each) { return why.find(each) != std::string_view::npos; });
+  return std::ranges::any_of(kRefusals, [&](std::string_view each) { return why.contains(each); });
 }
 
 }  // namespace

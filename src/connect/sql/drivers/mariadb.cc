@@ -1,13 +1,13 @@
-#include "sql/drivers/mariadb.h"
-
+// A connection to MariaDB or MySQL through MariaDB's client library.
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <optional>
 #include <span>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
+#include "sql/drivers/drivers.h"
 #include "sql/drivers/mariadb_library.h"
 
 namespace dohle::connect {
@@ -161,99 +161,87 @@ struct Slot {
   }
 };
 
-// A value to bind; it has to outlive that.
-MYSQL_BIND bound(const Value& value) {
+MYSQL_BIND bind_buffer(enum_field_types type, const void* data, std::size_t size) {
   MYSQL_BIND out{};
-  const auto set = [&](enum_field_types type, const void* data, std::size_t size) {
-    out.buffer_type = type;
-    out.buffer = const_cast<void*>(data);
-    out.buffer_length = size;
-  };
-  if (const auto* integer = value.as<std::int64_t>()) {
-    set(MYSQL_TYPE_LONGLONG, integer, sizeof *integer);
-  } else if (const auto* number = value.as<double>()) {
-    set(MYSQL_TYPE_DOUBLE, number, sizeof *number);
-  } else if (const auto* text = value.as<std::string>()) {
-    set(MYSQL_TYPE_STRING, text->data(), text->size());
-  } else if (const auto* octets = value.as<Value::Octets>()) {
-    set(MYSQL_TYPE_BLOB, octets->bytes.data(), octets->bytes.size());
-  } else {
-    out.buffer_type = MYSQL_TYPE_NULL;
-  }
+  out.buffer_type = type;
+  out.buffer = const_cast<void*>(data);
+  out.buffer_length = size;
   return out;
+}
+
+// `value` must outlive the result.
+MYSQL_BIND bound(const Value& value) {
+  if (const auto* integer = value.as<std::int64_t>()) return bind_buffer(MYSQL_TYPE_LONGLONG, integer, sizeof *integer);
+  if (const auto* number = value.as<double>()) return bind_buffer(MYSQL_TYPE_DOUBLE, number, sizeof *number);
+  if (const auto* text = value.as<std::string>()) return bind_buffer(MYSQL_TYPE_STRING, text->data(), text->size());
+  const auto* octets = value.as<Value::Octets>();
+  if (octets != nullptr) return bind_buffer(MYSQL_TYPE_BLOB, octets->bytes.data(), octets->bytes.size());
+  return bind_buffer(MYSQL_TYPE_NULL, nullptr, 0);
 }
 
 class MariaDbStatement {
  public:
   MariaDbStatement(MYSQL* connection, std::string sql, MariaDbTypeOptions types)
-      : sql_(std::move(sql)), types_(types), statement_(mariadb_library()->stmt_init(connection)) {}
-  ~MariaDbStatement() { mariadb_library()->stmt_close(statement_); }
+      : sql_(std::move(sql)), types_(types), statement_(lib_.stmt_init(connection)) {}
+  ~MariaDbStatement() { lib_.stmt_close(statement_); }
   MariaDbStatement(const MariaDbStatement&) = delete;
   MariaDbStatement& operator=(const MariaDbStatement&) = delete;
 
   [[nodiscard]] const std::string& sql() const { return sql_; }
-  [[nodiscard]] unsigned error_number() const { return mariadb_library()->stmt_number(statement_); }
+  [[nodiscard]] unsigned error_number() const { return lib_.stmt_number(statement_); }
   [[nodiscard]] Error error() const {
-    const MariaDbLibrary& lib = *mariadb_library();
-    return error_of(lib.stmt_number(statement_), lib.stmt_state(statement_), lib.stmt_error(statement_));
+    return error_of(lib_.stmt_number(statement_), lib_.stmt_state(statement_), lib_.stmt_error(statement_));
   }
 
   [[nodiscard]] Result<> prepare() {
-    if (mariadb_library()->stmt_prepare(statement_, sql_.data(), sql_.size()) != 0) return fail(error());
+    if (lib_.stmt_prepare(statement_, sql_.data(), sql_.size()) != 0) return fail(error());
     return {};
   }
 
   [[nodiscard]] Result<> execute(const SqlParameters& parameters) {
-    const MariaDbLibrary& lib = *mariadb_library();
-    if (lib.stmt_parameters(statement_) != parameters.size()) {
+    if (lib_.stmt_parameters(statement_) != parameters.size()) {
       return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
-                                                     lib.stmt_parameters(statement_), parameters.size()));
+                                                     lib_.stmt_parameters(statement_), parameters.size()));
     }
-    std::vector<MYSQL_BIND> binds;
-    binds.reserve(parameters.size());
-    for (const Value& parameter : parameters) binds.push_back(bound(parameter));
-    if (!binds.empty() && lib.stmt_bind(statement_, binds.data()) != 0) return fail(error());
-    if (lib.stmt_execute(statement_) != 0) return fail(error());
+    std::vector<MYSQL_BIND> binds = to_vector(parameters, bound);
+    if (!binds.empty() && lib_.stmt_bind(statement_, binds.data()) != 0) return fail(error());
+    if (lib_.stmt_execute(statement_) != 0) return fail(error());
     return bind_columns();
   }
 
   [[nodiscard]] Result<SqlPart> fetch(std::size_t max_rows, std::size_t max_bytes) {
-    const MariaDbLibrary& lib = *mariadb_library();
-    SqlRows::Cells cells;
+    SqlRows out(columns_);
     bool is_last = columns_.empty();
-    for (std::size_t rows = 0, bytes = 0; rows < max_rows && bytes < max_bytes && !is_last; ++rows) {
-      const int status = lib.stmt_fetch(statement_);
+    for (std::size_t rows = 0; rows < max_rows && out.bytes() < max_bytes && !is_last; ++rows) {
+      const int status = lib_.stmt_fetch(statement_);
       is_last = status == MYSQL_NO_DATA;
       if (is_last) break;
       if (status != 0 && status != MYSQL_DATA_TRUNCATED) return fail(error());
       for (std::size_t column = 0; column < slots_.size(); ++column) {
-        DOHLE_ASSIGN(std::optional<std::string> cell, cell_at(column));
-        bytes += cell ? cell->size() : 0;
-        cells.push_back(std::move(cell));
+        DOHLE_ASSIGN(const std::optional<std::string> cell, cell_at(column));
+        out.add_cell(cell);
       }
     }
-    if (is_last) lib.stmt_free_result(statement_);
-    return SqlPart{SqlRows(columns_, std::move(cells)), is_last};
+    if (is_last) lib_.stmt_free_result(statement_);
+    return SqlPart{std::move(out), is_last};
   }
 
  private:
   Result<> bind_columns() {
-    const MariaDbLibrary& lib = *mariadb_library();
     columns_.clear();
     slots_.clear();
-    const unsigned count = lib.stmt_columns(statement_);
+    const unsigned count = lib_.stmt_columns(statement_);
     if (count == 0) return {};
-    const std::unique_ptr<MYSQL_RES, decltype(lib.free_result)> metadata(lib.stmt_metadata(statement_),
-                                                                         lib.free_result);
+    const std::unique_ptr<MYSQL_RES, decltype(lib_.free_result)> metadata(lib_.stmt_metadata(statement_),
+                                                                          lib_.free_result);
     if (metadata == nullptr) return fail(error());
-    const std::span<const MYSQL_FIELD> fields(lib.fields(metadata.get()), count);
+    const std::span<const MYSQL_FIELD> fields(lib_.fields(metadata.get()), count);
     for (const MYSQL_FIELD& field : fields) {
       columns_.push_back(column_of(field, types_));
       slots_.emplace_back(field, columns_.back().type);
     }
-    std::vector<MYSQL_BIND> binds;
-    for (Slot& slot : slots_) binds.push_back(slot.bind());
-    if (lib.stmt_bind_result(statement_, binds.data()) != 0) return fail(error());
+    std::vector<MYSQL_BIND> binds = to_vector(slots_, &Slot::bind);
+    if (lib_.stmt_bind_result(statement_, binds.data()) != 0) return fail(error());
     return {};
   }
 
@@ -264,19 +252,16 @@ class MariaDbStatement {
     // Its length is known; the text is fetched into as much.
     std::string out(slot.length, '\0');
     unsigned long length = 0;
-    MYSQL_BIND bind{};
-    bind.buffer_type = MYSQL_TYPE_STRING;
-    bind.buffer = out.data();
-    bind.buffer_length = out.size();
+    MYSQL_BIND bind = bind_buffer(MYSQL_TYPE_STRING, out.data(), out.size());
     bind.length = &length;
-    if (!out.empty() &&
-        mariadb_library()->stmt_fetch_column(statement_, &bind, static_cast<unsigned>(column), 0) != 0) {
+    if (!out.empty() && lib_.stmt_fetch_column(statement_, &bind, static_cast<unsigned>(column), 0) != 0) {
       return fail(error());
     }
     if (slot.is_bit) return std::string(out == "\1" ? "1" : "0");
     return out;
   }
 
+  const MariaDbLibrary& lib_ = *mariadb_library();
   std::string sql_;
   MariaDbTypeOptions types_;
   MYSQL_STMT* statement_;
@@ -334,8 +319,7 @@ class MariaDb final : public Database {
       }
     }
     DOHLE_TRY(statement_->execute(parameters));
-    constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
-    DOHLE_ASSIGN(SqlPart all, statement_->fetch(kUnlimited, kUnlimited));
+    DOHLE_ASSIGN(SqlPart all, statement_->fetch(SIZE_MAX, SIZE_MAX));
     return std::move(all.rows);
   }
 

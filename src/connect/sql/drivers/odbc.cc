@@ -1,12 +1,11 @@
-#include "sql/drivers/odbc.h"
-
+// A connection through unixODBC and a vendor's driver.
 #include <algorithm>
-#include <limits>
 #include <span>
 #include <utility>
 
 #include <base/text_encoding.h>
 
+#include "sql/drivers/drivers.h"
 #include "sql/drivers/odbc_statement.h"
 
 namespace dohle::connect {
@@ -27,7 +26,8 @@ class OdbcDatabase final : public Database {
 
   Result<SqlRows> run(const std::string& sql, const SqlParameters& parameters) override {
     DOHLE_TRY(open(sql, parameters));
-    return fetch(std::numeric_limits<std::size_t>::max());
+    DOHLE_ASSIGN(SqlPart all, fetch_part(SIZE_MAX, SIZE_MAX));
+    return std::move(all.rows);
   }
 
   Result<> begin() override {
@@ -132,18 +132,14 @@ Result<> check_round_trip(Database& database, OdbcVendor vendor) {
   DOHLE_ASSIGN(const SqlRows rows, database.run(sql, {text, number}));
   if (rows.size() != 1 || rows.columns().size() != (is_oracle ? 3U : 2U))
     return fail(Errc::kUnsupported, "the ODBC driver did not return the test row");
-  if (rows.at(0, 0) != text || (is_oracle && rows.at(0, 2).value_or(text) != text)) {
-    return fail(Errc::kUnsupported,
-                is_oracle ? "the ODBC driver changes Unicode text; start the worker with NLS_LANG=.AL32UTF8"
-                          : "the ODBC driver changes Unicode text; use its Unicode variant");
-  }
+  const std::string advice = is_oracle ? "start the worker with NLS_LANG=.AL32UTF8" : "use its Unicode variant";
+  const Error changes_text{Errc::kUnsupported, "the ODBC driver changes Unicode text; " + advice};
+  if (rows.at(0, 0) != text || (is_oracle && rows.at(0, 2).value_or(text) != text)) return fail(changes_text);
   if (rows.at(0, 1) != number) return fail(Errc::kUnsupported, "the ODBC driver rounds decimal numbers");
   if (!is_oracle) return {};
   // Oracle's driver may fetch in the character set of NLS_LANG only for a statement without Unicode parameters.
   DOHLE_ASSIGN(const SqlRows fetched, database.run(R"(SELECT UNISTR('\00e4\540d\d83d\dc26') FROM DUAL)"));
-  if (fetched.size() != 1 || fetched.at(0, 0) != text) {
-    return fail(Errc::kUnsupported, "the ODBC driver changes Unicode text; start the worker with NLS_LANG=.AL32UTF8");
-  }
+  if (fetched.size() != 1 || fetched.at(0, 0) != text) return fail(changes_text);
   return {};
 }
 

@@ -8,8 +8,8 @@
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include "sql/dialects/dialect.h"
 #include "sql/dialects/strict_value.h"
+#include "sql/types/column_types.h"
 
 namespace dohle::connect {
 namespace {
@@ -148,8 +148,7 @@ Result<> OdbcStatement::describe_columns() {
 }
 
 Result<SqlPart> OdbcStatement::fetch(std::size_t max_rows, std::size_t max_bytes) {
-  std::vector<SqlRows::Column> columns = columns_;
-  SqlRows::Cells cells;
+  SqlRows out(columns_);
   for (std::size_t rows = 0, bytes = 0; has_rows_ && rows < max_rows && bytes < max_bytes; ++rows) {
     const SQLRETURN status = odbc_library()->fetch(handle_.get());
     DOHLE_TRY(check(status));
@@ -157,14 +156,14 @@ Result<SqlPart> OdbcStatement::fetch(std::size_t max_rows, std::size_t max_bytes
     while (status == SQL_NO_DATA && has_rows_) {
       DOHLE_ASSIGN(has_rows_, next_result());
     }
-    for (std::size_t column = 0; has_rows_ && column < columns.size(); ++column) {
+    for (std::size_t column = 0; has_rows_ && column < columns_.size(); ++column) {
       auto cell = read_cell(column);
-      if (!cell) return fail(cell.error().code, "column " + columns[column].name + ": " + cell.error().message);
+      if (!cell) return fail(cell.error().code, "column " + columns_[column].name + ": " + cell.error().message);
       bytes += sizeof(Cell) + (*cell ? (*cell)->size() : 0);
-      cells.push_back(std::move(*cell));
+      out.add_cell(*cell);
     }
   }
-  return SqlPart{SqlRows(std::move(columns), std::move(cells)), !has_rows_};
+  return SqlPart{std::move(out), !has_rows_};
 }
 
 template <typename T, typename Format>

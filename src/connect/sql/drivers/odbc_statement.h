@@ -9,7 +9,7 @@
 
 #include <base/result.h>
 
-#include "sql/drivers/call_limits.h"
+#include "sql/drivers/database.h"
 #include "sql/drivers/odbc_library.h"
 #include "sql/drivers/odbc_parameters.h"
 

@@ -10,7 +10,7 @@
 #include <base/trim.h>
 #include <fmt/format.h>
 
-#include "sql/dialects/dialect.h"
+#include "sql/types/column_types.h"
 
 namespace dohle::connect {
 namespace {

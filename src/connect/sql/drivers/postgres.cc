@@ -49,38 +49,15 @@ std::vector<SqlRows::Column> columns_of_result(const PGresult* result) {
   return columns;
 }
 
-// Collects the rows of results in one buffer. Even a result with a single row occupies several kilobytes.
-class PostgresRowBuffer {
- public:
-  void add(const PGresult* result, int row) {
-    const Libpq& pq = *libpq();
-    const int width = pq.columns(result);
-    for (int i = 0; i < width; ++i) {
-      const int length = pq.length(result, row, i);
-      lengths_.push_back(length == 0 && pq.is_null(result, row, i) != 0 ? -1 : length);
-      data_.append(pq.value(result, row, i), static_cast<std::size_t>(length));
-    }
+// Copies the row, because even a result with a single row occupies several kilobytes.
+void add_postgres_row(SqlRows& rows, const PGresult* result, int row) {
+  const Libpq& pq = *libpq();
+  const int width = pq.columns(result);
+  for (int i = 0; i < width; ++i) {
+    const std::string_view text(pq.value(result, row, i), static_cast<std::size_t>(pq.length(result, row, i)));
+    rows.add_cell(text.empty() && pq.is_null(result, row, i) != 0 ? std::nullopt : std::optional(text));
   }
-  [[nodiscard]] bool empty() const { return lengths_.empty(); }
-  [[nodiscard]] std::size_t bytes() const { return data_.size(); }
-
-  [[nodiscard]] SqlRows finish(const PGresult* any) && {
-    const auto data = std::make_shared<const std::string>(std::move(data_));
-    std::vector<std::optional<std::string_view>> cells(lengths_.size());
-    std::size_t at = 0;
-    for (std::size_t i = 0; i < cells.size(); ++i) {
-      if (lengths_[i] < 0) continue;
-      const auto length = static_cast<std::size_t>(lengths_[i]);
-      cells[i] = std::string_view(data->data() + at, length);
-      at += length;
-    }
-    return {columns_of_result(any), std::move(cells), data};
-  }
-
- private:
-  std::string data_;
-  std::vector<int> lengths_;  // -1: NULL
-};
+}
 
 // Parameters as C strings, which point into `parameters` and into this object.
 class PostgresParameters {
@@ -187,9 +164,9 @@ Result<SqlRows> Postgres::run(const std::string& sql, const SqlParameters& param
     return fail(error_of(nullptr));
   }
   DOHLE_ASSIGN(std::shared_ptr<PGresult> result, finish_command());
-  PostgresRowBuffer buffer;
-  for (int row = 0; row < libpq()->rows(result.get()); ++row) buffer.add(result.get(), row);
-  return std::move(buffer).finish(result.get());
+  SqlRows rows(columns_of_result(result.get()));
+  for (int row = 0; row < libpq()->rows(result.get()); ++row) add_postgres_row(rows, result.get(), row);
+  return rows;
 }
 
 // A pipeline: one parse and one round trip for all runs.
@@ -221,8 +198,7 @@ Result<> Postgres::run_batch(const SqlBatch& batch) {
 Result<> Postgres::open(const std::string& query, const SqlParameters& parameters) {
   DOHLE_TRY(run("BEGIN READ ONLY"));
   is_reading_ = true;
-  DOHLE_TRY(run("DECLARE rows NO SCROLL CURSOR FOR " + query, parameters));
-  return {};
+  return execute("DECLARE rows NO SCROLL CURSOR FOR " + query, parameters);
 }
 
 // Row by row, because libpq would otherwise hold the whole result, however wide its rows are.
@@ -239,24 +215,25 @@ Result<> Postgres::start_fetch(std::size_t rows) {
 
 Result<SqlPart> Postgres::fetch_part(std::size_t max_rows, std::size_t max_bytes) {
   if (!fetched_) DOHLE_TRY(start_fetch(max_rows));
-  PostgresRowBuffer buffer;
+  SqlRows rows;
   for (;;) {
     DOHLE_ASSIGN(std::shared_ptr<PGresult> result, next_result());
+    if (result && rows.columns().empty()) rows.set_columns(columns_of_result(result.get()));
     if (libpq()->result_status(result.get()) == PGRES_SINGLE_TUPLE) {
-      buffer.add(result.get(), 0);
+      add_postgres_row(rows, result.get(), 0);
       fetched_ = fetched_.value_or(0) + 1;
-      if (buffer.bytes() >= max_bytes) return SqlPart{std::move(buffer).finish(result.get())};
+      if (rows.bytes() >= max_bytes) return SqlPart{std::move(rows)};
       continue;
     }
     const bool is_last = std::exchange(fetched_, std::nullopt) < max_rows;
-    DOHLE_ASSIGN(result, finish_command(std::move(result)));
+    DOHLE_TRY(finish_command(std::move(result)));
     if (is_last) {
       is_reading_ = false;
       DOHLE_TRY(run("COMMIT"));
     } else {
       DOHLE_TRY(start_fetch(max_rows));  // the server works while the caller does
     }
-    if (is_last || !buffer.empty()) return SqlPart{std::move(buffer).finish(result.get()), is_last};
+    if (is_last || rows.size() > 0) return SqlPart{std::move(rows), is_last};
   }
 }
 

@@ -1,16 +1,14 @@
-#include "sql/drivers/sqlite.h"
-
+// A database in a local file, through SQLite's library.
 #include <sqlite3.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <limits>
 
 #include <base/ascii.h>
 #include <base/library_functions.h>
 #include <fmt/format.h>
 
+#include "sql/drivers/drivers.h"
 #include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
@@ -59,26 +57,11 @@ const Library* library() {
   return kLibrary.is_complete() ? &kLibrary : nullptr;
 }
 
-Error error_of(int code, std::string_view why) {
-  Errc kind = Errc::kInvalidRequest;
-  switch (code) {
-    case SQLITE_BUSY:
-    case SQLITE_LOCKED:
-    case SQLITE_FULL:
-    case SQLITE_IOERR:
-    case SQLITE_INTERRUPT:
-      kind = Errc::kClosed;
-      break;
-    case SQLITE_CONSTRAINT:
-    case SQLITE_MISMATCH:
-    case SQLITE_TOOBIG:
-    case SQLITE_RANGE:
-      kind = Errc::kMalformed;
-      break;
-    default:
-      break;
-  }
-  return {kind, fmt::format("SQLite says: {}", why)};
+Errc sqlite_error_code(int code) {
+  constexpr std::array kTransient{SQLITE_BUSY, SQLITE_LOCKED, SQLITE_FULL, SQLITE_IOERR, SQLITE_INTERRUPT};
+  constexpr std::array kAboutData{SQLITE_CONSTRAINT, SQLITE_MISMATCH, SQLITE_TOOBIG, SQLITE_RANGE};
+  if (std::ranges::find(kTransient, code) != kTransient.end()) return Errc::kClosed;
+  return std::ranges::find(kAboutData, code) != kAboutData.end() ? Errc::kMalformed : Errc::kInvalidRequest;
 }
 
 // The same reading of a time that rows get, for queries to compare with; null for what is none.
@@ -89,18 +72,6 @@ void connect_micros(sqlite3_context* context, int /*count*/, sqlite3_value** val
   const auto size = static_cast<std::size_t>(lib.value_size(*values));
   const auto micros = sqlite_dialect().micros_of(text == nullptr ? "" : std::string_view(text, size));
   return micros ? lib.result_integer(context, *micros) : lib.result_null(context);
-}
-
-// "DECIMAL(12, 2)" as numbers; -1 where it does not say them.
-std::pair<std::int32_t, std::int32_t> digits_of(std::string_view declared) {
-  const auto number_after = [&](char before) {
-    auto at = declared.find(before);
-    at = at == std::string_view::npos ? at : declared.find_first_not_of(' ', at + 1);
-    std::int32_t out = -1;
-    if (at != std::string_view::npos) std::from_chars(declared.data() + at, declared.data() + declared.size(), out);
-    return out;
-  };
-  return {number_after('('), number_after(',')};
 }
 
 // What a column was declared as. SQLite takes any word there, and has rules for what it means; those for times and
@@ -126,8 +97,10 @@ SqlRows::Column declared_column(std::string_view declared) {
   const auto* known = std::ranges::find_if(kWords, [&](const auto& word) { return type.contains(word.first); });
   SqlRows::Column out{.type = known == kWords.end() ? SqlType::kUndeclared : known->second};
   if (out.type != SqlType::kDecimal) return out;
-  const auto [precision, scale] = digits_of(type);
-  if (precision > 0 && precision < 1000) out.modifier = numeric_modifier(precision, std::clamp(scale, 0, precision));
+  const auto [precision, scale] = type_arguments(type);
+  if (precision > 0 && precision < 1000) {
+    out.modifier = numeric_modifier(*precision, std::clamp(scale.value_or(0), 0, *precision));
+  }
   return out;
 }
 
@@ -148,15 +121,15 @@ std::vector<SqlRows::Column> columns_of(sqlite3_stmt* statement) {
   return out;
 }
 
-std::optional<std::string> cell_at(sqlite3_stmt* statement, int column) {
+void add_cell(SqlRows& rows, sqlite3_stmt* statement, int column) {
   const Library& lib = *library();
   const int type = lib.type(statement, column);
-  if (type == SQLITE_NULL) return std::nullopt;
+  if (type == SQLITE_NULL) return rows.add_cell(std::nullopt);
   // SQLite's own text of a fraction has 15 digits.
-  if (type == SQLITE_FLOAT) return fmt::format("{}", lib.number(statement, column));
+  if (type == SQLITE_FLOAT) return rows.add_cell(fmt::format("{}", lib.number(statement, column)));
   const void* data = type == SQLITE_BLOB ? lib.bytes(statement, column) : lib.text(statement, column);
   const auto size = static_cast<std::size_t>(lib.size(statement, column));
-  return size == 0 ? std::string() : std::string(static_cast<const char*>(data), size);
+  rows.add_cell(std::string_view(static_cast<const char*>(data), size));
 }
 
 class Sqlite final : public Database {
@@ -170,9 +143,8 @@ class Sqlite final : public Database {
       sql_ = sql;
     }
     DOHLE_TRY(bind(statement_, parameters));
-    constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
-    auto all = step(statement_, columns_of(statement_.get()), kUnlimited, kUnlimited);
-    library()->reset(statement_.get());
+    auto all = step(statement_, columns_of(statement_.get()), SIZE_MAX, SIZE_MAX);
+    lib_.reset(statement_.get());
     if (!all) return fail(all.error());
     return std::move(all->rows);
   }
@@ -208,17 +180,16 @@ class Sqlite final : public Database {
   using Statement = std::shared_ptr<sqlite3_stmt>;
 
   [[nodiscard]] Error last_error() const {
-    return error_of(library()->code(file_.get()), library()->error(file_.get()));
+    return {sqlite_error_code(lib_.code(file_.get())), fmt::format("SQLite says: {}", lib_.error(file_.get()))};
   }
 
   Result<Statement> prepare(const std::string& sql) const {
-    const Library* lib = library();
     sqlite3_stmt* out = nullptr;
     const char* rest = nullptr;
-    if (lib->prepare(file_.get(), sql.c_str(), static_cast<int>(sql.size()) + 1, &out, &rest) != SQLITE_OK) {
+    if (lib_.prepare(file_.get(), sql.c_str(), static_cast<int>(sql.size()) + 1, &out, &rest) != SQLITE_OK) {
       return fail(last_error());
     }
-    Statement statement(out, lib->finalize);
+    Statement statement(out, lib_.finalize);
     if (std::string_view(rest).find_first_not_of(" \t\r\n;") != std::string_view::npos) {
       return fail(Errc::kInvalidRequest, fmt::format("there is more than one statement in: {}", sql));
     }
@@ -226,11 +197,10 @@ class Sqlite final : public Database {
   }
 
   Result<> bind(const Statement& statement, const SqlParameters& parameters) const {
-    const Library& lib = *library();
     sqlite3_stmt* to = statement.get();
-    if (static_cast<std::size_t>(lib.parameters(to)) != parameters.size()) {
+    if (static_cast<std::size_t>(lib_.parameters(to)) != parameters.size()) {
       return fail(Errc::kInvalidRequest, fmt::format("the statement has {} placeholders, but {} values",
-                                                     lib.parameters(to), parameters.size()));
+                                                     lib_.parameters(to), parameters.size()));
     }
     // The values outlive the statement's run.
     int place = 0;
@@ -238,15 +208,15 @@ class Sqlite final : public Database {
       ++place;
       int status = SQLITE_OK;
       if (const auto* integer = value.as<std::int64_t>()) {
-        status = lib.bind_integer(to, place, *integer);
+        status = lib_.bind_integer(to, place, *integer);
       } else if (const auto* number = value.as<double>()) {
-        status = lib.bind_number(to, place, *number);
+        status = lib_.bind_number(to, place, *number);
       } else if (const auto* text = value.as<std::string>()) {
-        status = lib.bind_text(to, place, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
+        status = lib_.bind_text(to, place, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
       } else if (const auto* octets = value.as<Value::Octets>()) {
-        status = lib.bind_bytes(to, place, octets->bytes.data(), octets->bytes.size(), SQLITE_STATIC);
+        status = lib_.bind_bytes(to, place, octets->bytes.data(), octets->bytes.size(), SQLITE_STATIC);
       } else {
-        status = lib.bind_null(to, place);
+        status = lib_.bind_null(to, place);
       }
       if (status != SQLITE_OK) return fail(last_error());
     }
@@ -256,33 +226,33 @@ class Sqlite final : public Database {
   // Columns that were not declared have the type of their first value.
   Result<SqlPart> step(const Statement& statement, std::vector<SqlRows::Column> columns, std::size_t max_rows,
                        std::size_t max_bytes) const {
-    const Library& lib = *library();
     sqlite3_stmt* from = statement.get();
-    SqlRows::Cells cells;
+    SqlRows out;
     bool is_last = false;
-    for (std::size_t row = 0, bytes = 0; row < max_rows && bytes < max_bytes; ++row) {
-      const int status = lib.step(from);
+    for (std::size_t row = 0; row < max_rows && out.bytes() < max_bytes; ++row) {
+      const int status = lib_.step(from);
       is_last = status == SQLITE_DONE;
       if (is_last) break;
       // The statement compiled, so a value has caused this: malformed JSON, an overflow.
-      if (status == SQLITE_ERROR && lib.parameters(from) > 0) return fail(Errc::kMalformed, last_error().message);
+      if (status == SQLITE_ERROR && lib_.parameters(from) > 0) return fail(Errc::kMalformed, last_error().message);
       if (status != SQLITE_ROW) return fail(last_error());
       for (std::size_t i = 0; i < columns.size(); ++i) {
         const int column = static_cast<int>(i);
-        const int storage = lib.type(from, column);
+        const int storage = lib_.type(from, column);
         if (columns[i].type == SqlType::kUndeclared && storage != SQLITE_NULL) {
           columns[i].type = type_of_cell(storage);
         }
-        const auto& cell = cells.emplace_back(cell_at(from, column));
-        bytes += cell ? cell->size() : 0;
+        add_cell(out, from, column);
       }
     }
     for (SqlRows::Column& column : columns) {
       if (column.type == SqlType::kUndeclared) column.type = SqlType::kText;
     }
-    return SqlPart{SqlRows(std::move(columns), std::move(cells)), is_last};
+    out.set_columns(std::move(columns));
+    return SqlPart{std::move(out), is_last};
   }
 
+  const Library& lib_ = *library();
   std::shared_ptr<sqlite3> file_;
   // The last one stays prepared: rows are mostly written by the same.
   std::string sql_;

@@ -31,15 +31,6 @@ Result<Value> read_decimal(const Schema& schema, std::string_view text) {
   return decimal;
 }
 
-std::string bytes_of_hex(std::string_view text) {
-  const auto digit = [](char c) { return c <= '9' ? c - '0' : c - 'a' + 10; };
-  std::string out;
-  out.reserve(text.size() / 2);
-  for (std::size_t i = 2; i + 1 < text.size(); i += 2)
-    out += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
-  return out;
-}
-
 Result<std::string> array_text(const Schema& schema, const Value::List& list) {
   std::string out = "{";
   for (const Value& element : list) {
@@ -64,14 +55,6 @@ Result<Value> number_value(std::string_view text) {
               fmt::format("{} {}", text, is_too_large ? "does not fit into 64 bits" : "is not a number"));
 }
 
-}  // namespace
-
-std::unexpected<Error> no_column(const Schema& schema) {
-  return fail(Errc::kMalformed, fmt::format("there is no column type for {}", to_string(schema.type)));
-}
-
-std::int32_t numeric_modifier(std::int32_t precision, std::int32_t scale) { return (precision << 16 | scale) + 4; }
-
 SchemaRef schema_of_numeric(std::int32_t modifier, bool optional, NumericMapping mapping, std::int32_t scale) {
   if (modifier < 4) return decimal_schema(scale, optional);
   const std::int32_t precision = ((modifier - 4) >> 16) & 0xFFFF;
@@ -88,6 +71,14 @@ SchemaRef schema_of_numeric(std::int32_t modifier, bool optional, NumericMapping
                          (mapping == NumericMapping::kBestFitEagerDouble && declared > 0);
   return is_double ? schema_of(Type::kFloat64, optional) : decimal_schema(declared, optional);
 }
+
+}  // namespace
+
+std::unexpected<Error> no_column(const Schema& schema) {
+  return fail(Errc::kMalformed, fmt::format("there is no column type for {}", to_string(schema.type)));
+}
+
+std::int32_t numeric_modifier(std::int32_t precision, std::int32_t scale) { return (precision << 16 | scale) + 4; }
 
 Result<std::string> time_text(const Schema& schema, std::int64_t number) {
   constexpr std::int64_t kMsOfDay = 86'400'000;
@@ -113,12 +104,6 @@ std::string sql_timestamp_text(std::int64_t micros, std::string_view offset) {
   return fmt::format("{:04}{} BC", 1 - year, rest);
 }
 
-NumericMapping numeric_mapping(std::string_view text) {
-  if (text == "precision_only") return NumericMapping::kPrecisionOnly;
-  if (text == "best_fit") return NumericMapping::kBestFit;
-  return text == "best_fit_eager_double" ? NumericMapping::kBestFitEagerDouble : NumericMapping::kNone;
-}
-
 SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, NumericMapping mapping, std::int32_t scale) {
   if (column.type == SqlType::kDecimal) {
     return schema_of_numeric(column.modifier, optional, column.stays_decimal ? NumericMapping::kNone : mapping, scale);
@@ -132,18 +117,8 @@ SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, Numeric
   return schema_of(kTypes.at(static_cast<std::size_t>(column.type)), optional);
 }
 
-Result<Value> value_of_column(const Schema& schema, std::string_view text) {
-  if (schema.type == Type::kBytes && !schema.is(kDecimal)) return Value::Octets{bytes_of_hex(text)};
-  if (schema.type == Type::kBoolean) return text == "t";
-  return plain_value(schema, text);
-}
-
 Result<Value> plain_value(const Schema& schema, std::string_view text) {
   if (schema.is(kDecimal)) return read_decimal(schema, text);
-  if (schema.is(kDate) || schema.is(kTimestamp)) {
-    DOHLE_ASSIGN(const std::int64_t micros, parse_timestamp(text));
-    return schema.is(kDate) ? day_of(micros) : ms_of(micros);
-  }
   if (schema.is(kTime)) {
     DOHLE_ASSIGN(const std::int64_t micros, parse_timestamp("1970-01-01 " + std::string(text)));
     if (!text.starts_with('-') && micros >= 0 && micros <= kMicrosOfDay) return ms_of(micros);

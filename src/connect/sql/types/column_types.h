@@ -12,25 +12,20 @@
 
 namespace dohle::connect {
 
-// numeric.mapping
+// In the order of the values of numeric.mapping.
 enum class NumericMapping : std::uint8_t { kNone, kPrecisionOnly, kBestFit, kBestFitEagerDouble };
-[[nodiscard]] NumericMapping numeric_mapping(std::string_view text);
 
 // `scale` is for a NUMERIC that does not say how many digits it has after the point.
 [[nodiscard]] SchemaRef schema_of_column(const SqlRows::Column& column, bool optional, NumericMapping mapping,
                                          std::int32_t scale);
-// A value as the server writes it.
-[[nodiscard]] Result<Value> value_of_column(const Schema& schema, std::string_view text);
 
 // As the server reads it; nothing: NULL.
 [[nodiscard]] Result<std::optional<std::string>> column_text(const Schema& schema, const Value& value);
 
-// Of a NUMERIC with so many digits and so many of them after the point; and the schema of one with that modifier.
+// Of a NUMERIC with so many digits and so many of them after the point.
 [[nodiscard]] std::int32_t numeric_modifier(std::int32_t precision, std::int32_t scale);
-[[nodiscard]] SchemaRef schema_of_numeric(std::int32_t modifier, bool optional, NumericMapping mapping,
-                                          std::int32_t scale);
 
-// What all databases have in common: a value that is written as a number, a text, or a date and time; the text of a
+// What all databases have in common: a value that is written as a number, a text, or a time of day; the text of a
 // date or time, and a refusal of what no column takes.
 [[nodiscard]] Result<Value> plain_value(const Schema& schema, std::string_view text);
 [[nodiscard]] Result<std::string> time_text(const Schema& schema, std::int64_t number);

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/ascii.h>
@@ -73,19 +73,27 @@ class SqlRows {
   using Cells = std::vector<std::optional<std::string>>;
 
   SqlRows() = default;
-  // Row after row. `owner` keeps what they look at.
-  SqlRows(std::vector<Column> columns, std::vector<std::optional<std::string_view>> cells,
-          std::shared_ptr<const void> owner)
-      : owner_(std::move(owner)), columns_(std::move(columns)), cells_(std::move(cells)) {}
-  SqlRows(std::vector<Column> columns, Cells cells);
+  explicit SqlRows(std::vector<Column> columns, const Cells& cells = {}) : columns_(std::move(columns)) {
+    for (const auto& cell : cells) add_cell(cell);
+  }
+
+  // Copies the next cell, row by row. Invalidates the views that at() has returned.
+  void add_cell(std::optional<std::string_view> text) {
+    cells_.emplace_back(data_.size(), text ? text->size() : kNullSize);
+    if (text) data_.insert(data_.end(), text->begin(), text->end());
+  }
+  void set_columns(std::vector<Column> columns) { columns_ = std::move(columns); }
 
   [[nodiscard]] std::size_t size() const { return columns_.empty() ? 0 : cells_.size() / columns_.size(); }
+  [[nodiscard]] std::size_t bytes() const { return data_.size(); }
   [[nodiscard]] const std::vector<Column>& columns() const { return columns_; }
   // The column's times are in UTC, although its type has no zone.
   void mark_as_instant(std::size_t column) { columns_[column].is_local = false; }
   // As text; nothing: NULL. Lives as long as the rows.
   [[nodiscard]] std::optional<std::string_view> at(std::size_t row, std::size_t column) const {
-    return cells_[row * columns_.size() + column];
+    const auto [offset, length] = cells_[row * columns_.size() + column];
+    if (length == kNullSize) return std::nullopt;
+    return length == 0 ? "" : std::string_view(&data_[offset], length);
   }
   // For catalog queries: NULL and a missing row are an empty text, or 0.
   [[nodiscard]] std::string text(std::size_t row, std::size_t column) const {
@@ -97,9 +105,11 @@ class SqlRows {
   }
 
  private:
-  std::shared_ptr<const void> owner_;
+  static constexpr std::size_t kNullSize = SIZE_MAX;
+
   std::vector<Column> columns_;
-  std::vector<std::optional<std::string_view>> cells_;
+  std::vector<char> data_;  // not a string, so that views survive a move
+  std::vector<std::pair<std::size_t, std::size_t>> cells_;  // offset and size
 };
 
 // A part of a query's result.

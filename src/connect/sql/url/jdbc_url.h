@@ -27,6 +27,8 @@ struct JdbcUrl {
   bool is_connector_j = false;  // jdbc:mysql:, whose defaults differ from those of jdbc:mariadb:
   bool is_jtds = false;  // jdbc:jtds:sqlserver:, whose parameters differ from those of jdbc:sqlserver:
 
+  // All parts of a SQL Server URL become properties, under their main names; so do the user and password of Oracle's.
+  // Errors do not quote passwords.
   [[nodiscard]] static Result<JdbcUrl> parse(std::string_view url);
   // connection.url, with connection.user, connection.password and every other connection.NAME as properties.
   [[nodiscard]] static Result<JdbcUrl> of(const Config& config);

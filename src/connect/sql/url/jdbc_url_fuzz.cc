@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "sql/dialects/dialect.h"
-#include "sql/drivers/sqlite.h"
+#include "sql/drivers/drivers.h"
 #include "sql/url/mariadb_options.h"
 #include "sql/url/odbc_options.h"
 #include "sql/url/postgres_options.h"

@@ -8,7 +8,6 @@
 
 #include "data/text_syntax.h"
 #include "sql/url/jdbc_url.h"
-#include "sql/url/url_parameters.h"
 
 namespace dohle::connect {
 namespace {

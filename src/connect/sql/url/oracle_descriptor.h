@@ -1,7 +1,6 @@
 // OracleDescriptor: a connect descriptor of Oracle Net, such as (DESCRIPTION=(ADDRESS=(HOST=a))). No I/O.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -1,8 +1,6 @@
 // The connection properties of Oracle's thin driver, as a connect descriptor for its ODBC driver.
-#include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <utility>
 
 #include <base/ascii.h>
 #include <fmt/format.h>

@@ -73,8 +73,8 @@ Result<std::vector<std::string>> UrlParameters::finish() {
   for (const auto& [key, value] : url_.properties) {
     const std::string name = ascii_lower(key);
     if (name.empty() || read_.contains(name)) continue;
-    const auto has = [&](std::string_view part) { return name.find(part) != std::string::npos; };
-    const bool concerns_tls = name.starts_with("ssl") || name.ends_with("ssl") || has("tls") || has("certificate");
+    const bool concerns_tls =
+        name.starts_with("ssl") || name.ends_with("ssl") || name.contains("tls") || name.contains("certificate");
     if (concerns_tls) reject(key, "is not supported by this database's driver");
     ignored.push_back(key);
   }
