@@ -1,13 +1,12 @@
 #include "connectors/datagen/annotations.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <type_traits>
-#include <utility>
 
 #include <absl/numeric/int128.h>
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <formats/avro/binary.h>
 #include <formats/avro/codec.h>
@@ -23,10 +22,7 @@ template <typename Number>
 std::optional<Number> number_in(const Json& json) {
   if (json.is_integer()) return static_cast<Number>(json.as_integer());
   if constexpr (std::is_floating_point_v<Number>) {
-    const std::string& text = json.as_string();
-    Number out = 0;
-    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), out);
-    if (json.kind() == Json::Kind::kNumber && parsed.ec == std::errc()) return out;
+    if (json.kind() == Json::Kind::kNumber) return parse_number<Number>(json.as_string());
   }
   return std::nullopt;
 }

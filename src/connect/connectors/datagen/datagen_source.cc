@@ -149,17 +149,16 @@ class DatagenTask final : public SourceTask {
     constexpr std::size_t kMaxRecords = 1000;
     constexpr std::size_t kMaxBytes = 1U << 20U;
     constexpr std::int64_t kBatchMs = 50;
-    const std::int64_t limit = context_.config.number("iterations");
-    const auto interval_ms = std::clamp<std::int64_t>(context_.config.number("max.interval"), 0, kMaxPauseMs);
     std::vector<SourceRecord> out;
     std::size_t bytes = 0;
     std::int64_t pause_ms = 0;
-    while ((limit < 1 || count_ < limit) && out.size() < kMaxRecords && bytes < kMaxBytes && pause_ms < kBatchMs) {
+    while ((limit_ < 1 || count_ < limit_) && out.size() < kMaxRecords && bytes < kMaxBytes && pause_ms < kBatchMs) {
       DOHLE_ASSIGN(const std::string encoded, generator_.next(random_));
       DOHLE_ASSIGN(out.emplace_back(), to_record(encoded));
       bytes += encoded.size();
-      pause_ms += static_cast<std::int64_t>(pauses_.below(static_cast<std::uint64_t>(interval_ms) + 1));
-      if (++count_ == limit) log::info("connect", "Datagen task {} has generated its {} records", context_.task, limit);
+      pause_ms += static_cast<std::int64_t>(pauses_.below(static_cast<std::uint64_t>(interval_ms_) + 1));
+      if (++count_ == limit_)
+        log::info("connect", "Datagen task {} has generated its {} records", context_.task, limit_);
     }
     if (out.empty()) pause_ms = 1000;
     if (pause_ms > 0) static_cast<void>(context_.interruption.wait(std::chrono::milliseconds(pause_ms)));
@@ -167,10 +166,8 @@ class DatagenTask final : public SourceTask {
   }
 
   SourceHealth health() const override {
-    const std::int64_t limit = context_.config.number("iterations");
-    const auto interval_ms = std::clamp<std::int64_t>(context_.config.number("max.interval"), 0, kMaxPauseMs);
-    return {.backlog = limit >= 1 && count_ >= limit ? Backlog::kNone : Backlog::kUnknown,
-            .measure_interval = std::chrono::milliseconds(interval_ms)};
+    return {.backlog = limit_ >= 1 && count_ >= limit_ ? Backlog::kNone : Backlog::kUnknown,
+            .measure_interval = std::chrono::milliseconds(interval_ms_)};
   }
 
  private:
@@ -196,6 +193,8 @@ class DatagenTask final : public SourceTask {
   }
 
   TaskContext context_;
+  std::int64_t limit_ = context_.config.number("iterations");
+  std::int64_t interval_ms_ = std::clamp<std::int64_t>(context_.config.number("max.interval"), 0, kMaxPauseMs);
   Blueprint blueprint_;
   std::int64_t generation_;
   std::int64_t count_;

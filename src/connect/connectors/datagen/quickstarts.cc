@@ -13,10 +13,11 @@ namespace {
 
 // Builders of annotated Avro types.
 
+Json with_annotation(Json type, std::string annotation, Json value) {
+  return type.add("arg.properties", Json::object().add(std::move(annotation), std::move(value)));
+}
 Json annotated(std::string_view type, std::string annotation, Json value) {
-  return Json::object()
-      .add("type", type)
-      .add("arg.properties", Json::object().add(std::move(annotation), std::move(value)));
+  return with_annotation(Json::object().add("type", type), std::move(annotation), std::move(value));
 }
 Json bounds(Json min, Json max) { return Json::object().add("min", std::move(min)).add("max", std::move(max)); }
 Json ints(int min, int max) { return annotated("int", "range", bounds(min, max)); }
@@ -33,9 +34,6 @@ Json record_type(std::string_view name, FieldList fields) {
   Json list = Json::array();
   for (const auto& [field, type] : fields) list.add(Json::object().add("name", field).add("type", type));
   return Json::object().add("type", "record").add("name", name).add("fields", std::move(list));
-}
-Json with_annotation(Json type, std::string annotation, Json value) {
-  return type.add("arg.properties", Json::object().add(std::move(annotation), std::move(value)));
 }
 Json array_of(Json items, int min, int max) {
   return with_annotation(Json::object().add("type", "array").add("items", std::move(items)), "length",

@@ -36,9 +36,9 @@ class StringPattern::Parser {
  public:
   Parser(std::string_view regex, std::size_t max_extra) : regex_(regex), left_(regex), max_extra_(max_extra) {}
 
-  Result<Node> parse_all() {
+  Result<StringPattern> parse_all() {
     static_cast<void>(take("^"));
-    DOHLE_ASSIGN(Node root, parse_alternatives(0));
+    DOHLE_ASSIGN(StringPattern root, parse_alternatives(0));
     if (!left_.empty()) return invalid("an unmatched )");
     return root;
   }
@@ -96,60 +96,60 @@ class StringPattern::Parser {
     return out;
   }
 
-  Result<> parse_quantifier(Node& node) {
+  Result<> parse_quantifier(StringPattern& node) {
     if (take("?")) {
-      node.min = 0;
+      node.min_ = 0;
     } else if (left_.starts_with('*') || left_.starts_with('+')) {
-      node.min = left_.starts_with('+') ? 1 : 0;
-      node.max = node.min + max_extra_;
+      node.min_ = left_.starts_with('+') ? 1 : 0;
+      node.max_ = node.min_ + max_extra_;
       left_.remove_prefix(1);
     } else if (take("{")) {
       const auto min = take_count();
       if (!min) return invalid("an invalid quantifier");
-      node.min = *min;
-      node.max = take(",") ? take_count().value_or(*min + max_extra_) : *min;
-      if (!take("}") || node.max < node.min) return invalid("an invalid quantifier");
+      node.min_ = *min;
+      node.max_ = take(",") ? take_count().value_or(*min + max_extra_) : *min;
+      if (!take("}") || node.max_ < node.min_) return invalid("an invalid quantifier");
     } else {
       return {};
     }
     static_cast<void>(take("?"));  // a lazy quantifier matches the same strings
-    node.max_steps *= std::max<std::size_t>(node.max, 1);
+    node.max_steps_ *= std::max<std::size_t>(node.max_, 1);
     return {};
   }
 
-  Result<Node> parse_atom(int depth) {
-    Node out;
+  Result<StringPattern> parse_atom(int depth) {
+    StringPattern out;
     if (take("(")) {
       if (!take("?:") && left_.starts_with('?')) return invalid("an unsupported kind of group");
       DOHLE_ASSIGN(out, parse_alternatives(depth + 1));
       if (!take(")")) return invalid("an unmatched (");
     } else if (take("[")) {
-      DOHLE_ASSIGN(out.characters, parse_class());
+      DOHLE_ASSIGN(out.characters_, parse_class());
     } else if (take(".")) {
-      out.characters = printable_except({});
+      out.characters_ = printable_except({});
     } else if (std::string_view("*+?").contains(left_.front())) {
       return invalid("a quantifier without an operand");
     } else {
-      DOHLE_ASSIGN(out.characters, parse_characters());
+      DOHLE_ASSIGN(out.characters_, parse_characters());
     }
     DOHLE_TRY(parse_quantifier(out));
     return out;
   }
 
-  Result<Node> parse_alternatives(int depth) {
+  Result<StringPattern> parse_alternatives(int depth) {
     if (depth > kMaxGroupDepth) return invalid("too many nested groups");
-    Node out;
+    StringPattern out;
     do {
-      std::vector<Node>& sequence = out.alternatives.emplace_back();
+      std::vector<StringPattern>& sequence = out.alternatives_.emplace_back();
       std::size_t steps = 1;
       while (!left_.empty() && left_.front() != '|' && left_.front() != ')') {
         if (left_ == "$" && take("$")) break;
-        DOHLE_ASSIGN(Node atom, parse_atom(depth));
-        steps += atom.max_steps;
+        DOHLE_ASSIGN(StringPattern atom, parse_atom(depth));
+        steps += atom.max_steps_;
         if (steps > kMaxPatternSteps) return invalid("matches that are too long");
         sequence.push_back(std::move(atom));
       }
-      out.max_steps = std::max(out.max_steps, steps);
+      out.max_steps_ = std::max(out.max_steps_, steps);
     } while (take("|"));
     return out;
   }
@@ -161,24 +161,22 @@ class StringPattern::Parser {
 };
 
 Result<StringPattern> StringPattern::parse(std::string_view regex, std::size_t max_extra) {
-  StringPattern out;
-  DOHLE_ASSIGN(out.root_, Parser(regex, std::min(max_extra, kMaxPatternSteps)).parse_all());
-  return out;
+  return Parser(regex, std::min(max_extra, kMaxPatternSteps)).parse_all();
 }
 
 std::string StringPattern::generate(runtime::Random& random) const {
   std::string out;
-  append(root_, random, out);
+  append(random, out);
   return out;
 }
 
-void StringPattern::append(const Node& node, runtime::Random& random, std::string& out) {
-  for (std::size_t left = node.min + random.below(node.max - node.min + 1); left > 0; --left) {
-    if (node.alternatives.empty()) {
-      append_utf8(out, node.characters[random.below(node.characters.size())]);
+void StringPattern::append(runtime::Random& random, std::string& out) const {
+  for (std::size_t left = min_ + random.below(max_ - min_ + 1); left > 0; --left) {
+    if (alternatives_.empty()) {
+      append_utf8(out, characters_[random.below(characters_.size())]);
       continue;
     }
-    for (const Node& part : node.alternatives[random.below(node.alternatives.size())]) append(part, random, out);
+    for (const StringPattern& part : alternatives_[random.below(alternatives_.size())]) part.append(random, out);
   }
 }
 

@@ -21,18 +21,15 @@ class StringPattern {
   [[nodiscard]] std::string generate(runtime::Random& random) const;
 
  private:
-  // One of `characters`, or else one of `alternatives`, repeated.
-  struct Node {
-    std::u32string characters = {};
-    std::vector<std::vector<Node>> alternatives = {};
-    std::size_t min = 1;
-    std::size_t max = 1;
-    std::size_t max_steps = 1;
-  };
   class Parser;
-  static void append(const Node& node, runtime::Random& random, std::string& out);
+  void append(runtime::Random& random, std::string& out) const;
 
-  Node root_;
+  // A pattern is one of `characters_`, or else one of `alternatives_`, repeated.
+  std::u32string characters_;
+  std::vector<std::vector<StringPattern>> alternatives_;
+  std::size_t min_ = 1;
+  std::size_t max_ = 1;
+  std::size_t max_steps_ = 1;
 };
 
 }  // namespace dohle::connect::datagen

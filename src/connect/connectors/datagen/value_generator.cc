@@ -22,10 +22,8 @@ namespace avro = registry::avro;
 
 constexpr std::size_t kMaxValueCost = 16U << 20U;  // bytes and steps
 constexpr std::size_t kMaxTypeDepth = 100;
-constexpr Range<std::int64_t> kIntLimits{std::numeric_limits<std::int32_t>::min(),
-                                         std::numeric_limits<std::int32_t>::max()};
-constexpr Range<std::int64_t> kLongLimits{std::numeric_limits<std::int64_t>::min(),
-                                          std::numeric_limits<std::int64_t>::max()};
+constexpr Range<std::int64_t> kIntLimits{INT32_MIN, INT32_MAX};
+constexpr Range<std::int64_t> kLongLimits{INT64_MIN, INT64_MAX};
 
 std::int64_t pick_in(Range<std::int64_t> range, SeededRandom& random) {
   const auto min = static_cast<std::uint64_t>(range.min);
@@ -292,8 +290,7 @@ class ValueGenerator::Compiler {
   Result<Emit> choice(const avro::Schema& schema) {
     std::vector<std::size_t> branches;
     for (const avro::Schema* branch : schema.branches) {
-      DOHLE_ASSIGN(const std::size_t index, compile(*branch));
-      branches.push_back(index);
+      DOHLE_ASSIGN(branches.emplace_back(), compile(*branch));
     }
     const std::size_t count = branches.size() + schema.symbols.size();
     if (count == 0) return fail(Errc::kInvalidConfig, "an empty enum or union has no value");
@@ -312,13 +309,13 @@ class ValueGenerator::Compiler {
 
 Result<ValueGenerator> ValueGenerator::make(const avro::Schema& schema, std::uint64_t generated) {
   ValueGenerator out;
-  DOHLE_ASSIGN(out.root_, Compiler(out.emitters_, generated).compile(schema));
+  DOHLE_TRY(Compiler(out.emitters_, generated).compile(schema));
   return out;
 }
 
 Result<std::string> ValueGenerator::next(SeededRandom& random) {
   Output out{&emitters_, &random};
-  out.emit(root_);
+  out.emit(emitters_.size() - 1);
   if (out.is_full()) return fail(Errc::kInvalidConfig, "a generated value exceeds 16 MiB: reduce \"length\"");
   return std::move(out.bytes);
 }

@@ -1,7 +1,6 @@
 // Generates random values of an Avro schema, as its "arg.properties" annotations describe them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -28,9 +27,8 @@ class ValueGenerator {
   using Emit = std::function<void(Output&)>;
   class Compiler;
 
-  // One for each type of the schema; they call each other by index.
+  // One for each type of the schema; they call each other by index. The last is that of the root.
   std::vector<Emit> emitters_;
-  std::size_t root_ = 0;
 };
 
 }  // namespace dohle::connect::datagen

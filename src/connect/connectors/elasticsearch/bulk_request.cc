@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include <base/collections.h>
 #include <connect/json_text.h>
 #include <fmt/format.h>
 
@@ -67,9 +68,7 @@ Result<std::vector<ChangeOutcome>> read_outcomes(std::string_view answer, std::s
     return fail(Errc::kInvalidRequest,
                 "the endpoint is not a search server: its response has no result for each document");
   }
-  std::vector<ChangeOutcome> out;
-  for (const Value& item : *list) out.push_back(outcome_of(item));
-  return out;
+  return to_vector(*list, outcome_of);
 }
 
 }  // namespace dohle::connect

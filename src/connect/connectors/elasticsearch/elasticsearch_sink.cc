@@ -127,24 +127,18 @@ class ElasticsearchSinkTask final : public SinkTask {
   // Once more from the first document that the server had no time for: later changes of it follow then in their order.
   Result<> send(std::span<const Change> changes) {
     const std::chrono::milliseconds first_pause(config_.number("retry.backoff.ms"));
-    Error why;
+    Result<> sent = fail(Errc::kInternal);
     for (std::int64_t tries = 0; tries <= config_.number("max.retries"); ++tries) {
       const auto pause = exponential_backoff(first_pause, std::chrono::milliseconds(60'000), tries - 1);
       if (tries > 0 && interruption_.wait(tries == 1 ? first_pause : pause)) break;
-      const auto sent = send_once(changes);
-      if (!sent && !is_worth_another_try(sent.error())) return fail(sent.error());
-      if (sent && sent->done == changes.size()) return {};
-      if (sent) changes = changes.subspan(sent->done);
-      why = sent ? Error{Errc::kClosed, sent->why} : sent.error();
+      sent = send_once(changes);
+      if (sent || !is_worth_another_try(sent.error())) break;
     }
-    return fail(why);
+    return sent;
   }
 
-  struct Sent {
-    std::size_t done = 0;
-    std::string why;  // the others are not
-  };
-  Result<Sent> send_once(std::span<const Change> changes) {
+  // Removes the changes that are settled. kClosed if the server was too busy for the rest.
+  Result<> send_once(std::span<const Change>& changes) {
     std::string body;
     for (const Change& change : changes) change.change.append_to(body);
     DOHLE_ASSIGN(const http::ClientResponse answer,
@@ -157,12 +151,12 @@ class ElasticsearchSinkTask final : public SinkTask {
       return fail(Errc::kInvalidRequest, fmt::format("the server rejects writes: {}", reason_of(answer)));
     }
     DOHLE_ASSIGN(const std::vector<ChangeOutcome> outcomes, read_outcomes(answer.body, changes.size()));
-    const auto busy = std::ranges::find(outcomes, ChangeOutcome::Kind::kBusy, &ChangeOutcome::kind);
-    const auto done = static_cast<std::size_t>(busy - outcomes.begin());
-    for (std::size_t i = 0; i < done; ++i) {
-      if (outcomes[i].kind != ChangeOutcome::Kind::kDone) DOHLE_TRY(give_up(*changes[i].record, outcomes[i]));
+    for (const ChangeOutcome& outcome : outcomes) {
+      if (outcome.kind == ChangeOutcome::Kind::kBusy) return fail(Errc::kClosed, outcome.why);
+      if (outcome.kind != ChangeOutcome::Kind::kDone) DOHLE_TRY(give_up(*changes.front().record, outcome));
+      changes = changes.subspan(1);
     }
-    return Sent{done, busy == outcomes.end() ? "" : busy->why};
+    return {};
   }
 
   [[nodiscard]] Result<> give_up(const SinkRecord& record, const ChangeOutcome& outcome) const {

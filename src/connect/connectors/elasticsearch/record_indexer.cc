@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <connect/json_text.h>
 #include <fmt/format.h>
 
@@ -51,10 +52,7 @@ RecordIndexer::RecordIndexer(const Config& config)
 }
 
 std::string RecordIndexer::index_of(const std::string& topic) const {
-  if (!external_resources_.empty()) {
-    const auto mapped = external_resources_.find(topic);
-    return mapped == external_resources_.end() ? "" : mapped->second;
-  }
+  if (!external_resources_.empty()) return find_or(external_resources_, topic);
   const std::string index = index_of_topic(topic);
   if (!writes_streams_ || stream_namespace_.empty()) return stream_prefix_ + index;
   constexpr std::size_t kMaxNamespaceLength = 100;
@@ -91,21 +89,19 @@ Result<std::optional<std::int64_t>> RecordIndexer::version_of(const SinkRecord& 
 // A data stream needs to know when something was.
 Result<> RecordIndexer::add_time(const SinkRecord& record, Value::Map& document) const {
   constexpr std::string_view kTimeField = "@timestamp";
-  const auto find = [&](std::string_view name) {
-    return std::ranges::find_if(document, [&](const Value::Entry& entry) { return entry.key == Value(name); });
-  };
+  const auto find = [&](std::string_view name) { return find_by(document, &Value::Entry::key, Value(name)); };
   Value time = record.timestamp_ms >= 0 ? Value(record.timestamp_ms) : Value();
-  if (const auto own = find(kTimeField); !time_fields_.empty() && own != document.end() && !own->value.is_null()) {
+  if (const auto own = find(kTimeField); !time_fields_.empty() && own != nullptr && !own->value.is_null()) {
     time = own->value;
   }
   for (const std::string& name : time_fields_) {
-    if (const auto field = find(name); field != document.end() && !field->value.is_null()) {
+    if (const auto field = find(name); field != nullptr && !field->value.is_null()) {
       time = field->value;
       break;
     }
   }
   if (time.is_null()) return fail(Errc::kMalformed, "it has no timestamp, which a data stream needs");
-  if (const auto there = find(kTimeField); there != document.end()) {
+  if (const auto there = find(kTimeField); there != nullptr) {
     there->value = std::move(time);
   } else {
     document.push_back({kTimeField, std::move(time)});

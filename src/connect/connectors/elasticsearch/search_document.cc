@@ -4,6 +4,7 @@
 #include <array>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include "sql/types/column_types.h"
@@ -72,9 +73,7 @@ Value document_of(const SchemaAndValue& data, const DocumentOptions& options) {
   }
   if (const auto* map = data.value.as<Value::Map>()) return map_document(schema, *map, options);
   if (const auto* list = data.value.as<Value::List>()) {
-    Value::List out;
-    for (const Value& element : *list) out.push_back(document_of({elements, element}, options));
-    return out;
+    return to_vector(*list, [&](const Value& element) { return document_of({elements, element}, options); });
   }
   if (const auto* fields = data.value.as<Value::Struct>(); fields != nullptr && schema != nullptr) {
     Value::Map out;

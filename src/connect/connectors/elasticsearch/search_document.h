@@ -1,10 +1,8 @@
 // What a record becomes in an index: its name, id, document and mapping. No I/O.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <base/result.h>
 #include <connect/connector.h>

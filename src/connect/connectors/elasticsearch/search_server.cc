@@ -50,8 +50,7 @@ std::string reason_of(const http::ClientResponse& response) {
 Result<std::unique_ptr<SearchServer>> SearchServer::make(const Config& config) {
   auto out = std::make_unique<SearchServer>();
   for (const std::string& url : config.list("connection.url")) {
-    DOHLE_ASSIGN(http::Url address, search_address(url, config));
-    out->addresses_.push_back(std::move(address));
+    DOHLE_ASSIGN(out->addresses_.emplace_back(), search_address(url, config));
   }
   if (out->addresses_.empty()) return fail(Errc::kInvalidConfig, "connection.url is empty; expected http://HOST:PORT");
   const std::string& user = config.text("connection.username");

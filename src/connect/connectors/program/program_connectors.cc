@@ -130,10 +130,7 @@ class ProgramSource final : public SourceTask {
     health_ = {.measure_interval = std::chrono::milliseconds(context.config.number("poll.interval.ms"))};
     health_.lag = json_integer(*answer, "lag");
     if (!health_.lag && out.empty()) health_.backlog = Backlog::kNone;
-    if (out.empty()) {
-      static_cast<void>(
-          context.interruption.wait(std::chrono::milliseconds(context.config.number("poll.interval.ms"))));
-    }
+    if (out.empty()) static_cast<void>(context.interruption.wait(health_.measure_interval));
     return out;
   }
 
