@@ -38,31 +38,28 @@ Result<std::vector<NamePatterns>> key_patterns(std::string_view setting) {
 
 }  // namespace
 
-bool CaptureFilter::Lists::take(const std::string& name) const {
-  return include.is_empty() ? !exclude.find(name) : include.find(name).has_value();
-}
-
-Result<CaptureFilter::Lists> CaptureFilter::lists(const Config& config, const std::string& kind) {
-  Lists out;
-  DOHLE_ASSIGN(out.include, NamePatterns::of(config, kind + ".include.list"));
-  DOHLE_ASSIGN(out.exclude, NamePatterns::of(config, kind + ".exclude.list"));
-  if (out.include.is_empty() || out.exclude.is_empty()) return out;
-  return fail(Errc::kInvalidConfig, fmt::format("set either {0}.include.list or {0}.exclude.list, not both", kind));
-}
-
 Result<CaptureFilter> CaptureFilter::of(const Config& config, Container container) {
   CaptureFilter out;
   out.container_ = container;
   out.ignores_built_in_ = !config.is("table.ignore.builtin", "false");
   out.signal_table_ = config.text("signal.data.collection");
-  DOHLE_ASSIGN(out.schemas_, lists(config, container == Container::kSchema ? "schema" : "database"));
-  DOHLE_ASSIGN(out.tables_, lists(config, "table"));
-  DOHLE_ASSIGN(out.columns_, lists(config, "column"));
-  DOHLE_ASSIGN(out.messages_, lists(config, "message.prefix"));
+  const auto lists = [&config](const std::string& kind) {
+    return NameFilter::of(config, kind + ".include.list", kind + ".exclude.list");
+  };
+  DOHLE_ASSIGN(out.schemas_, lists(container == Container::kSchema ? "schema" : "database"));
+  DOHLE_ASSIGN(out.tables_, lists("table"));
+  DOHLE_ASSIGN(out.columns_, lists("column"));
+  DOHLE_ASSIGN(out.messages_, lists("message.prefix"));
   DOHLE_ASSIGN(out.snapshot_, NamePatterns::of(config, "snapshot.include.collection.list"));
   DOHLE_ASSIGN(out.propagated_columns_, NamePatterns::of(config, "column.propagate.source.type"));
   DOHLE_ASSIGN(out.propagated_types_, NamePatterns::of(config, "datatype.propagate.source.type"));
-  DOHLE_ASSIGN(out.masks_, ColumnMasks::of(config));
+  for (const auto& [key, value] : config.all()) {
+    if (!is_mask(key)) continue;
+    DOHLE_ASSIGN(ColumnMask mask, ColumnMask::parse(key));
+    DOHLE_ASSIGN(NamePatterns columns, NamePatterns::of(config, key));
+    out.masks_.emplace_back(std::move(columns), std::move(mask));
+  }
+  std::ranges::sort(out.masks_, {}, [](const auto& one) { return one.second.kind(); });
   DOHLE_ASSIGN(out.keys_, key_patterns(config.text("message.key.columns")));
   return out;
 }
@@ -74,12 +71,12 @@ bool CaptureFilter::is_built_in(const std::string& schema) const {
 }
 
 bool CaptureFilter::takes_schema(const std::string& schema) const {
-  return !is_built_in(schema) && schemas_.take(schema);
+  return !is_built_in(schema) && schemas_.includes(schema);
 }
 
 bool CaptureFilter::takes(const std::string& schema, const std::string& table) const {
   const std::string name = schema + "." + table;
-  return name == signal_table_ || (takes_schema(schema) && tables_.take(name));
+  return name == signal_table_ || (takes_schema(schema) && tables_.includes(name));
 }
 
 std::string CaptureFilter::missing_tables(std::vector<std::string> captured) const {
@@ -94,15 +91,15 @@ std::string CaptureFilter::missing_tables(std::vector<std::string> captured) con
 
 bool CaptureFilter::takes_column(const std::string& schema, const std::string& table, const std::string& column) const {
   const std::string name = schema + "." + table;
-  return name == signal_table_ || columns_.take(name + "." + column);
+  return name == signal_table_ || columns_.includes(name + "." + column);
 }
 
 const ColumnMask* CaptureFilter::mask(const std::string& schema, const std::string& table,
                                       const std::string& column) const {
-  return masks_.find(schema + "." + table + "." + column);
+  const std::string name = schema + "." + table + "." + column;
+  const auto at = std::ranges::find_if(masks_, [&](const auto& one) { return one.first.find(name).has_value(); });
+  return at == masks_.end() ? nullptr : &at->second;
 }
-
-bool CaptureFilter::takes_message(const std::string& prefix) const { return messages_.take(prefix); }
 
 bool CaptureFilter::is_in_snapshot(const std::string& schema, const std::string& table) const {
   return snapshot_.is_empty() || snapshot_.find(schema + "." + table);
@@ -133,6 +130,10 @@ bool CaptureFilter::propagates_type(const std::string& schema, const std::string
 NameAdjustment name_adjustment(std::string_view text) {
   if (text == "avro") return NameAdjustment::kAvro;
   return text == "avro_unicode" ? NameAdjustment::kAvroUnicode : NameAdjustment::kNone;
+}
+
+ConfigKey name_adjustment_key(std::string_view name, std::string_view about) {
+  return {.name = name, .otherwise = "none", .about = about, .allowed = {"none", "avro", "avro_unicode"}};
 }
 
 std::string adjusted(std::string_view name, NameAdjustment how, bool keeps_points) {

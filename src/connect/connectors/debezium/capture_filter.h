@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/result.h>
@@ -31,7 +32,7 @@ class CaptureFilter {
   // Null: its values leave the database as they are.
   [[nodiscard]] const ColumnMask* mask(const std::string& schema, const std::string& table,
                                        const std::string& column) const;
-  [[nodiscard]] bool takes_message(const std::string& prefix) const;
+  [[nodiscard]] bool takes_message(const std::string& prefix) const { return messages_.includes(prefix); }
   // Whether its rows are read before its changes.
   [[nodiscard]] bool is_in_snapshot(const std::string& schema, const std::string& table) const;
   // In a snapshot, tables come in the order of table.include.list.
@@ -47,19 +48,12 @@ class CaptureFilter {
   [[nodiscard]] std::string missing_tables(std::vector<std::string> captured) const;
 
  private:
-  struct Lists {
-    NamePatterns include;
-    NamePatterns exclude;
-    [[nodiscard]] bool take(const std::string& name) const;
-  };
-  [[nodiscard]] static Result<Lists> lists(const Config& config, const std::string& kind);
-
-  Lists schemas_;
-  Lists tables_;
-  Lists columns_;
-  Lists messages_;
+  NameFilter schemas_;
+  NameFilter tables_;
+  NameFilter columns_;
+  NameFilter messages_;
   NamePatterns snapshot_;
-  ColumnMasks masks_;
+  std::vector<std::pair<NamePatterns, ColumnMask>> masks_;  // in the order of their kinds
   std::vector<NamePatterns> keys_;  // each matches schema.table.column
   NamePatterns propagated_columns_;
   NamePatterns propagated_types_;
@@ -71,6 +65,7 @@ class CaptureFilter {
 // schema.name.adjustment.mode and field.name.adjustment.mode
 enum class NameAdjustment : std::uint8_t { kNone, kAvro, kAvroUnicode };
 [[nodiscard]] NameAdjustment name_adjustment(std::string_view text);
+[[nodiscard]] ConfigKey name_adjustment_key(std::string_view name, std::string_view about);
 // With what Avro does not take as '_', or as "_u0024". In the name of a schema, points stay.
 [[nodiscard]] std::string adjusted(std::string_view name, NameAdjustment how, bool keeps_points);
 // With '_' for all that a topic's name cannot have.

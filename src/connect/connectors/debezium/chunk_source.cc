@@ -48,10 +48,8 @@ Result<std::string> chunk_clauses(const ChunkQuery& query, const std::vector<std
   if (query.has_only_null_keys) out += fmt::format(" AND ({} IS NULL)", fmt::join(key, " IS NULL OR "));
   if (!query.after.empty()) out += fmt::format(" AND ({})", key_comparison(key, query.after, literal_of, ">", ">"));
   if (!query.up_to.empty()) out += fmt::format(" AND ({})", key_comparison(key, query.up_to, literal_of, "<", "<="));
-  for (std::size_t i = 0; i < key.size(); ++i) {
-    out += fmt::format("{} {}{}", i == 0 ? " ORDER BY" : ",", key[i], query.is_descending ? " DESC" : "");
-  }
-  return fmt::format("{} LIMIT {}", out, query.max_rows);
+  const std::string direction = query.is_descending ? " DESC" : "";
+  return fmt::format("{} ORDER BY {}{} LIMIT {}", out, fmt::join(key, direction + ", "), direction, query.max_rows);
 }
 
 }  // namespace dohle::connect::debezium

@@ -11,17 +11,15 @@
 #include <fmt/format.h>
 #include <openssl/evp.h>
 
+#include "data/text_syntax.h"
+
 namespace dohle::connect::debezium {
 namespace {
 
-constexpr std::string_view kMask = "column.mask.";
-constexpr std::string_view kTruncate = "column.truncate.";
-
 // "with.5.chars" between "with." and ".chars" as 5
 std::optional<std::size_t> number_between(std::string_view text, std::string_view before, std::string_view after) {
-  if (!text.starts_with(before) || !text.ends_with(after) || text.size() <= before.size() + after.size()) return {};
-  text = text.substr(before.size(), text.size() - before.size() - after.size());
-  return parse_number<std::size_t>(text);
+  if (!take_prefix(text, before) || !text.ends_with(after)) return {};
+  return parse_number<std::size_t>(text.substr(0, text.size() - after.size()));
 }
 
 // How many bytes the first `characters` have, counted as Java does: those beyond 16 bits are two.
@@ -69,7 +67,9 @@ std::string digest(std::string_view text, bool is_long) {
 
 }  // namespace
 
-bool is_mask(std::string_view setting) { return setting.starts_with(kMask) || setting.starts_with(kTruncate); }
+bool is_mask(std::string_view setting) {
+  return setting.starts_with("column.mask.") || setting.starts_with("column.truncate.");
+}
 
 Result<ColumnMask> ColumnMask::parse(std::string_view setting) {
   ColumnMask out;
@@ -82,23 +82,19 @@ Result<ColumnMask> ColumnMask::parse(std::string_view setting) {
     out.size_ = *length;
     return out;
   }
-  constexpr std::string_view kHash = "column.mask.hash.";
-  constexpr std::string_view kSecond = "v2.";
   constexpr std::string_view kSalt = ".with.salt.";
   const auto salt = setting.find(kSalt);
-  if (!setting.starts_with(kHash) || salt == std::string_view::npos) {
+  std::string_view name = setting.substr(0, salt);
+  if (salt == std::string_view::npos || !take_prefix(name, "column.mask.hash.")) {
     return fail(Errc::kInvalidConfig,
                 fmt::format("{} is none of column.mask.with.5.chars, column.mask.hash.v2.SHA-256.with.salt.abc and "
                             "column.truncate.to.5.chars",
                             setting));
   }
-  std::string_view name = setting.substr(kHash.size(), salt - kHash.size());
-  const bool is_second = name.starts_with(kSecond);
-  if (is_second) name.remove_prefix(kSecond.size());
+  out.kind_ = take_prefix(name, "v2.") ? Kind::kDigest : Kind::kDigestOfObject;
   if (name != "SHA-256" && name != "SHA-512") {
     return fail(Errc::kInvalidConfig, fmt::format("{}: digests are SHA-256 and SHA-512", setting));
   }
-  out.kind_ = is_second ? Kind::kDigest : Kind::kDigestOfObject;
   out.is_long_ = name == "SHA-512";
   out.salt_ = setting.substr(salt + kSalt.size());
   return out;
@@ -121,24 +117,6 @@ Value ColumnMask::apply(Value value, std::size_t longest) const {
   if (text == nullptr) return value;
   if (kind_ == Kind::kCut) return text->substr(0, size_of(*text, size_));
   return digest(salt_ + (kind_ == Kind::kDigest ? *text : java_object(*text)), is_long_).substr(0, longest);
-}
-
-Result<ColumnMasks> ColumnMasks::of(const Config& config) {
-  ColumnMasks out;
-  for (const auto& [key, value] : config.all()) {
-    if (!is_mask(key)) continue;
-    DOHLE_ASSIGN(ColumnMask mask, ColumnMask::parse(key));
-    DOHLE_ASSIGN(NamePatterns columns, NamePatterns::of(config, key));
-    out.masks_.emplace_back(std::move(columns), std::move(mask));
-  }
-  std::ranges::sort(out.masks_, {}, [](const auto& one) { return one.second.kind(); });
-  return out;
-}
-
-const ColumnMask* ColumnMasks::find(const std::string& column) const {
-  const auto at =
-      std::ranges::find_if(masks_, [&](const auto& one) { return one.first.find(column).has_value(); });
-  return at == masks_.end() ? nullptr : &at->second;
 }
 
 }  // namespace dohle::connect::debezium

@@ -1,4 +1,4 @@
-// ColumnMasks: columns whose texts leave the database in part, as a digest or not at all: column.mask.* and
+// ColumnMask: columns whose texts leave the database in part, as a digest or not at all: column.mask.* and
 // column.truncate.*
 #pragma once
 
@@ -6,14 +6,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include <base/result.h>
-#include <connect/config.h>
 #include <connect/schema.h>
-
-#include "connectors/debezium/name_patterns.h"
 
 namespace dohle::connect::debezium {
 
@@ -36,16 +31,6 @@ class ColumnMask {
   std::size_t size_ = 0;
   bool is_long_ = false;  // SHA-512, not SHA-256
   std::string salt_;
-};
-
-class ColumnMasks {
- public:
-  [[nodiscard]] static Result<ColumnMasks> of(const Config& config);
-  // Of a column, as schema.table.column; null: it leaves as it is.
-  [[nodiscard]] const ColumnMask* find(const std::string& column) const;
-
- private:
-  std::vector<std::pair<NamePatterns, ColumnMask>> masks_;
 };
 
 // Whether a setting is of this kind: column.mask.with.5.chars

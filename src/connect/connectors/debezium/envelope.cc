@@ -1,17 +1,18 @@
 #include "connectors/debezium/envelope.h"
 
-#include <memory>
 #include <utility>
 
 namespace dohle::connect::debezium {
-namespace {
 
-constexpr std::string_view kVersion = "3.3.1.Final";  // whose records these are
-
-}  // namespace
+ChangeRecord row_record(std::string_view operation, RowImage&& row, std::vector<Header> headers) {
+  ChangeRecord out{.operation = operation, .key = std::move(row.key), .headers = std::move(headers)};
+  (operation == "d" ? out.before : out.after) = std::move(row.value);
+  return out;
+}
 
 Value::Struct source_block(const RecordStyle& style, std::int64_t time_us, std::string_view snapshot,
                            std::string_view database, Value sequence) {
+  constexpr std::string_view kVersion = "3.3.1.Final";  // the Debezium release with the same records
   Value::Struct out;
   out.fields.reserve(style.source_schema->fields.size());
   out.fields.emplace_back(kVersion);
@@ -80,40 +81,30 @@ void Envelope::add_update(const TableLayout& table, std::optional<RowImage> befo
                           ChangeContext context, std::vector<SourceRecord>& out) const {
   if (!before || before->key == after.key) {
     if (before && style_.skips_unchanged && before->value == after.value) return;
-    ChangeRecord record{.operation = "u", .key = std::move(after.key), .after = std::move(after.value)};
+    ChangeRecord record = row_record("u", std::move(after));
     if (before) record.before = std::move(before->value);
     add(table, std::move(record), std::move(context), out);
     return;
   }
   std::vector<Header> new_key{{"__debezium.newkey", {table.key_schema, after.key}}};
   std::vector<Header> old_key{{"__debezium.oldkey", {table.key_schema, before->key}}};
-  add(table,
-      {.operation = "d",
-       .key = std::move(before->key),
-       .before = std::move(before->value),
-       .headers = std::move(new_key)},
-      context, out);
-  add(table,
-      {.operation = "c", .key = std::move(after.key), .after = std::move(after.value), .headers = std::move(old_key)},
-      std::move(context), out);
+  add(table, row_record("d", std::move(*before), std::move(new_key)), context, out);
+  add(table, row_record("c", std::move(after), std::move(old_key)), std::move(context), out);
 }
 
 SourceRecord Envelope::transaction(std::string_view status, const std::string& id, const ChangeCounts& counts,
                                    std::int64_t time_ms) const {
   static const SchemaRef kKey =
       versioned_struct("io.debezium.connector.common.TransactionMetadataKey", {{"id", schema_of(Type::kString)}});
-  static const SchemaRef kValue = [] {
-    const SchemaRef table = versioned_struct(
-        "event.collection", {{"data_collection", schema_of(Type::kString)}, {"event_count", schema_of(Type::kInt64)}},
-        true);
-    const auto tables = std::make_shared<const Schema>(Schema{.type = Type::kArray, .optional = true, .values = table});
-    return versioned_struct("io.debezium.connector.common.TransactionMetadataValue",
-                            {{"status", schema_of(Type::kString)},
-                             {"id", schema_of(Type::kString)},
-                             {"event_count", schema_of(Type::kInt64, true)},
-                             {"data_collections", tables},
-                             {"ts_ms", schema_of(Type::kInt64)}});
-  }();
+  static const SchemaRef kTable =
+      versioned_struct("event.collection",
+                       {{"data_collection", schema_of(Type::kString)}, {"event_count", schema_of(Type::kInt64)}}, true);
+  static const SchemaRef kValue = versioned_struct("io.debezium.connector.common.TransactionMetadataValue",
+                                                   {{"status", schema_of(Type::kString)},
+                                                    {"id", schema_of(Type::kString)},
+                                                    {"event_count", schema_of(Type::kInt64, true)},
+                                                    {"data_collections", array_of(kTable, true)},
+                                                    {"ts_ms", schema_of(Type::kInt64)}});
   SourceRecord out = bare(topic_name(style_.server + style_.delimiter + style_.transaction_topic));
   Value count;
   Value tables;
@@ -129,17 +120,6 @@ SourceRecord Envelope::transaction(std::string_view status, const std::string& i
   }
   out.key = {kKey, Value::Struct{{id}}};
   out.value = {kValue, Value::Struct{{status, id, std::move(count), std::move(tables), time_ms}}};
-  return out;
-}
-
-SourceRecord Envelope::heartbeat(const std::string& topic, std::int64_t now_ms) const {
-  static const SchemaRef kKey =
-      versioned_struct("io.debezium.connector.common.ServerNameKey", {{"serverName", schema_of(Type::kString)}});
-  static const SchemaRef kValue =
-      versioned_struct("io.debezium.connector.common.Heartbeat", {{"ts_ms", schema_of(Type::kInt64)}});
-  SourceRecord out = bare(topic);
-  out.key = {kKey, Value::Struct{{style_.server}}};
-  out.value = {kValue, Value::Struct{{now_ms}}};
   return out;
 }
 

@@ -24,6 +24,8 @@ struct ChangeRecord {
   Value after = {};
   std::vector<Header> headers = {};
 };
+// For an operation with one row image, which is "before" in a delete and "after" otherwise.
+[[nodiscard]] ChangeRecord row_record(std::string_view operation, RowImage&& row, std::vector<Header> headers = {});
 
 // Where and when a change happened.
 struct ChangeContext {
@@ -53,7 +55,6 @@ class Envelope {
   // "BEGIN" and "END" of a transaction.
   [[nodiscard]] SourceRecord transaction(std::string_view status, const std::string& id, const ChangeCounts& counts,
                                          std::int64_t time_ms) const;
-  [[nodiscard]] SourceRecord heartbeat(const std::string& topic, std::int64_t now_ms) const;
   // An offset alone: nothing is sent.
   [[nodiscard]] SourceRecord progress() const { return bare(""); }
   // A record with only its source partition and topic.

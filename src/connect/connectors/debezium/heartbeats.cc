@@ -11,8 +11,13 @@ Result<> Heartbeats::add_if_due(ChunkSource& database, const runtime::Clock& clo
   const std::string& query = config_.text("heartbeat.action.query");
   if (!query.empty()) DOHLE_TRY(database.execute(query));
   const RecordStyle& style = envelope_.style();
-  out.push_back(
-      envelope_.heartbeat(config_.text("topic.heartbeat.prefix") + style.delimiter + style.server, clock.wall_ms()));
+  static const SchemaRef kKey =
+      versioned_struct("io.debezium.connector.common.ServerNameKey", {{"serverName", schema_of(Type::kString)}});
+  static const SchemaRef kValue =
+      versioned_struct("io.debezium.connector.common.Heartbeat", {{"ts_ms", schema_of(Type::kInt64)}});
+  out.push_back(envelope_.bare(config_.text("topic.heartbeat.prefix") + style.delimiter + style.server));
+  out.back().key = {kKey, Value::Struct{{style.server}}};
+  out.back().value = {kValue, Value::Struct{{clock.wall_ms()}}};
   return {};
 }
 

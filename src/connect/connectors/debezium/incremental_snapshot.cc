@@ -8,6 +8,7 @@
 
 #include <base/ascii.h>
 #include <base/base64.h>
+#include <base/collections.h>
 #include <base/crc32c.h>
 #include <base/log.h>
 #include <connect/json_text.h>
@@ -36,9 +37,7 @@ std::string text_or_empty(const Value& value) {
 }
 
 Value encode_chunk_key(const ChunkKey& key) {
-  Value::List out;
-  for (const std::string& part : key) out.emplace_back(base64_encode(as_bytes(part)));
-  return out;
+  return to_vector(key, [](const std::string& part) { return Value(base64_encode(as_bytes(part))); });
 }
 
 ChunkKey decode_chunk_key(const Value::List& parts) {
@@ -171,13 +170,8 @@ IncrementalSnapshot::IncrementalSnapshot(const Config& config, const Envelope& e
 void IncrementalSnapshot::save(Value& offset) const {
   auto* entries = offset.as<Value::Map>();
   if ((tables_.empty() && blocking_.empty() && gap_warning_.empty()) || entries == nullptr) return;
-  Value::List tables(tables_.size());
-  std::ranges::transform(tables_, tables.begin(), saved_query);
-  Value::List blocking(blocking_.size());
-  std::ranges::transform(blocking_, blocking.begin(), saved_query);
-  Value::Map state;
-  state.push_back({"tables", std::move(tables)});
-  if (!blocking.empty()) state.push_back({"blocking", std::move(blocking)});
+  Value::Map state{{"tables", to_vector(tables_, saved_query)}};
+  if (!blocking_.empty()) state.push_back({"blocking", to_vector(blocking_, saved_query)});
   if (is_paused_) state.push_back({"paused", true});
   if (!gap_warning_.empty()) state.push_back({"warning", gap_warning_});
   entries->push_back({kStateEntry, to_json(std::move(state))});
@@ -305,7 +299,6 @@ void IncrementalSnapshot::on_stop(const Value& data) {
 }
 
 void IncrementalSnapshot::close_window(const SourceOf& source_of, std::int64_t now_ms, std::vector<SourceRecord>& out) {
-  if (!window_) return;
   Window window = std::move(*window_);
   window_.reset();
   if (window.is_failed_read) return;
@@ -313,8 +306,7 @@ void IncrementalSnapshot::close_window(const SourceOf& source_of, std::int64_t n
   const TableLayout& table = *window.chunk.table;
   for (RowImage& row : window.chunk.rows) {
     if (row.value.is_null()) continue;
-    out.push_back(envelope_.change(table, {.operation = "r", .key = std::move(row.key), .after = std::move(row.value)},
-                                   {.source = source_of(table), .now_ms = now_ms}));
+    out.push_back(envelope_.change(table, row_record("r", std::move(row)), {source_of(table), now_ms}));
   }
   ChunkQuery& query = tables_.front();
   query.after = std::move(window.chunk.last_key);

@@ -9,10 +9,10 @@
 
 namespace dohle::connect::debezium {
 
-std::vector<std::string> split_escaped(std::string_view text, char at) {
+std::vector<std::string> split_escaped(std::string_view text, char at, char escape) {
   std::vector<std::string> out(1);
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 1 < text.size() && text[i + 1] == at) {
+    if (text[i] == escape && i + 1 < text.size() && text[i + 1] == at) {
       out.back() += text[++i];
     } else if (text[i] == at) {
       out.emplace_back();
@@ -63,6 +63,15 @@ std::vector<std::string> NamePatterns::plain_names() const {
     if (is_alphanumeric_or(text, "_.- ")) out.push_back(text);
   }
   return out;
+}
+
+Result<NameFilter> NameFilter::of(const Config& config, const std::string& include_key,
+                                  const std::string& exclude_key) {
+  NameFilter out;
+  DOHLE_ASSIGN(out.include, NamePatterns::of(config, include_key));
+  DOHLE_ASSIGN(out.exclude, NamePatterns::of(config, exclude_key));
+  if (out.include.is_empty() || out.exclude.is_empty()) return out;
+  return fail(Errc::kInvalidConfig, include_key + " and " + exclude_key + " cannot both be set");
 }
 
 }  // namespace dohle::connect::debezium

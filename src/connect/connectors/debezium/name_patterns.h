@@ -32,7 +32,20 @@ class NamePatterns {
   std::vector<std::pair<std::string, JavaRegex>> patterns_;
 };
 
+// An include list and an exclude list, of which at most one is set. Without either, it includes every name.
+struct NameFilter {
+  NamePatterns include;
+  NamePatterns exclude;
+
+  // kInvalidConfig names the setting.
+  [[nodiscard]] static Result<NameFilter> of(const Config& config, const std::string& include_key,
+                                             const std::string& exclude_key);
+  [[nodiscard]] bool includes(const std::string& name) const {
+    return include.is_empty() ? !exclude.find(name) : include.find(name).has_value();
+  }
+};
+
 // "a,b\,c" as {"a", "b,c"}, without blanks around them.
-[[nodiscard]] std::vector<std::string> split_escaped(std::string_view text, char at);
+[[nodiscard]] std::vector<std::string> split_escaped(std::string_view text, char at, char escape = '\\');
 
 }  // namespace dohle::connect::debezium

@@ -2,17 +2,15 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
 
 #include <base/property_lists.h>
-#include <base/trim.h>
 
 #include "api/joined_keys.h"
-#include "connectors/debezium/column_masks.h"
+#include "connectors/debezium/capture_filter.h"
 
 namespace dohle::connect::debezium {
 namespace {
@@ -121,14 +119,8 @@ ConfigKeys output_keys() {
        .otherwise = "bytes",
        .about = "What binary columns become.",
        .allowed = {"bytes", "base64", "base64-url-safe", "hex"}},
-      {.name = "schema.name.adjustment.mode",
-       .otherwise = "none",
-       .about = "Whether schema names are made valid for Avro.",
-       .allowed = {"none", "avro", "avro_unicode"}},
-      {.name = "field.name.adjustment.mode",
-       .otherwise = "none",
-       .about = "The same for names of fields.",
-       .allowed = {"none", "avro", "avro_unicode"}},
+      name_adjustment_key("schema.name.adjustment.mode", "Whether schema names are made valid for Avro."),
+      name_adjustment_key("field.name.adjustment.mode", "The same for names of fields."),
       {.name = "max.batch.size",
        .type = kInt,
        .otherwise = "2048",
@@ -236,6 +228,10 @@ void check_signals(const Config& config, ConfigErrors& out) {
 
 ConfigKeys shared_settings() { return joined_keys({capture_keys(), signal_keys(), output_keys()}); }
 
+ConfigKey failure_mode_key(std::string_view name, std::string_view about) {
+  return {.name = name, .otherwise = "fail", .about = about, .allowed = {"fail", "warn", "skip", "ignore"}};
+}
+
 std::string word(const Config& config, std::string_view key) { return ascii_lower(config.text(key)); }
 
 bool is_open_ended_key(std::string_view key) {
@@ -295,19 +291,7 @@ std::size_t max_batch_bytes(const Config& config) {
 }
 
 std::vector<std::string> initial_statements(const Config& config) {
-  const std::string& text = config.text("database.initial.statements");
-  std::vector<std::string> out(1);
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != ';') {
-      out.back() += text[i];
-    } else if (i + 1 < text.size() && text[i + 1] == ';') {
-      out.back() += text[i++];
-    } else {
-      out.emplace_back();
-    }
-  }
-  std::erase_if(out, [](const std::string& statement) { return trimmed(statement).empty(); });
-  return out;
+  return split_escaped(config.text("database.initial.statements"), ';', ';');
 }
 
 std::string snapshot_override(const Config& config, const std::string& schema, const std::string& table) {

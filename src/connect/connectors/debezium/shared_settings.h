@@ -11,6 +11,7 @@
 namespace dohle::connect::debezium {
 
 [[nodiscard]] ConfigKeys shared_settings();
+[[nodiscard]] ConfigKey failure_mode_key(std::string_view name, std::string_view about);
 // One of several words, in small letters.
 [[nodiscard]] std::string word(const Config& config, std::string_view key);
 // Whether a setting is known although no ConfigKey names it: masks, select overrides and names of Debezium 1.x.

@@ -48,9 +48,7 @@ void SignalTopic::save(Value& offset) const {
   if (next_offsets_.empty() || entries == nullptr) return;
   Value::List offsets(static_cast<std::size_t>(next_offsets_.rbegin()->first) + 1);
   for (const auto& [partition, next] : next_offsets_) offsets[static_cast<std::size_t>(partition)] = next;
-  Value::Map by_topic;
-  by_topic.push_back({topic_, std::move(offsets)});
-  entries->push_back({kSignalOffsetsEntry, to_json(std::move(by_topic))});
+  entries->push_back({kSignalOffsetsEntry, to_json(object({{topic_, std::move(offsets)}}))});
 }
 
 bool SignalTopic::has_new_partitions(runtime::MonotonicTime now) {
@@ -73,41 +71,33 @@ Result<> SignalTopic::deliver(IncrementalSnapshot& snapshot, ChunkSource& source
 }
 
 // A topic that does not exist yet is expected to get one partition.
-Result<SignalTopic::Ends> SignalTopic::assign(kafka::Consumer& consumer, runtime::Cancellation& interruption) {
-  auto admin = kafka::Admin::open(signal_consumer_settings(config_));
-  if (!admin) return fail(Errc::kInvalidConfig, admin.error().message);
-  DOHLE_ASSIGN(const std::vector<std::string> topics, wait_for(admin->list_topics(), interruption));
+Result<SignalTopic::Ends> SignalTopic::open(runtime::Cancellation& interruption) {
+  DOHLE_ASSIGN(consumer_, open_client<kafka::Consumer>(signal_consumer_settings(config_)));
+  DOHLE_ASSIGN(admin_, open_client<kafka::Admin>(signal_consumer_settings(config_)));
+  DOHLE_ASSIGN(const std::vector<std::string> topics, wait_for(admin_->list_topics(), interruption));
   std::size_t count = 0;
   if (std::ranges::find(topics, topic_) != topics.end()) {
-    DOHLE_ASSIGN(const kafka::TopicDescription known, wait_for(admin->describe_topic(topic_), interruption));
+    DOHLE_ASSIGN(const kafka::TopicDescription known, wait_for(admin_->describe_topic(topic_), interruption));
     count = known.partitions.size();
   }
   std::vector<kafka::TopicPartition> partitions(std::max<std::size_t>(count, 1));
   for (std::size_t i = 0; i < partitions.size(); ++i) partitions[i] = {topic_, static_cast<std::int32_t>(i)};
-  consumer.assign(partitions);
+  consumer_->assign(partitions);
   assigned_partitions_ = partitions.size();
-  admin_ = std::move(*admin);
   for (const auto& [partition, next] : next_offsets_) {
-    if (std::cmp_less(partition, partitions.size())) consumer.seek({topic_, partition}, next);
+    if (std::cmp_less(partition, partitions.size())) consumer_->seek({topic_, partition}, next);
   }
   if (count == 0) return Ends();
-  return wait_for(consumer.end_offsets(partitions), interruption);
+  return wait_for(consumer_->end_offsets(partitions), interruption);
 }
 
 Result<> SignalTopic::read(IncrementalSnapshot& snapshot, ChunkSource& source, runtime::Cancellation& interruption) {
-  Ends ends;
-  if (!consumer_) {
-    auto opened = kafka::Consumer::open(signal_consumer_settings(config_));
-    if (!opened) return fail(Errc::kInvalidConfig, opened.error().message);
-    DOHLE_ASSIGN(ends, assign(*opened, interruption));
-    consumer_ = std::move(*opened);
-  }
-  kafka::Consumer& consumer = *consumer_;
+  DOHLE_ASSIGN(Ends ends, consumer_ ? Ends() : open(interruption));
   for (std::chrono::milliseconds wait(0); !interruption.is_cancelled(); wait = std::chrono::milliseconds(100)) {
-    DOHLE_ASSIGN(const kafka::Records records, wait_for(consumer.poll(wait), interruption));
+    DOHLE_ASSIGN(const kafka::Records records, wait_for(consumer_->poll(wait), interruption));
     for (const kafka::ConsumerRecord& record : records) DOHLE_TRY(take(record, snapshot, source));
     while (!ends.empty()) {
-      DOHLE_ASSIGN(const std::int64_t position, wait_for(consumer.position(ends.begin()->first), interruption));
+      DOHLE_ASSIGN(const std::int64_t position, wait_for(consumer_->position(ends.begin()->first), interruption));
       if (position < ends.begin()->second) break;
       ends.erase(ends.begin());
     }
@@ -124,8 +114,7 @@ Result<> SignalTopic::take(const kafka::ConsumerRecord& record, IncrementalSnaps
     snapshot.ignore_signal(fmt::format("offset {} of {} is not valid JSON", record.offset, topic_));
     return {};
   }
-  const Value* data = signal->find("data");
-  return snapshot.on_signal(std::string(signal->text_at("type")), data == nullptr ? Value() : *data, source);
+  return snapshot.on_signal(std::string(signal->text_at("type")), json_member(*signal, "data"), source);
 }
 
 }  // namespace dohle::connect::debezium

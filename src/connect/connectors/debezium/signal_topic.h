@@ -9,7 +9,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include <base/result.h>
 #include <connect/connector.h>
@@ -24,7 +23,8 @@ class SignalTopic {
   // Continues from `offset`, which may be null. `config` must outlive this.
   SignalTopic(const Config& config, const Value& offset);
 
-  // Passes the signals that have arrived to `snapshot`. The first call waits for all that the topic has.
+  // Passes the signals that have arrived to `snapshot`. The first call waits for all that the topic has. After an
+  // error, continue with a new SignalTopic.
   [[nodiscard]] Result<> deliver(IncrementalSnapshot& snapshot, ChunkSource& source,
                                  runtime::Cancellation& interruption, runtime::MonotonicTime now);
   // Adds the progress to a connector's offset.
@@ -33,7 +33,8 @@ class SignalTopic {
  private:
   using Ends = std::map<kafka::TopicPartition, std::int64_t>;
   [[nodiscard]] Result<> read(IncrementalSnapshot& snapshot, ChunkSource& source, runtime::Cancellation& interruption);
-  [[nodiscard]] Result<Ends> assign(kafka::Consumer& consumer, runtime::Cancellation& interruption);
+  // Opens the consumer at the next signals. Returns the end offsets.
+  [[nodiscard]] Result<Ends> open(runtime::Cancellation& interruption);
   // Does not block. True if the topic has been created or has got more partitions.
   [[nodiscard]] bool has_new_partitions(runtime::MonotonicTime now);
   [[nodiscard]] Result<> take(const kafka::ConsumerRecord& record, IncrementalSnapshot& snapshot, ChunkSource& source);

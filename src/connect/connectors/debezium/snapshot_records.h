@@ -30,17 +30,14 @@ class SnapshotRecords {
     std::shared_ptr<const TableLayout> table;
     RowImage row;
     std::int64_t now_ms = 0;
-    bool is_first = false;
-    bool is_first_of_table = false;
-    bool is_last_of_table = false;
+    std::string_view place;
   };
-  void release(bool is_last, std::vector<SourceRecord>& out);
+  void release(std::vector<SourceRecord>& out);
 
   const Envelope& envelope_;
   SourceOf source_of_;
   std::optional<Waiting> waiting_;
-  bool has_begun_ = false;
-  bool is_new_table_ = true;
+  std::string_view next_place_ = "first";
 };
 
 }  // namespace dohle::connect::debezium

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/property_lists.h>
 
@@ -65,6 +66,11 @@ SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, boo
   return std::make_shared<const Schema>(std::move(out));
 }
 
+SchemaRef array_of(SchemaRef elements, bool optional) {
+  return std::make_shared<const Schema>(
+      Schema{.type = Type::kArray, .optional = optional, .values = std::move(elements)});
+}
+
 const SchemaRef& transaction_block_schema() {
   static const SchemaRef kSchema = versioned_struct("event.block",
                                                     {{"id", schema_of(Type::kString)},
@@ -108,14 +114,12 @@ TableLayout::TableLayout(std::string schema_name, std::string table_name, const 
       needed_(columns.size()) {
   const std::string name = adjusted(topic, style.schema_names, true);
   Schema value{.type = Type::kStruct, .optional = true, .name = name + ".Value"};
-  std::vector<std::string> names;
   for (std::size_t i = 0; i < columns.size(); ++i) {
     const SourceColumn& column = columns[i];
-    names.push_back(column.name);
     if (!column.schema || !filter.takes_column(schema, table, column.name)) continue;
     value.fields.push_back(add_value_column(i, column, *column.schema, filter, style));
   }
-  std::vector<std::string> key_names = filter.key_columns(schema, table, names);
+  std::vector<std::string> key_names = filter.key_columns(schema, table, to_vector(columns, &SourceColumn::name));
   if (key_names.empty()) key_names = primary_key;
   Schema key{.type = Type::kStruct, .name = name + ".Key"};
   for (const std::string& key_name : key_names) {

@@ -41,6 +41,7 @@ struct RecordStyle {
 
 // A struct schema with version 1.
 [[nodiscard]] SchemaRef versioned_struct(std::string_view name, std::vector<Field> fields, bool optional = false);
+[[nodiscard]] SchemaRef array_of(SchemaRef elements, bool optional = false);
 // The schema of the field "transaction".
 [[nodiscard]] const SchemaRef& transaction_block_schema();
 

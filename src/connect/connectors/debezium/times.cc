@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
-#include <optional>
 
 #include <absl/time/civil_time.h>
 #include <fmt/format.h>
@@ -72,17 +71,12 @@ std::string fraction_text(std::int64_t micros, int digits) {
   return out.empty() ? "" : "." + out;
 }
 
-std::optional<std::int64_t> infinite(std::string_view text, std::int64_t plus, std::int64_t minus) {
-  if (text == "infinity") return plus;
-  if (text == "-infinity") return minus;
-  return std::nullopt;
-}
-
 }  // namespace
 
 Result<std::int64_t> parse_day(std::string_view text) {
   // PostgreSQL's own representation. Debezium's overflows to a day long before 1970.
-  if (const auto day = infinite(text, INT32_MAX, INT32_MIN)) return *day;
+  if (text == "infinity") return INT32_MAX;
+  if (text == "-infinity") return INT32_MIN;
   Scanner in(text);
   constexpr std::int64_t kMaxYear = 5'874'897;
   const std::int64_t day = in.day(kMaxYear);
@@ -99,7 +93,8 @@ Result<std::int64_t> parse_time(std::string_view text) {
 }
 
 Result<std::int64_t> parse_moment(std::string_view text) {
-  if (const auto moment = infinite(text, kInfiniteMicros, kMinusInfiniteMicros)) return *moment;
+  if (text == "infinity") return kInfiniteMicros;
+  if (text == "-infinity") return kMinusInfiniteMicros;
   Scanner in(text);
   constexpr std::int64_t kMaxYear = 294'276;
   const std::int64_t day = in.day(kMaxYear);

@@ -1,12 +1,12 @@
 #include "connectors/debezium/value_modes.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include <base/base64.h>
 #include <base/hex.h>
-#include <fmt/format.h>
 
 #include "connectors/debezium/shared_settings.h"
 
@@ -32,7 +32,10 @@ ValueModes ValueModes::of(const Config& config) {
           .hstore_as_map = word(config, "hstore.handling.mode") == "map",
           .with_unknown_types = config.flag("include.unknown.datatypes"),
           .money_digits = static_cast<std::int32_t>(config.number("money.fraction.digits")),
-          .placeholder = config.text("unavailable.value.placeholder")};
+          .placeholder = config.text("unavailable.value.placeholder"),
+          .has_precise_unsigned = config.is("bigint.unsigned.handling.mode", "precise"),
+          .adjusts_years = config.flag("enable.time.adjuster"),
+          .tolerates_failures = !config.is("event.converting.failure.handling.mode", "fail")};
 }
 
 Schema semantic_schema(Type type, std::string_view name) {
@@ -85,6 +88,17 @@ Value binary_value(std::string bytes, ValueModes::Binary mode) {
   if (mode == ValueModes::Binary::kHex) return hex_encode(bytes);
   std::string out = (mode == ValueModes::Binary::kBase64 ? base64_encode : base64url_encode)(as_bytes(bytes));
   out.resize((out.size() + 3) / 4 * 4, '=');  // the URL form is padded too
+  return out;
+}
+
+std::optional<std::string> hex_decode(std::string_view text) {
+  if (text.size() % 2 != 0) return std::nullopt;
+  std::string out(text.size() / 2, '\0');
+  for (std::size_t i = 0; i < text.size(); i += 2) {
+    std::uint8_t byte = 0;
+    if (std::from_chars(text.data() + i, text.data() + i + 2, byte, 16).ptr != text.data() + i + 2) return std::nullopt;
+    out[i / 2] = static_cast<char>(byte);
+  }
   return out;
 }
 

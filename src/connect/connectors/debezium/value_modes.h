@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,10 @@ struct ValueModes {
   bool with_unknown_types = false;
   std::int32_t money_digits = 2;
   std::string placeholder = "__debezium_unavailable_value";  // for large values that are not sent again
+  // Only for MySQL and MariaDB.
+  bool has_precise_unsigned = false;  // bigint.unsigned.handling.mode=precise
+  bool adjusts_years = false;         // enable.time.adjuster
+  bool tolerates_failures = false;    // event.converting.failure.handling.mode is not fail
 
   [[nodiscard]] static ValueModes of(const Config& config);
 };
@@ -39,5 +44,7 @@ struct ValueModes {
 
 // Bytes as binary.handling.mode wants them.
 [[nodiscard]] Value binary_value(std::string bytes, ValueModes::Binary mode);
+// Nothing unless `text` consists of pairs of hexadecimal digits.
+[[nodiscard]] std::optional<std::string> hex_decode(std::string_view text);
 
 }  // namespace dohle::connect::debezium

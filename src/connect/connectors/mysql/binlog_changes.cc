@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
@@ -29,20 +30,17 @@ std::string xid_after(std::string_view keywords, std::string_view sql) {
 
 }  // namespace
 
-BinlogChanges::BinlogChanges(const Config& config, const CaptureRules& rules, const Envelope& envelope,
-                             ServerInfo server, SchemaCatalog& catalog, ServerLookups& lookups, BinlogPosition from)
-    : config_(config),
-      rules_(rules),
-      envelope_(envelope),
+BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, SchemaCatalog& catalog,
+                             ServerLookups& lookups, BinlogPosition from)
+    : rules_(rules),
       server_(std::move(server)),
       catalog_(catalog),
       lookups_(lookups),
-      schema_records_(config, envelope, rules.filter),
-      includes_query_(config.flag("include.query")),
-      ignored_statements_(NamePatterns::parse(config.text("statement.ignore.list")).value_or(NamePatterns())),
-      sources_(config.flag("gtid.source.filter.dml.events") ? GtidSources::of(config).value_or(GtidSources())
-                                                            : GtidSources()),
-      max_held_bytes_(2 * max_batch_bytes(config)),
+      schema_records_(rules),
+      includes_query_(rules.config.flag("include.query")),
+      ignored_statements_(NamePatterns::of(rules.config, "statement.ignore.list").value_or(NamePatterns())),
+      sources_(rules.config.flag("gtid.source.filter.dml.events") ? rules.sources : NameFilter()),
+      max_held_bytes_(2 * max_batch_bytes(rules.config)),
       position_(std::move(from)),
       origin_{.file = position_.file},
       skip_until_(position_.needs_skipping(server_.has_gtids) ? position_.pos : 0),
@@ -61,8 +59,6 @@ BinlogChanges::BinlogChanges(const Config& config, const CaptureRules& rules, co
   position_.transaction_id.clear();
 }
 
-std::vector<std::string> BinlogChanges::take_history() { return std::exchange(history_, {}); }
-
 LogPosition BinlogChanges::converted_up_to() const {
   if (!is_located_) return {};
   return {position_.file, is_in_group_ ? position_.pos : std::max(end_pos_, heartbeat_pos_)};
@@ -74,8 +70,9 @@ std::string BinlogChanges::progress() const {
 }
 
 Result<> BinlogChanges::handle_failure(std::string_view setting, const std::string& why) const {
-  if (config_.is(setting, "fail")) return fail(Errc::kMalformed, fmt::format("{} ({}=warn skips it)", why, setting));
-  if (config_.is(setting, "warn"))
+  if (rules_.config.is(setting, "fail"))
+    return fail(Errc::kMalformed, fmt::format("{} ({}=warn skips it)", why, setting));
+  if (rules_.config.is(setting, "warn"))
     log::warn("connect", "Skipping the event at {}:{}: {}", origin_.file, origin_.pos, why);
   return {};
 }
@@ -217,7 +214,9 @@ Result<> BinlogChanges::dispatch(const Step& step) {
     case EventKind::kQuery:
       return on_query(step);
     case EventKind::kCommit:
-      return on_commit(step);
+      if (scan_.is_prepared()) DOHLE_TRY(on_xa_prepare());
+      end_group(step);
+      return {};
     case EventKind::kTableMap:
       return on_table_map(step);
     case EventKind::kRows:
@@ -266,12 +265,6 @@ void BinlogChanges::on_previous_gtids(const BinlogEvent& event) {
   if (position_.gtids && !server_.is_mariadb) position_.gtids->add(*server_.skippable_gtids);
 }
 
-Result<> BinlogChanges::on_commit(const Step& step) {
-  if (scan_.is_prepared()) DOHLE_TRY(on_xa_prepare());
-  end_group(step);
-  return {};
-}
-
 void BinlogChanges::begin_group() {
   xid_.clear();
   scan_ = {};
@@ -306,13 +299,13 @@ void BinlogChanges::begin_transaction(const Step& step) {
   position_.changes = resumed_ ? resumed_->changes : ChangeCounts();
   if (resumed_) return;
   step.out.push_back(
-      envelope_.transaction("BEGIN", position_.transaction_id, position_.changes, origin_.time_us / 1000));
+      rules_.envelope.transaction("BEGIN", position_.transaction_id, position_.changes, origin_.time_us / 1000));
 }
 
 void BinlogChanges::end_group(const Step& step) {
   if (is_in_transaction_ && rules_.style.with_transactions && !is_replayed()) {
     step.out.push_back(
-        envelope_.transaction("END", position_.transaction_id, position_.changes, origin_.time_us / 1000));
+        rules_.envelope.transaction("END", position_.transaction_id, position_.changes, origin_.time_us / 1000));
   }
   if (group_.gtid && server_.is_mariadb) track_replicated_gtids(*group_.gtid);
   if (position_.gtids && group_.gtid) position_.gtids->add(*group_.gtid);
@@ -320,10 +313,7 @@ void BinlogChanges::end_group(const Step& step) {
   // Debezium's offset after a DDL statement lacks its GTID, so that statement comes before the resumed transaction.
   if (is_in_transaction_ || (resumed_ && !resumed_->open_gtid.empty())) resumed_.reset();
   position_.pos = end_pos_;
-  position_.event = 0;
-  position_.open_gtid.clear();
-  position_.transaction_id.clear();
-  position_.changes.clear();
+  position_.restart_transaction();
   origin_ = {.file = origin_.file};
   is_in_group_ = is_in_transaction_ = false;
   group_ = {};
@@ -372,15 +362,12 @@ Result<> BinlogChanges::on_query(const Step& step) {
 }
 
 Statement BinlogChanges::statement_of(const QueryEvent& query) const {
-  const auto charset_of = [this](std::uint16_t collation, const char* default_value) {
-    const auto known = server_.charsets.find(collation);
-    return known == server_.charsets.end() ? std::string(default_value) : known->second;
-  };
-  return {.sql = statement_text(trimmed(query.sql), charset_of(query.client_collation, "utf8mb4")),
+  const std::string client_charset = find_or(server_.charsets, query.client_collation, "utf8mb4");
+  return {.sql = statement_text(trimmed(query.sql), client_charset),
           .database = statement_text(query.database, "utf8mb4"),
           .sql_mode = query.sql_mode,
-          .server_charset = charset_of(query.server_collation, ""),
-          .is_binary = charset_of(query.client_collation, "") == "binary"};
+          .server_charset = find_or(server_.charsets, query.server_collation),
+          .is_binary = client_charset == "binary"};
 }
 
 Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) {
@@ -433,7 +420,7 @@ Result<> BinlogChanges::on_schema_change(const Step& step, const SchemaChange& c
   if (rules_.style.skips('t') || is_source_excluded_) return {};
   const auto table = captured(change.table);
   if (!table) return handle_failure(kSchemaMode, table.error().message);
-  if (*table) envelope_.add(**table, {.operation = "t"}, context(step, **table), step.out);
+  if (*table) rules_.envelope.add(**table, {.operation = "t"}, context(step, **table), step.out);
   return {};
 }
 
@@ -490,12 +477,11 @@ Result<> BinlogChanges::add_row(const Step& step, const RowsEvent& rows, const M
   if (first.value.is_null()) return {};
   if (rows.operation == 'u' && !second.value.is_null()) {
     if (rules_.style.skips('u')) return {};
-    envelope_.add_update(table, std::move(first), std::move(second), context(step, table), step.out);
+    rules_.envelope.add_update(table, std::move(first), std::move(second), context(step, table), step.out);
     return {};
   }
-  ChangeRecord record{.operation = rows.operation == 'c' ? "c" : "d", .key = std::move(first.key)};
-  (rows.operation == 'c' ? record.after : record.before) = std::move(first.value);
-  envelope_.add(table, std::move(record), context(step, table), step.out);
+  rules_.envelope.add(table, row_record(rows.operation == 'c' ? "c" : "d", std::move(first)), context(step, table),
+                      step.out);
   return {};
 }
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -46,8 +45,8 @@ class ServerLookups {
 class BinlogChanges {
  public:
   // The references must outlive this. `catalog` has the tables as they are at `from`.
-  BinlogChanges(const Config& config, const CaptureRules& rules, const Envelope& envelope, ServerInfo server,
-                SchemaCatalog& catalog, ServerLookups& lookups, BinlogPosition from);
+  BinlogChanges(const CaptureRules& rules, ServerInfo server, SchemaCatalog& catalog, ServerLookups& lookups,
+                BinlogPosition from);
 
   // Takes the next event that the server has sent. Returns the bytes that it has converted, or at least read.
   [[nodiscard]] Result<std::size_t> take(std::string_view bytes, std::int64_t now_ms, std::vector<SourceRecord>& out);
@@ -67,7 +66,7 @@ class BinlogChanges {
   [[nodiscard]] const LogPosition& last_sent() const { return last_sent_; }
   [[nodiscard]] const GtidSet& read_gtids() const { return read_gtids_; }
   // Returns the new records for the schema history. They must be stored before position() is.
-  [[nodiscard]] std::vector<std::string> take_history();
+  [[nodiscard]] std::vector<std::string> take_history() { return std::exchange(history_, {}); }
 
  private:
   static constexpr std::string_view kProcessingMode = "event.processing.failure.handling.mode";
@@ -128,7 +127,6 @@ class BinlogChanges {
   [[nodiscard]] Result<> on_table_map(const Step& step);
   [[nodiscard]] Result<> on_rows(const Step& step);
   [[nodiscard]] Result<> add_row(const Step& step, const RowsEvent& rows, const MappedTable& mapped, ByteCursor& in);
-  [[nodiscard]] Result<> on_commit(const Step& step);
   void begin_group();
   void begin_transaction(const Step& step);
   void end_group(const Step& step);
@@ -171,16 +169,14 @@ class BinlogChanges {
   // Fails with `why`, unless the setting says to warn or to skip.
   [[nodiscard]] Result<> handle_failure(std::string_view setting, const std::string& why) const;
 
-  const Config& config_;
   const CaptureRules& rules_;
-  const Envelope& envelope_;
   ServerInfo server_;
   SchemaCatalog& catalog_;
   ServerLookups& lookups_;
   SchemaChangeRecords schema_records_;
   bool includes_query_;
   NamePatterns ignored_statements_;
-  GtidSources sources_;  // whose rows are sent
+  NameFilter sources_;  // whose rows are sent
   std::size_t max_held_bytes_;
 
   BinlogPosition position_;

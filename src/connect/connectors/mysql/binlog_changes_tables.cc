@@ -17,13 +17,6 @@
 #include "connectors/mysql/ddl/logged_statement.h"
 
 namespace dohle::connect::debezium::mysql {
-namespace {
-
-bool has_lossy_labels(const TableDefinition& table) {
-  return std::ranges::any_of(table.columns, [](const ColumnDefinition& one) { return !one.lossy_labels.empty(); });
-}
-
-}  // namespace
 
 BinlogChanges::KnownTable& BinlogChanges::known_table(const TableName& name) {
   const auto [at, is_new] = known_tables_.try_emplace(name);
@@ -112,7 +105,8 @@ Result<> BinlogChanges::confirm_definition(const Step& step, const TableMapEvent
 Result<> BinlogChanges::resolve_labels(const Step& step, const RowsEvent& rows, ByteCursor in, MappedTable& mapped) {
   // Where the value may be dropped, not every row is worth a query that may read the whole table.
   constexpr std::int64_t kPauseMs = 10'000;
-  if (!has_lossy_labels(*mapped.table->definition())) return {};
+  const auto is_exact = [](const ColumnDefinition& column) { return column.lossy_labels.empty(); };
+  if (std::ranges::all_of(mapped.table->definition()->columns, is_exact)) return {};
   KnownTable& known = known_table(mapped.name);
   for (bool is_second = false; !in.rest().empty() && step.now_ms >= known.labels_due_ms;) {
     const ByteCursor row = in;
@@ -130,7 +124,7 @@ Result<> BinlogChanges::resolve_labels(const Step& step, const RowsEvent& rows, 
       DOHLE_ASSIGN(mapped.table, captured(mapped.name));
     }
     if (*before == *mapped.table->definition()) {
-      if (rules_.modes.tolerates_failures) known.labels_due_ms = step.now_ms + kPauseMs;
+      if (rules_.style.modes.tolerates_failures) known.labels_due_ms = step.now_ms + kPauseMs;
       break;
     }
     in = row;  // another column may have one too

@@ -94,13 +94,12 @@ struct BinlogRun {
     settings.insert({{"topic.prefix", "s"}, {"include.schema.changes", "false"}});
     const Config config(mariadb_keys(), std::move(settings));
     const CaptureRules rules = *CaptureRules::of(config, true);
-    const Envelope envelope(rules.style);
     const BinlogPosition from = BinlogPosition::of(offset).value_or(BinlogPosition());
     SchemaCatalog catalog(true, false);
     HistoryReplay replay("s");
     for (const std::string& record : history) ASSERT_TRUE(replay.take(record));
     static_cast<void>(replay.apply(from, catalog));
-    BinlogChanges changes(config, rules, envelope, {.is_mariadb = true}, catalog, binlog, from);
+    BinlogChanges changes(rules, {.is_mariadb = true}, catalog, binlog, from);
     std::vector<SourceRecord> out;
     for (std::size_t i = 0, steps = 0; steps < end && error.empty(); ++steps) {
       while (i < binlog.ends.size() && binlog.ends[i] <= from.pos && !from.needs_skipping(false)) ++i;
@@ -377,7 +376,7 @@ TEST(ReplicationFilters, NameTheSettingThatLeavesATableOut) {
 }
 
 TEST(BinlogPositions, FailOverOnlyWithGtids) {
-  const GtidSources all;
+  const NameFilter all;
   const BinlogPosition by_file{.file = "b.1", .pos = 4, .server = "1"};
   EXPECT_TRUE(resume_position(by_file, {.identity = "1"}, all));
   EXPECT_THAT(resume_position(by_file, {.has_gtids = true, .identity = "2"}, all).error().message,

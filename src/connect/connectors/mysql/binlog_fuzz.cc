@@ -35,12 +35,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                                              {"include.query", "true"},
                                                              {"skipped.operations", "none"}});
   static const mysql::CaptureRules kRules = *mysql::CaptureRules::of(kConfig, false);
-  static const connect::debezium::Envelope kEnvelope(kRules.style);
   const auto converter = connect::make_converter("JsonConverter", {{"schemas.enable", "false"}});
   mysql::SchemaCatalog catalog(true, false);
   mysql::NoServer server;
-  mysql::BinlogChanges changes(kConfig, kRules, kEnvelope, {.is_mariadb = true, .skippable_gtids = mysql::GtidSet()},
-                               catalog, server, {});
+  mysql::BinlogChanges changes(kRules, {.is_mariadb = true, .skippable_gtids = mysql::GtidSet()}, catalog, server, {});
   mysql::ByteCursor in({reinterpret_cast<const char*>(data), size});
   in.bytes(4);  // the file's magic number
   constexpr std::size_t kSizeOffset = 9;

@@ -10,29 +10,19 @@
 #include <connect/connector.h>
 
 #include "connectors/debezium/change_log.h"
-#include "connectors/mysql/binlog_reader.h"
-#include "connectors/mysql/server_state.h"
+#include "connectors/mysql/server_session.h"
 
 namespace dohle::connect::debezium::mysql {
 
-class BinlogStream final : public ChangeLog, public ServerLookups {
+class BinlogStream final : public ChangeLog {
  public:
-  // All of them must outlive the stream.
-  struct Parts {
-    const Config& config;
-    const CaptureRules& rules;
-    const Envelope& envelope;
-    const ServerInfo& server;
-    const GtidSources& sources;
-    ServerConnection& queries;
-    SchemaCatalog& catalog;
-    runtime::Cancellation& canceller;
-  };
-  BinlogStream(const Parts& parts, BinlogReader reader, BinlogPosition from);
+  // `session` must outlive the stream. `binlog` has requested the events after `from`.
+  BinlogStream(ServerSession& session, std::unique_ptr<ServerConnection> binlog, BinlogPosition from);
 
-  // As BinlogReader::read().
+  // Converts events until a batch is full, the server has no more, or poll.interval.ms is over. The records before an
+  // event that fails are returned first, and the error by the next call. Does not wait beyond `until_position`.
   [[nodiscard]] Result<std::vector<SourceRecord>> read(runtime::Cancellation& interruption, const runtime::Clock& clock,
-                                                       const std::optional<LogPosition>& until);
+                                                       const std::optional<LogPosition>& until_position);
   [[nodiscard]] BinlogChanges& changes() { return changes_; }
 
   // Every few seconds, asks the server for the end of its binlog, and checks its replication and filters.
@@ -43,13 +33,12 @@ class BinlogStream final : public ChangeLog, public ServerLookups {
   [[nodiscard]] LogPosition converted_up_to() const override { return changes_.converted_up_to(); }
   [[nodiscard]] Result<bool> are_sent_changes_visible() override;
 
-  [[nodiscard]] Result<EventSource> read_from(const TransactionStart& start) override;
-  [[nodiscard]] Result<std::optional<Statement>> current_definition(const TableName& table) override;
-  [[nodiscard]] Result<ExactLabels> current_labels(const TableName& table, const ColumnDefinition& column) override;
-
  private:
-  Parts parts_;
-  BinlogReader reader_;
+  [[nodiscard]] Result<std::size_t> pass_event(std::int64_t now_ms, std::vector<SourceRecord>& out);
+
+  ServerSession& session_;
+  std::unique_ptr<ServerConnection> binlog_;
+  std::optional<Error> error_;
   BinlogChanges changes_;
   std::optional<runtime::MonotonicTime> measured_at_;
   LogPosition end_;

@@ -47,9 +47,9 @@ Result<CaptureRules> CaptureRules::of(const Config& config, bool is_mariadb_conn
       {"gtid", schema_of(Type::kString, true)},  {"file", schema_of(Type::kString)},
       {"pos", schema_of(Type::kInt64)},          {"row", schema_of(Type::kInt32)},
       {"thread", schema_of(Type::kInt64, true)}, {"query", schema_of(Type::kString, true)}};
-  return CaptureRules{std::move(filter),
-                      RecordStyle::of(config, is_mariadb_connector ? "mariadb" : "mysql", source_fields),
-                      ConversionModes::of(config)};
+  DOHLE_ASSIGN(NameFilter sources, NameFilter::of(config, "gtid.source.includes", "gtid.source.excludes"));
+  return CaptureRules{config, std::move(filter), std::move(sources),
+                      RecordStyle::of(config, is_mariadb_connector ? "mariadb" : "mysql", source_fields)};
 }
 
 Result<std::shared_ptr<const CapturedTable>> CapturedTable::make(const TableName& name,
@@ -66,22 +66,19 @@ Result<std::shared_ptr<const CapturedTable>> CapturedTable::make(const TableName
   for (const ColumnDefinition& column : definition->columns) {
     const bool is_bounded = column.kind == ColumnKind::kText && column.length;
     sources.push_back({.name = column.name,
-                       .schema = converters.emplace_back(column, rules.modes).schema(),
+                       .schema = converters.emplace_back(column, rules.style.modes).schema(),
                        .longest = is_bounded ? static_cast<std::size_t>(column.length.value_or(0)) : std::string::npos,
                        .type_name = column.type_name,
                        .length = column.length,
                        .scale = column.scale});
   }
   TableLayout layout(name.schema, name.table, sources, definition->key, rules.filter, rules.style);
-  return std::make_shared<const CapturedTable>(std::move(layout), std::move(definition), std::move(converters),
-                                               rules.modes.tolerates_failures);
+  return std::make_shared<const CapturedTable>(std::move(layout), std::move(definition), std::move(converters));
 }
 
 std::vector<std::string> CapturedTable::select_list() const {
-  std::vector<std::string> out;
-  out.reserve(converters_.size());
-  for (std::size_t i = 0; i < converters_.size(); ++i)
-    out.push_back(needs(i) ? converters_[i].select_expression() : "NULL");
+  std::vector<std::string> out(converters_.size());
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = needs(i) ? converters_[i].select_expression() : "NULL";
   return out;
 }
 
@@ -98,7 +95,7 @@ Result<> CapturedTable::store(std::size_t column, Result<Value> value, Value::Li
     return {};
   }
   auto error = column_error(column, value.error().message);
-  if (!tolerates_failures_ || is_in_key(column)) return error;
+  if (!converters_[column].tolerates_failures() || is_in_key(column)) return error;
   log::warn("connect", "Replacing a value that cannot be converted: {}", error.error().message);
   cells[column] = converters_[column].substitute();
   return {};

@@ -10,7 +10,7 @@
 
 #include <base/result.h>
 
-#include "connectors/debezium/table_layout.h"
+#include "connectors/debezium/envelope.h"
 #include "connectors/mysql/column_converter.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -20,11 +20,13 @@ using TextRow = std::vector<std::optional<std::string_view>>;
 
 [[nodiscard]] std::size_t size_of_row(const TextRow& row);
 
-// A task's record settings, shared by all tables.
+// A task's settings, shared by all tables.
 struct CaptureRules {
+  Config config;
   CaptureFilter filter;
+  NameFilter sources;  // gtid.source.includes and excludes: server UUIDs in MySQL, domains in MariaDB
   RecordStyle style;
-  ConversionModes modes;
+  Envelope envelope{style};
 
   // kInvalidConfig names the setting.
   [[nodiscard]] static Result<CaptureRules> of(const Config& config, bool is_mariadb_connector);
@@ -37,11 +39,8 @@ class CapturedTable : public TableLayout {
   [[nodiscard]] static Result<std::shared_ptr<const CapturedTable>> make(
       const TableName& name, std::shared_ptr<const TableDefinition> definition, const CaptureRules& rules);
   CapturedTable(TableLayout layout, std::shared_ptr<const TableDefinition> definition,
-                std::vector<ColumnConverter> converters, bool tolerates_failures)
-      : TableLayout(std::move(layout)),
-        definition_(std::move(definition)),
-        converters_(std::move(converters)),
-        tolerates_failures_(tolerates_failures) {}
+                std::vector<ColumnConverter> converters)
+      : TableLayout(std::move(layout)), definition_(std::move(definition)), converters_(std::move(converters)) {}
 
   [[nodiscard]] const std::shared_ptr<const TableDefinition>& definition() const { return definition_; }
   // One expression for each column; NULL where records do not need the column.
@@ -67,7 +66,6 @@ class CapturedTable : public TableLayout {
 
   std::shared_ptr<const TableDefinition> definition_;
   std::vector<ColumnConverter> converters_;
-  bool tolerates_failures_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

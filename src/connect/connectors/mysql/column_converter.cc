@@ -10,13 +10,15 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <base/collections.h>
 #include <base/text_encoding.h>
 
 #include "connectors/debezium/times.h"
 #include "connectors/mysql/binlog/binary_json.h"
 #include "connectors/mysql/ddl/sql_tokens.h"
+#include "data/text_syntax.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -55,7 +57,7 @@ Value vector_value(std::string_view bytes) {
 
 std::int64_t adjusted_year(std::int64_t year) { return year < 70 ? year + 2000 : (year < 100 ? year + 1900 : year); }
 
-Schema integer_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+Schema integer_schema(const ColumnDefinition& column, const ValueModes& modes) {
   constexpr std::int32_t kUnsignedDigits = 20;
   if (column.integer_bytes == 8 && column.is_unsigned && modes.has_precise_unsigned) {
     return numeric_schema(ValueModes::Numbers::kPrecise, kUnsignedDigits, 0);
@@ -67,17 +69,13 @@ Schema integer_schema(const ColumnDefinition& column, const ConversionModes& mod
 Schema labels_schema(const ColumnDefinition& column) {
   Schema out = semantic_schema(Type::kString,
                                column.kind == ColumnKind::kEnum ? "io.debezium.data.Enum" : "io.debezium.data.EnumSet");
-  std::string allowed;
-  for (const std::string& label : column.labels) {
-    if (&label != &column.labels.front()) allowed += ',';
-    for (const char c : label) allowed += c == ',' ? std::string("\\,") : std::string(1, c);
-  }
-  out.parameters = {{"allowed", allowed}};
+  const auto escaped = [](const std::string& label) { return with_replaced(label, ",", "\\,"); };
+  out.parameters = {{"allowed", fmt::format("{}", fmt::join(to_vector(column.labels, escaped), ","))}};
   return out;
 }
 
 // Neither optional nor with a default.
-Schema column_schema(const ColumnDefinition& column, const ConversionModes& modes) {
+Schema column_schema(const ColumnDefinition& column, const ValueModes& modes) {
   Schema out;
   switch (column.kind) {
     case ColumnKind::kInteger:
@@ -89,21 +87,21 @@ Schema column_schema(const ColumnDefinition& column, const ConversionModes& mode
     case ColumnKind::kDouble:
       return {.type = Type::kFloat64};
     case ColumnKind::kDecimal:
-      return numeric_schema(modes.shared.numbers, column.length.value_or(0), column.scale.value_or(0));
+      return numeric_schema(modes.numbers, column.length.value_or(0), column.scale.value_or(0));
     case ColumnKind::kBit:
       return bits_schema(column.length.value_or(0));
     case ColumnKind::kYear:
       return semantic_schema(Type::kInt32, "io.debezium.time.Year");
     case ColumnKind::kDate:
-      return date_schema(modes.shared.times);
+      return date_schema(modes.times);
     case ColumnKind::kTime:
-      return local_time_schema(modes.shared.times, false, 6);
+      return local_time_schema(modes.times, false, 6);
     case ColumnKind::kDateTime:
-      return local_time_schema(modes.shared.times, true, column.length.value_or(0));
+      return local_time_schema(modes.times, true, column.length.value_or(0));
     case ColumnKind::kTimestamp:
       return semantic_schema(Type::kString, "io.debezium.time.ZonedTimestamp");
     case ColumnKind::kBytes:
-      return {.type = modes.shared.binary == ValueModes::Binary::kBytes ? Type::kBytes : Type::kString};
+      return {.type = modes.binary == ValueModes::Binary::kBytes ? Type::kBytes : Type::kString};
     case ColumnKind::kEnum:
     case ColumnKind::kSet:
       return labels_schema(column);
@@ -125,14 +123,7 @@ Schema column_schema(const ColumnDefinition& column, const ConversionModes& mode
 
 }  // namespace
 
-ConversionModes ConversionModes::of(const Config& config) {
-  return {.shared = ValueModes::of(config),
-          .has_precise_unsigned = config.is("bigint.unsigned.handling.mode", "precise"),
-          .adjusts_years = config.flag("enable.time.adjuster"),
-          .tolerates_failures = !config.is("event.converting.failure.handling.mode", "fail")};
-}
-
-ColumnConverter::ColumnConverter(ColumnDefinition column, const ConversionModes& modes)
+ColumnConverter::ColumnConverter(ColumnDefinition column, const ValueModes& modes)
     : column_(std::move(column)),
       modes_(modes),
       charset_(column_.has_charset() ? column_.charset : "utf8mb4"),
@@ -220,7 +211,7 @@ Result<Value> ColumnConverter::of_date_time(DateTime time, int digits) const {
   if (column_.kind == ColumnKind::kDate) return *day;
   if (column_.kind == ColumnKind::kTimestamp)
     return fmt::format("{}T{}Z", time.date_text(), time_text(time.micros, digits));
-  const bool in_millis = modes_.shared.times == ValueModes::Times::kConnect || column_.length.value_or(0) <= 3;
+  const bool in_millis = modes_.times == ValueModes::Times::kConnect || column_.length.value_or(0) <= 3;
   return in_millis ? *day * (kDayMicros / 1000) + time.micros / 1000 : *day * kDayMicros + time.micros;
 }
 
@@ -274,7 +265,7 @@ Result<Value> ColumnConverter::of_bytes(std::string_view bytes, std::size_t padd
   if (column_.kind != ColumnKind::kBytes) return charset_.to_utf8(bytes);
   std::string padded(bytes);
   padded.resize(std::max(padded.size(), padded_size));
-  return binary_value(std::move(padded), modes_.shared.binary);
+  return binary_value(std::move(padded), modes_.binary);
 }
 
 Result<Value> ColumnConverter::of_number_text(std::string_view text) const {

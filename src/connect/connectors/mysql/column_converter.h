@@ -3,12 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
 #include <base/result.h>
-#include <connect/config.h>
 #include <connect/schema.h>
 
 #include "connectors/debezium/value_modes.h"
@@ -18,23 +16,15 @@
 
 namespace dohle::connect::debezium::mysql {
 
-struct ConversionModes {
-  ValueModes shared;
-  bool has_precise_unsigned = false;  // bigint.unsigned.handling.mode=precise
-  bool adjusts_years = false;         // enable.time.adjuster
-  bool tolerates_failures = false;    // event.converting.failure.handling.mode is not fail
-
-  [[nodiscard]] static ConversionModes of(const Config& config);
-};
-
 // A value that the schema cannot hold exactly is kMalformed, with the cause. The date 0000-00-00 becomes null, or the
 // epoch in a NOT NULL column, as in Debezium.
 class ColumnConverter {
  public:
-  ColumnConverter(ColumnDefinition column, const ConversionModes& modes);
+  ColumnConverter(ColumnDefinition column, const ValueModes& modes);
 
   [[nodiscard]] const ColumnDefinition& column() const { return column_; }
   [[nodiscard]] const Schema& schema() const { return schema_; }
+  [[nodiscard]] bool tolerates_failures() const { return modes_.tolerates_failures; }
   // The select expression for from_text(): the server rounds the text of a FLOAT.
   [[nodiscard]] std::string select_expression() const;
   // `text` is in the column's character set. Debezium drops trailing zeros of a TIMESTAMP only here; `is_key` keeps
@@ -60,7 +50,7 @@ class ColumnConverter {
   [[nodiscard]] Result<Value> of_bytes(std::string_view bytes, std::size_t padded_size) const;
 
   ColumnDefinition column_;
-  ConversionModes modes_;
+  ValueModes modes_;
   Charset charset_;
   Schema schema_;
 };

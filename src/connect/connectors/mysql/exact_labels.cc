@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <string>
-#include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -20,11 +20,9 @@ std::string label_number(const ColumnDefinition& column, std::size_t index) {
 
 // Rows (i, number), with the index of each lossy label.
 std::string label_numbers(const ColumnDefinition& column) {
-  std::vector<std::string> rows;
-  rows.reserve(column.lossy_labels.size());
-  for (const std::size_t index : column.lossy_labels) {
-    rows.push_back(fmt::format("SELECT {} AS i, {} AS number", index, label_number(column, index)));
-  }
+  const auto rows = to_vector(column.lossy_labels, [&column](std::size_t index) {
+    return fmt::format("SELECT {} AS i, {} AS number", index, label_number(column, index));
+  });
   return fmt::format("({}) numbers", fmt::join(rows, " UNION ALL "));
 }
 

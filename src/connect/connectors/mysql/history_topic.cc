@@ -29,8 +29,6 @@ Result<> HistoryTopic::with_topic_name(Result<> result) const {
                           config_.text("schema.history.internal.kafka.bootstrap.servers"), result.error().message));
 }
 
-Result<> HistoryTopic::read(HistoryReplay& replay) { return with_topic_name(read_records(replay)); }
-
 Result<> HistoryTopic::append(const std::vector<std::string>& records) {
   if (records.empty()) return {};
   Result<> done = append_records(records);
@@ -57,16 +55,15 @@ Result<> HistoryTopic::read_records(HistoryReplay& replay) {
   kafka::Settings settings = settings_of("consumer");
   settings.erase("group.id");
   settings["auto.offset.reset"] = "earliest";
-  auto consumer = kafka::Consumer::open(settings);
-  if (!consumer) return fail(Errc::kInvalidConfig, consumer.error().message);
+  DOHLE_ASSIGN(kafka::Consumer consumer, open_client<kafka::Consumer>(settings));
   const kafka::TopicPartition partition{topic_, 0};
-  consumer->assign({partition});
-  consumer->seek_to_beginning();
-  DOHLE_ASSIGN(auto ends, wait_for(consumer->end_offsets({partition}), interruption_));
+  consumer.assign({partition});
+  consumer.seek_to_beginning();
+  DOHLE_ASSIGN(auto ends, wait_for(consumer.end_offsets({partition}), interruption_));
   while (!interruption_.is_cancelled()) {
-    DOHLE_ASSIGN(const std::int64_t position, wait_for(consumer->position(partition), interruption_));
+    DOHLE_ASSIGN(const std::int64_t position, wait_for(consumer.position(partition), interruption_));
     if (position >= ends[partition]) return {};
-    DOHLE_ASSIGN(const kafka::Records records, wait_for(consumer->poll(std::chrono::milliseconds(200)), interruption_));
+    DOHLE_ASSIGN(const kafka::Records records, wait_for(consumer.poll(std::chrono::milliseconds(200)), interruption_));
     for (const auto& record : records) {
       if (!record.value.is_null()) DOHLE_TRY(replay.take(record.value.str()));
     }
@@ -76,9 +73,7 @@ Result<> HistoryTopic::read_records(HistoryReplay& replay) {
 
 Result<> HistoryTopic::append_records(const std::vector<std::string>& records) {
   if (!producer_) {
-    auto producer = kafka::Producer::open(settings_of("producer"));
-    if (!producer) return fail(Errc::kInvalidConfig, producer.error().message);
-    producer_.emplace(std::move(*producer));
+    DOHLE_ASSIGN(producer_, open_client<kafka::Producer>(settings_of("producer")));
   }
   constexpr std::size_t kMaxInFlight = 100;  // so that the producer's buffer does not fill
   std::vector<kafka::Future<kafka::RecordMetadata>> sent;

@@ -21,7 +21,7 @@ class HistoryTopic {
   // Creates the topic, with unlimited retention, if it is missing. Comes before the other calls.
   [[nodiscard]] Result<> open();
   // Passes all records to `replay`.
-  [[nodiscard]] Result<> read(HistoryReplay& replay);
+  [[nodiscard]] Result<> read(HistoryReplay& replay) { return with_topic_name(read_records(replay)); }
   // Returns when the brokers have acknowledged the records.
   [[nodiscard]] Result<> append(const std::vector<std::string>& records);
 

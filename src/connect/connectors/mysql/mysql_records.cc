@@ -1,8 +1,8 @@
 #include "connectors/mysql/mysql_records.h"
 
-#include <memory>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::connect::debezium::mysql {
@@ -13,11 +13,6 @@ Value text_or_null(std::string_view text) { return text.empty() ? Value() : Valu
 template <typename T>
 Value value_or_null(const std::optional<T>& value) {
   return value ? Value(*value) : Value();
-}
-
-SchemaRef array_of(SchemaRef elements, bool optional = false) {
-  return std::make_shared<const Schema>(
-      Schema{.type = Type::kArray, .optional = optional, .values = std::move(elements)});
 }
 
 SchemaRef table_change_schema() {
@@ -54,9 +49,7 @@ SchemaRef table_change_schema() {
 Value table_description(const TableDefinition& table) {
   Value::List columns;
   for (const ColumnDefinition& column : table.columns) {
-    Value::List labels;
-    labels.reserve(column.labels.size());
-    for (const std::string& label : column.labels) labels.emplace_back("'" + label + "'");
+    const auto labels = to_vector(column.labels, [](const std::string& label) { return Value("'" + label + "'"); });
     const Value default_value = column.kind == ColumnKind::kBytes ? Value() : value_or_null(column.default_value);
     columns.emplace_back(
         Value::Struct{{column.name, column.jdbc_type, Value(), column.type_name, column.type_name,
@@ -65,6 +58,18 @@ Value table_description(const TableDefinition& table) {
                        Value(), default_value, labels.empty() ? Value() : Value(labels)}});
   }
   return Value::Struct{{table.charset, Value::List(table.key.begin(), table.key.end()), std::move(columns), Value()}};
+}
+
+bool is_published(const SchemaChange& change, const Config& config, const CaptureFilter& filter) {
+  const auto& [database, table] = change.table;
+  if (database.empty()) return true;
+  const bool only_tables = config.flag("schema.history.internal.store.only.captured.tables.ddl");
+  const bool only_databases = only_tables || config.flag("schema.history.internal.store.only.captured.databases.ddl");
+  if (only_tables && !table.empty()) {
+    return filter.takes(database, table) ||
+           (change.old_name && filter.takes(change.old_name->schema, change.old_name->table));
+  }
+  return only_databases ? filter.takes_schema(database) : !filter.is_built_in(database);
 }
 
 }  // namespace
@@ -83,16 +88,11 @@ Value mysql_source_block(const RecordStyle& style, const Origin& origin, std::st
   return out;
 }
 
-SchemaChangeRecords::SchemaChangeRecords(const Config& config, const Envelope& envelope, const CaptureFilter& filter)
-    : envelope_(envelope),
-      filter_(filter),
-      is_enabled_(config.flag("include.schema.changes")),
-      only_captured_tables_(config.flag("schema.history.internal.store.only.captured.tables.ddl")),
-      only_captured_databases_(config.flag("schema.history.internal.store.only.captured.databases.ddl")) {
-  const std::string prefix = "io.debezium.connector." + envelope.style().connector;
+SchemaChangeRecords::SchemaChangeRecords(const CaptureRules& rules) : rules_(rules) {
+  const std::string prefix = "io.debezium.connector." + rules.style.connector;
   const auto optional_text = schema_of(Type::kString, true);
   key_schema_ = versioned_struct(prefix + ".SchemaChangeKey", {{"databaseName", schema_of(Type::kString)}});
-  value_schema_ = versioned_struct(prefix + ".SchemaChangeValue", {{"source", envelope.style().source_schema},
+  value_schema_ = versioned_struct(prefix + ".SchemaChangeValue", {{"source", rules.style.source_schema},
                                                                    {"ts_ms", schema_of(Type::kInt64)},
                                                                    {"databaseName", optional_text},
                                                                    {"schemaName", optional_text},
@@ -100,21 +100,10 @@ SchemaChangeRecords::SchemaChangeRecords(const Config& config, const Envelope& e
                                                                    {"tableChanges", array_of(table_change_schema())}});
 }
 
-bool SchemaChangeRecords::is_published(const SchemaChange& change) const {
-  const auto& [database, table] = change.table;
-  if (!is_enabled_ || database.empty()) return is_enabled_;
-  if (only_captured_tables_ && !table.empty()) {
-    return filter_.takes(database, table) ||
-           (change.old_name && filter_.takes(change.old_name->schema, change.old_name->table));
-  }
-  return only_captured_tables_ || only_captured_databases_ ? filter_.takes_schema(database)
-                                                           : !filter_.is_built_in(database);
-}
-
 void SchemaChangeRecords::add(const SchemaChange& change, const std::string& sql, const Origin& origin,
                               std::string_view snapshot, std::int64_t now_ms, std::vector<SourceRecord>& out) const {
-  if (!is_published(change)) return;
-  const RecordStyle& style = envelope_.style();
+  if (!rules_.config.flag("include.schema.changes") || !is_published(change, rules_.config, rules_.filter)) return;
+  const RecordStyle& style = rules_.style;
   const auto& [database, table] = change.table;
   Value::List changes;
   std::string ddl = sql;
@@ -126,7 +115,7 @@ void SchemaChangeRecords::add(const SchemaChange& change, const std::string& sql
                        fmt::format(R"("{}"."{}")", database, table),
                        change.definition ? table_description(*change.definition) : Value()}});
   }
-  SourceRecord record = envelope_.bare(topic_name(style.server));
+  SourceRecord record = rules_.envelope.bare(topic_name(style.server));
   record.topic_partition = 0;
   record.key = {key_schema_, Value::Struct{{database}}};
   record.value = {value_schema_, Value::Struct{{mysql_source_block(style, origin, database, table, snapshot), now_ms,

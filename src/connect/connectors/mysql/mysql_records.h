@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "connectors/debezium/envelope.h"
+#include "connectors/mysql/captured_table.h"
 #include "connectors/mysql/ddl/schema_catalog.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -30,21 +30,15 @@ struct Origin {
 // The records of include.schema.changes, in the topic that is named topic.prefix.
 class SchemaChangeRecords {
  public:
-  // The arguments must outlive this.
-  SchemaChangeRecords(const Config& config, const Envelope& envelope, const CaptureFilter& filter);
+  // `rules` must outlive this.
+  explicit SchemaChangeRecords(const CaptureRules& rules);
 
   // Appends a record, unless the settings leave it out.
   void add(const SchemaChange& change, const std::string& sql, const Origin& origin, std::string_view snapshot,
            std::int64_t now_ms, std::vector<SourceRecord>& out) const;
 
  private:
-  [[nodiscard]] bool is_published(const SchemaChange& change) const;
-
-  const Envelope& envelope_;
-  const CaptureFilter& filter_;
-  bool is_enabled_;
-  bool only_captured_tables_;
-  bool only_captured_databases_;
+  const CaptureRules& rules_;
   SchemaRef key_schema_;
   SchemaRef value_schema_;
 };

@@ -1,7 +1,5 @@
 #include "connectors/mysql/mysql_settings.h"
 
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,7 +8,6 @@
 #include "connectors/debezium/capture_filter.h"
 #include "connectors/debezium/name_patterns.h"
 #include "connectors/debezium/shared_settings.h"
-#include "connectors/mysql/resume_position.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -98,9 +95,6 @@ ConfigKeys history_keys() {
 
 ConfigKeys conversion_keys() {
   using enum KeyType;
-  const auto failure_mode = [](std::string_view name, std::string_view about) {
-    return ConfigKey{.name = name, .otherwise = "fail", .about = about, .allowed = {"fail", "warn", "skip", "ignore"}};
-  };
   return {
       {.name = "database.include.list",
        .otherwise = "",
@@ -123,9 +117,9 @@ ConfigKeys conversion_keys() {
        .type = kBoolean,
        .otherwise = "false",
        .about = "Whether the years 0 to 99 become 1970 to 2069."},
-      failure_mode("event.converting.failure.handling.mode", "For a value that its schema cannot hold."),
-      failure_mode("event.processing.failure.handling.mode", "For a change that the binlog does not have as rows."),
-      failure_mode("inconsistent.schema.handling.mode", "For rows that do not match the schema history."),
+      failure_mode_key("event.converting.failure.handling.mode", "For a value that its schema cannot hold."),
+      failure_mode_key("event.processing.failure.handling.mode", "For a change that the binlog does not have as rows."),
+      failure_mode_key("inconsistent.schema.handling.mode", "For rows that do not match the schema history."),
   };
 }
 
@@ -164,7 +158,7 @@ ConfigErrors check_binlog_settings(const ConfigKeys& keys, const Config& config)
   }
   const auto filter = CaptureFilter::of(config, CaptureFilter::Container::kDatabase);
   if (!filter) out.push_back({"table.include.list", filter.error().message});
-  const auto sources = GtidSources::of(config);
+  const auto sources = NameFilter::of(config, "gtid.source.includes", "gtid.source.excludes");
   if (!sources) out.push_back({"gtid.source.includes", sources.error().message});
   const auto ignored = NamePatterns::parse(config.text("statement.ignore.list"));
   if (!ignored) out.push_back({"statement.ignore.list", ignored.error().message});

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 
 #include "connectors/debezium/shared_settings.h"
@@ -14,30 +15,25 @@
 
 namespace dohle::connect::debezium::mysql {
 
-MysqlSnapshot::MysqlSnapshot(const Config& config, const CaptureRules& rules, const Envelope& envelope,
-                             ServerInfo server)
-    : config_(config),
-      rules_(rules),
-      envelope_(envelope),
-      server_(std::move(server)),
-      catalog_(server_.is_mariadb, server_.folds_case),
+MysqlSnapshot::MysqlSnapshot(const ServerSession& session)
+    : session_(session),
+      catalog_(session.server.is_mariadb, session.server.folds_case),
       shown_(catalog_),
-      records_(envelope, [this](const TableLayout& table, std::string_view place) {
+      records_(rules_.envelope, [this](const TableLayout& table, std::string_view place) {
         return mysql_source_block(rules_.style, origin_, table.schema, table.table, place);
       }) {}
 
-Result<> MysqlSnapshot::lock(runtime::Cancellation& canceller) {
-  DOHLE_ASSIGN(lock_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
-  const std::int64_t timeout_s = std::max<std::int64_t>(config_.number("snapshot.lock.timeout.ms") / 1000, 1);
+Result<> MysqlSnapshot::lock() {
+  DOHLE_ASSIGN(lock_, session_.connect());
+  const std::int64_t timeout_s = std::max<std::int64_t>(rules_.config.number("snapshot.lock.timeout.ms") / 1000, 1);
   DOHLE_TRY(lock_->query(fmt::format("SET lock_wait_timeout = {}", timeout_s)));
   const auto locked = lock_->query("FLUSH TABLES WITH READ LOCK");
   if (locked) return {};
   if (locked.error().code != Errc::kPermissionDenied) return fail(locked.error());
   // Hosted services do not allow the global lock.
   DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(*lock_, rules_.filter, true));
-  std::string list;
-  for (const TableName& table : tables) list += fmt::format("{}{} READ", list.empty() ? "" : ", ", quoted_table(table));
-  const auto each = list.empty() ? ServerConnection::Rows() : lock_->query("LOCK TABLES " + list);
+  const std::string sql = fmt::format("LOCK TABLES {} READ", fmt::join(to_vector(tables, quoted_table), " READ, "));
+  const auto each = tables.empty() ? ServerConnection::Rows() : lock_->query(sql);
   if (each) return {};
   if (each.error().code != Errc::kPermissionDenied) return fail(each.error());
   return fail(
@@ -47,16 +43,16 @@ Result<> MysqlSnapshot::lock(runtime::Cancellation& canceller) {
 
 // A prepared XA transaction is neither in the snapshot nor in the binlog after it. If one remains, or the user may not
 // list them, BinlogChanges fails at its commit.
-Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::Cancellation& canceller,
-                                                     runtime::Cancellation& interruption) {
+Result<> MysqlSnapshot::lock_between_xa_transactions(runtime::Cancellation& interruption) {
   constexpr std::int64_t kPauseMs = 100;
   const auto has_prepared = [this]() -> Result<bool> {
     const auto rows = reader_->query("XA RECOVER");
     if (!rows && is_worth_another_try(rows.error())) return fail(rows.error());
     return rows && !rows->empty();
   };
-  const auto take_lock = [&] { return config_.is("snapshot.locking.mode", "none") ? Result<>() : lock(canceller); };
-  for (std::int64_t waited_ms = 0; waited_ms < config_.number("snapshot.lock.timeout.ms"); waited_ms += kPauseMs) {
+  const auto take_lock = [&] { return rules_.config.is("snapshot.locking.mode", "none") ? Result<>() : lock(); };
+  for (std::int64_t waited_ms = 0; waited_ms < rules_.config.number("snapshot.lock.timeout.ms");
+       waited_ms += kPauseMs) {
     DOHLE_ASSIGN(bool is_prepared, has_prepared());
     if (!is_prepared) {
       DOHLE_TRY(take_lock());
@@ -83,12 +79,12 @@ Result<> MysqlSnapshot::await_logged_commits() {
 
 // The position comes first, so that without a lock the changes in between are sent twice rather than lost.
 Result<> MysqlSnapshot::open_read_view(bool reads_rows) {
-  DOHLE_ASSIGN(position_, read_binlog_end(*reader_, server_));
-  if (reads_rows && !lock_ && !server_.is_mariadb && position_.usable_gtids() == nullptr)
+  DOHLE_ASSIGN(position_, read_binlog_end(*reader_, session_.server));
+  if (reads_rows && !lock_ && !session_.server.is_mariadb && position_.usable_gtids() == nullptr)
     DOHLE_TRY(await_logged_commits());
   DOHLE_TRY(reader_->query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
   DOHLE_TRY(reader_->query("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY"));
-  if (!server_.is_mariadb) return {};
+  if (!session_.server.is_mariadb) return {};
   // MariaDB knows the exact position of a read view.
   DOHLE_ASSIGN(const LogPosition view, read_view_position(*reader_));
   position_.file = view.file;
@@ -96,36 +92,36 @@ Result<> MysqlSnapshot::open_read_view(bool reads_rows) {
   return {};
 }
 
-Result<> MysqlSnapshot::begin(runtime::Cancellation& canceller, runtime::Cancellation& interruption, bool reads_rows,
-                              std::int64_t now_ms, std::vector<SourceRecord>& out) {
-  DOHLE_ASSIGN(reader_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
-  DOHLE_TRY(check_same_server(*reader_, server_));
-  DOHLE_TRY(check_hidden_tables(*reader_, config_, rules_.filter));
-  DOHLE_TRY(lock_between_xa_transactions(canceller, interruption));
+Result<> MysqlSnapshot::begin(runtime::Cancellation& interruption, bool reads_rows, std::int64_t now_ms,
+                              std::vector<SourceRecord>& out) {
+  DOHLE_ASSIGN(reader_, session_.connect());
+  DOHLE_TRY(check_same_server(*reader_, session_.server));
+  DOHLE_TRY(check_hidden_tables(*reader_, rules_.config, rules_.filter));
+  DOHLE_TRY(lock_between_xa_transactions(interruption));
   DOHLE_TRY(open_read_view(reads_rows));
-  DOHLE_ASSIGN(definitions_, read_definitions(*reader_, config_, rules_.filter));
+  DOHLE_ASSIGN(definitions_, read_definitions(*reader_, rules_.config, rules_.filter));
   DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(*reader_, rules_.filter, true));
-  if (!config_.is("snapshot.locking.mode", "extended")) lock_.reset();
-  if (server_.is_mariadb) DOHLE_TRY(add_mariadb_gtids(*reader_, position_));
+  if (!rules_.config.is("snapshot.locking.mode", "extended")) lock_.reset();
+  if (session_.server.is_mariadb) DOHLE_TRY(add_mariadb_gtids(*reader_, position_));
   position_.in_snapshot = true;
   position_.time_s = now_ms / 1000;
   origin_ = {.time_us = now_ms * 1000, .file = position_.file, .pos = position_.pos};
   for (const TableName& table : tables) {
     if (reads_rows && rules_.filter.is_in_snapshot(table.schema, table.table)) tables_.push_back({.table = table});
   }
-  const SchemaChangeRecords published(config_, envelope_, rules_.filter);
+  const SchemaChangeRecords published(rules_);
   for (const Statement& statement : definitions_) {
     const bool is_last = tables_.empty() && &statement == &definitions_.back();
     for (const SchemaChange& change : catalog_.apply(statement)) {
       published.add(change, statement.sql, origin_, is_last ? "last" : "true", now_ms, out);
     }
   }
-  DOHLE_TRY(add_exact_labels(canceller, tables));
+  DOHLE_TRY(add_exact_labels(tables));
   log::info("connect", "Snapshot of {} tables begins at {}:{}", tables_.size(), position_.file, position_.pos);
   return {};
 }
 
-Result<> MysqlSnapshot::add_exact_labels(runtime::Cancellation& canceller, const std::vector<TableName>& tables) {
+Result<> MysqlSnapshot::add_exact_labels(const std::vector<TableName>& tables) {
   shown_ = catalog_;
   std::unique_ptr<ServerConnection> scratch;
   for (const TableName& table : tables) {
@@ -133,7 +129,7 @@ Result<> MysqlSnapshot::add_exact_labels(runtime::Cancellation& canceller, const
     for (std::size_t i = 0; definition && i < definition->columns.size(); ++i) {
       if (definition->columns[i].lossy_labels.empty()) continue;
       if (!scratch) {
-        DOHLE_ASSIGN(scratch, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
+        DOHLE_ASSIGN(scratch, session_.connect());
       }
       DOHLE_ASSIGN(ExactLabels labels, read_exact_labels(*scratch, *reader_, table, definition->columns[i]));
       definitions_.push_back({.sql = {}, .database = table.schema, .labels = std::move(labels)});
@@ -144,18 +140,16 @@ Result<> MysqlSnapshot::add_exact_labels(runtime::Cancellation& canceller, const
 }
 
 // It needs no lock and no exact position, because the changes go on from where they were before it.
-Result<std::vector<TableName>> MysqlSnapshot::begin_blocking(runtime::Cancellation& canceller,
-                                                             const std::vector<ChunkQuery>& tables,
-                                                             const SchemaCatalog& history, std::int64_t now_ms) {
-  history_ = &history;
-  DOHLE_ASSIGN(reader_, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller));
-  DOHLE_TRY(check_same_server(*reader_, server_));
+Result<std::vector<TableName>> MysqlSnapshot::begin_blocking(const std::vector<ChunkQuery>& tables,
+                                                             std::int64_t now_ms) {
+  history_ = &session_.catalog;
+  DOHLE_ASSIGN(reader_, session_.connect());
+  DOHLE_TRY(check_same_server(*reader_, session_.server));
   // Without GTIDs, only a lock or a rotation waits until the changes that were sent are visible.
-  if (!server_.has_gtids && !config_.is("snapshot.locking.mode", "none")) DOHLE_TRY(lock(canceller));
+  if (!session_.server.has_gtids && !rules_.config.is("snapshot.locking.mode", "none")) DOHLE_TRY(lock());
   DOHLE_TRY(open_read_view(true));
   lock_.reset();
   origin_ = {.time_us = now_ms * 1000, .file = position_.file, .pos = position_.pos};
-  std::vector<TableName> names;
   std::vector<TableName> missing;
   for (const ChunkQuery& one : tables) {
     const auto statement = read_create_table(*reader_, one.table);
@@ -166,9 +160,8 @@ Result<std::vector<TableName>> MysqlSnapshot::begin_blocking(runtime::Cancellati
     if (!statement) return fail(statement.error());
     catalog_.apply(*statement);
     tables_.push_back(one);
-    names.push_back(one.table);
   }
-  DOHLE_TRY(add_exact_labels(canceller, names));
+  DOHLE_TRY(add_exact_labels(to_vector(tables_, &ChunkQuery::table)));
   log::info("connect", "Blocking snapshot of {} tables begins at {}:{}", tables_.size(), position_.file, position_.pos);
   return missing;
 }
@@ -202,7 +195,7 @@ Result<> MysqlSnapshot::open_table(const TableName& name, const std::string& sel
   if (!used)
     return fail(used.error().code == Errc::kNotFound ? Errc::kClosed : used.error().code, used.error().message);
   DOHLE_ASSIGN(const Statement current, read_create_table(*reader_, name));
-  SchemaCatalog now(server_.is_mariadb, server_.folds_case);
+  SchemaCatalog now(session_.server.is_mariadb, session_.server.folds_case);
   now.apply(current);
   const auto definition = shown_.find(name);
   if (!definition || !now.find(name) || *definition != *now.find(name)) {
@@ -215,7 +208,7 @@ Result<> MysqlSnapshot::open_table(const TableName& name, const std::string& sel
   }
   DOHLE_ASSIGN(reading_, CapturedTable::make(name, std::move(used_definition), rules_));
   std::string sql = fmt::format("SELECT {} FROM {}", fmt::join(reading_->select_list(), ", "), quoted_table(name));
-  const std::string own = select.empty() ? snapshot_override(config_, name.schema, name.table) : select;
+  const std::string own = select.empty() ? snapshot_override(rules_.config, name.schema, name.table) : select;
   if (!own.empty()) {
     DOHLE_ASSIGN(sql, select_from_override(*reading_, own));
   }
@@ -225,8 +218,8 @@ Result<> MysqlSnapshot::open_table(const TableName& name, const std::string& sel
 
 Result<bool> MysqlSnapshot::read(runtime::Cancellation& interruption, const runtime::Clock& clock,
                                  std::vector<SourceRecord>& out) {
-  const auto max_records = static_cast<std::size_t>(config_.number("max.batch.size"));
-  const std::size_t max_bytes = max_batch_bytes(config_);
+  const auto max_records = static_cast<std::size_t>(rules_.config.number("max.batch.size"));
+  const std::size_t max_bytes = max_batch_bytes(rules_.config);
   TextRow row;
   for (std::size_t bytes = 0; out.size() < max_records && bytes < max_bytes && !interruption.is_cancelled();) {
     if (!reading_ && tables_.empty()) {

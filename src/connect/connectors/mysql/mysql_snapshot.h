@@ -10,25 +10,23 @@
 #include <connect/connector.h>
 
 #include "connectors/debezium/snapshot_records.h"
-#include "connectors/mysql/binlog_changes.h"
-#include "connectors/mysql/server_connection.h"
+#include "connectors/mysql/server_session.h"
 
 namespace dohle::connect::debezium::mysql {
 
 class MysqlSnapshot {
  public:
-  // The references must outlive this.
-  MysqlSnapshot(const Config& config, const CaptureRules& rules, const Envelope& envelope, ServerInfo server);
+  // `session` must outlive this.
+  explicit MysqlSnapshot(const ServerSession& session);
 
   // Opens a consistent read and reads the definitions, while a lock holds the binlog still. Appends the records for the
   // schema change topic.
-  [[nodiscard]] Result<> begin(runtime::Cancellation& canceller, runtime::Cancellation& interruption, bool reads_rows,
-                               std::int64_t now_ms, std::vector<SourceRecord>& out);
-  // The same for a blocking snapshot of some tables. The filter of each is empty, or a whole SELECT. `history` has the
-  // definitions that changes use, and must outlive this. Returns the tables that no longer exist.
-  [[nodiscard]] Result<std::vector<TableName>> begin_blocking(runtime::Cancellation& canceller,
-                                                              const std::vector<ChunkQuery>& tables,
-                                                              const SchemaCatalog& history, std::int64_t now_ms);
+  [[nodiscard]] Result<> begin(runtime::Cancellation& interruption, bool reads_rows, std::int64_t now_ms,
+                               std::vector<SourceRecord>& out);
+  // The same for a blocking snapshot of some tables, with the types that the session's catalog declares. The filter of
+  // each is empty, or a whole SELECT. Returns the tables that no longer exist.
+  [[nodiscard]] Result<std::vector<TableName>> begin_blocking(const std::vector<ChunkQuery>& tables,
+                                                              std::int64_t now_ms);
   [[nodiscard]] std::string progress() const;
   [[nodiscard]] const BinlogPosition& position() const { return position_; }
   [[nodiscard]] const std::vector<Statement>& definitions() const { return definitions_; }
@@ -39,19 +37,16 @@ class MysqlSnapshot {
                                   std::vector<SourceRecord>& out);
 
  private:
-  [[nodiscard]] Result<> lock(runtime::Cancellation& canceller);
-  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::Cancellation& canceller,
-                                                      runtime::Cancellation& interruption);
+  [[nodiscard]] Result<> lock();
+  [[nodiscard]] Result<> lock_between_xa_transactions(runtime::Cancellation& interruption);
   [[nodiscard]] Result<> await_logged_commits();
   [[nodiscard]] Result<> open_read_view(bool reads_rows);
-  [[nodiscard]] Result<> add_exact_labels(runtime::Cancellation& canceller, const std::vector<TableName>& tables);
+  [[nodiscard]] Result<> add_exact_labels(const std::vector<TableName>& tables);
   [[nodiscard]] Result<> open_table(const TableName& name, const std::string& select);
   [[nodiscard]] Result<std::string> select_from_override(const CapturedTable& table, const std::string& statement);
 
-  const Config& config_;
-  const CaptureRules& rules_;
-  const Envelope& envelope_;
-  ServerInfo server_;
+  const ServerSession& session_;
+  const CaptureRules& rules_ = session_.rules;
   std::unique_ptr<ServerConnection> reader_;
   std::unique_ptr<ServerConnection> lock_;  // the lock ends with this connection
   BinlogPosition position_;

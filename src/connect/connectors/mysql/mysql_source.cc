@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 
 #include "api/source_identity.h"
@@ -11,12 +12,10 @@
 #include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/debezium/shared_settings.h"
 #include "connectors/debezium/signal_topic.h"
-#include "connectors/mysql/binlog_identity.h"
 #include "connectors/mysql/binlog_stream.h"
 #include "connectors/mysql/history_topic.h"
 #include "connectors/mysql/mysql_settings.h"
 #include "connectors/mysql/mysql_snapshot.h"
-#include "connectors/mysql/mysql_tables.h"
 #include "connectors/mysql/server_state.h"
 
 namespace dohle::connect {
@@ -40,15 +39,12 @@ Result<ServerInfo> check_server(ServerConnection& connection, const Config& conf
 
 class BinlogSourceTask final : public SourceTask {
  public:
-  BinlogSourceTask(TaskContext context, Config config, CaptureRules rules, GtidSources sources)
+  BinlogSourceTask(TaskContext context, CaptureRules rules)
       : context_(std::move(context)),
-        config_(std::move(config)),
-        mode_(config_.text("snapshot.mode")),
         rules_(std::move(rules)),
-        sources_(std::move(sources)),
-        envelope_(rules_.style),
-        heartbeats_(config_, envelope_),
-        history_(config_, context_.interruption),
+        mode_(rules_.config.text("snapshot.mode")),
+        heartbeats_(rules_.config, rules_.envelope),
+        history_(rules_.config, context_.interruption),
         offset_(context_.stored_offset(object({{"server", rules_.style.server}}))) {}
 
   Result<std::vector<SourceRecord>> poll() override {
@@ -65,56 +61,48 @@ class BinlogSourceTask final : public SourceTask {
     const Session& session = *session_;
     if (session.snapshot) return {.backlog = Backlog::kSome, .position = session.snapshot->progress()};
     if (mode_ == "initial_only") return {.backlog = Backlog::kNone};
-    return session.stream ? session.incremental.with_health(session.stream->health(context_.clock)) : SourceHealth();
+    return session.stream ? session.incremental->with_health(session.stream->health(context_.clock)) : SourceHealth();
   }
 
  private:
   using Records = std::vector<SourceRecord>;
 
   // All that depends on a connection, or on how far the binlog has been read.
-  struct Session {
-    std::unique_ptr<ServerConnection> connection;
-    ServerInfo server;
-    SchemaCatalog catalog;
-    IncrementalSnapshot incremental;
-    SignalTopic signals;
+  struct Session final : ServerSession {
+    using ServerSession::ServerSession;
+    std::optional<IncrementalSnapshot> incremental;  // these two are always set
+    std::optional<SignalTopic> signals;
     BinlogPosition from = {};                      // where the changes begin
     std::unique_ptr<MysqlSnapshot> snapshot = {};  // a blocking one if there is a stream
     std::unique_ptr<BinlogStream> stream = {};
   };
 
-  BinlogStream::Parts parts() {
-    return {config_,           rules_,    envelope_, session_->server, sources_, *session_->connection,
-            session_->catalog, canceller_};
-  }
-
   Result<Records> start() {
     DOHLE_TRY(history_.open());  // before a snapshot takes its lock
-    DOHLE_ASSIGN(auto connection, ServerConnection::open(config_, ServerConnection::Purpose::kQueries, canceller_));
-    DOHLE_ASSIGN(const ServerInfo server, check_server(*connection, config_, rules_.filter));
-    session_ = std::make_unique<Session>(Session{std::move(connection),
-                                                 server,
-                                                 {server.is_mariadb, server.folds_case},
-                                                 IncrementalSnapshot(config_, envelope_, offset_),
-                                                 SignalTopic(config_, offset_)});
+    DOHLE_ASSIGN(auto connection,
+                 ServerConnection::open(rules_.config, ServerConnection::Purpose::kQueries, canceller_));
+    DOHLE_ASSIGN(const ServerInfo server, check_server(*connection, rules_.config, rules_.filter));
+    session_ = std::make_unique<Session>(rules_, canceller_, std::move(connection), server);
+    session_->incremental.emplace(rules_.config, rules_.envelope, offset_);
+    session_->signals.emplace(rules_.config, offset_);
     const std::optional<BinlogPosition> stored = BinlogPosition::of(offset_);
     if (!stored) return start_without_offset();
     if (mode_ == "initial_only") return stored->in_snapshot ? begin_snapshot(false) : Records();
     if (mode_ == "always" && !has_made_snapshot_ && !stored->in_snapshot) return begin_snapshot(false);
-    if (const Result<> verified = verify_binlog_position(parts(), *stored); !verified) {
+    if (const Result<> verified = session_->verify_position(*stored); !verified) {
       if (verified.error().code != kSourceChanged || (mode_ != "when_needed" && mode_ != "always"))
         return fail(verified.error());
       log::warn("connect", "Taking a new snapshot, because the server was reset, restored or replaced");
       return begin_snapshot(false);
     }
-    auto from = resume_position(*stored, server, sources_);
+    auto from = resume_position(*stored, server, rules_.sources);
     if (!from && !stored->in_snapshot && mode_ != "when_needed") {
       return fail(Errc::kInvalidConfig, from.error().message + "; snapshot.mode=when_needed reads all rows again");
     }
     bool is_available = from.has_value();
     if (from) session_->from = std::move(*from);
     if (is_available && (stored->in_snapshot || mode_ == "when_needed")) {
-      DOHLE_ASSIGN(is_available, BinlogReader::is_available(config_, server, session_->from, canceller_));
+      DOHLE_ASSIGN(is_available, session_->is_available(session_->from));
     }
     if (stored->in_snapshot) return restart_snapshot(is_available);
     return is_available ? resume_changes() : begin_snapshot(false);
@@ -166,18 +154,15 @@ class BinlogSourceTask final : public SourceTask {
   Result<> store_definitions(const std::vector<Statement>& definitions) {
     BinlogPosition at{.file = session_->from.file, .pos = session_->from.pos, .gtids = session_->from.gtids};
     at.in_snapshot = true;
-    std::vector<std::string> records;
-    records.reserve(definitions.size());
     std::string& id = session_->from.history_id;
     id.clear();
-    for (const Statement& statement : definitions) {
-      records.push_back(history_record(rules_.style.server, at, statement, context_.clock.wall_ms(), id));
-    }
-    return history_.append(records);
+    return history_.append(to_vector(definitions, [&](const Statement& statement) {
+      return history_record(rules_.style.server, at, statement, context_.clock.wall_ms(), id);
+    }));
   }
 
   Result<Records> recover_history() {
-    DOHLE_ASSIGN(const auto definitions, read_definitions(*session_->connection, config_, rules_.filter));
+    DOHLE_ASSIGN(const auto definitions, read_definitions(*session_->connection, rules_.config, rules_.filter));
     for (const Statement& statement : definitions) session_->catalog.apply(statement);
     DOHLE_TRY(store_definitions(definitions));
     return {};
@@ -187,13 +172,13 @@ class BinlogSourceTask final : public SourceTask {
     const bool reads_rows =
         mode_ == "initial" || mode_ == "initial_only" || mode_ == "when_needed" || mode_ == "always";
     Session& session = *session_;
-    session.snapshot = std::make_unique<MysqlSnapshot>(config_, rules_, envelope_, session.server);
+    session.snapshot = std::make_unique<MysqlSnapshot>(session);
     Records out;
-    DOHLE_TRY(session.snapshot->begin(canceller_, context_.interruption, reads_rows, context_.clock.wall_ms(), out));
+    DOHLE_TRY(session.snapshot->begin(context_.interruption, reads_rows, context_.clock.wall_ms(), out));
     if (!keeps_position) {
       session.from = session.snapshot->position();
       if (mode_ != "initial_only") {
-        DOHLE_ASSIGN(session.from.file_created_s, read_file_creation(parts(), session.from.file));
+        DOHLE_ASSIGN(session.from.file_created_s, session.read_file_creation(session.from.file));
       }
       session.catalog = session.snapshot->catalog();
       DOHLE_TRY(store_definitions(session.snapshot->definitions()));
@@ -208,7 +193,7 @@ class BinlogSourceTask final : public SourceTask {
       DOHLE_ASSIGN(const bool is_complete, session.snapshot->read(context_.interruption, context_.clock, out));
       if (is_complete) session.snapshot.reset();
       if (session.stream) {
-        if (is_complete) session.incremental.end_blocking_snapshot();
+        if (is_complete) session.incremental->end_blocking_snapshot();
         return with_offset(std::move(out), session.stream->changes().position());
       }
       if (is_complete) {
@@ -225,13 +210,13 @@ class BinlogSourceTask final : public SourceTask {
   Result<Records> read_changes() {
     Session& session = *session_;
     if (!session.stream) {
-      DOHLE_ASSIGN(BinlogReader reader, BinlogReader::open(config_, session.server, session.from, canceller_));
-      session.stream = std::make_unique<BinlogStream>(parts(), std::move(reader), session.from);
+      DOHLE_ASSIGN(auto binlog, session.request_binlog(session.from, true));
+      session.stream = std::make_unique<BinlogStream>(session, std::move(binlog), session.from);
     }
     BinlogStream& stream = *session.stream;
     DOHLE_TRY(stream.measure_if_due(context_.clock));
     Records out;
-    if (const auto awaited = session.incremental.awaited_position(); !awaited || stream.converted_up_to() < *awaited) {
+    if (const auto awaited = session.incremental->awaited_position(); !awaited || stream.converted_up_to() < *awaited) {
       DOHLE_ASSIGN(out, stream.read(context_.interruption, context_.clock, awaited));
     }
     DOHLE_TRY(history_.append(stream.changes().take_history()));
@@ -241,12 +226,11 @@ class BinlogSourceTask final : public SourceTask {
       const Origin origin{.time_us = now_ms * 1000, .file = position.file, .pos = position.pos};
       return mysql_source_block(rules_.style, origin, table.schema, table.table, "incremental");
     };
-    MysqlTables tables(*session.connection, rules_, session.catalog);
-    DOHLE_TRY(session.incremental.process(out, tables, stream, source_of, now_ms));
-    DOHLE_TRY(session.signals.deliver(session.incremental, tables, context_.interruption, context_.clock.now()));
-    DOHLE_TRY(session.incremental.advance(tables, stream, context_.interruption, now_ms));
-    if (session.incremental.is_blocking_snapshot_due(stream)) DOHLE_TRY(begin_blocking_snapshot());
-    DOHLE_TRY(heartbeats_.add_if_due(tables, context_.clock, out));
+    DOHLE_TRY(session.incremental->process(out, session, stream, source_of, now_ms));
+    DOHLE_TRY(session.signals->deliver(*session.incremental, session, context_.interruption, context_.clock.now()));
+    DOHLE_TRY(session.incremental->advance(session, stream, context_.interruption, now_ms));
+    if (session.incremental->is_blocking_snapshot_due(stream)) DOHLE_TRY(begin_blocking_snapshot());
+    DOHLE_TRY(heartbeats_.add_if_due(session, context_.clock, out));
     // The offset also follows changes that are not captured, so that the server can remove old files.
     const bool is_due = context_.clock.now() - last_offset_ >= std::chrono::seconds(1);
     if (out.empty() && (!is_due || offset_of(position) == offset_)) return out;
@@ -256,38 +240,34 @@ class BinlogSourceTask final : public SourceTask {
   Result<> begin_blocking_snapshot() {
     Session& session = *session_;
     if (session.server.has_gtids) {
-      DOHLE_ASSIGN(const bool is_ready, session.incremental.await_visibility(*session.stream, context_.interruption));
+      DOHLE_ASSIGN(const bool is_ready, session.incremental->await_visibility(*session.stream, context_.interruption));
       if (!is_ready) return {};
     }
-    session.snapshot = std::make_unique<MysqlSnapshot>(config_, rules_, envelope_, session.server);
+    session.snapshot = std::make_unique<MysqlSnapshot>(session);
     DOHLE_ASSIGN(const std::vector<TableName> missing,
-                 session.snapshot->begin_blocking(canceller_, session.incremental.blocking_tables(), session.catalog,
-                                                  context_.clock.wall_ms()));
-    for (const TableName& table : missing) session.incremental.note_missing_table(table);
+                 session.snapshot->begin_blocking(session.incremental->blocking_tables(), context_.clock.wall_ms()));
+    for (const TableName& table : missing) session.incremental->note_missing_table(table);
     return {};
   }
 
   [[nodiscard]] Value offset_of(const BinlogPosition& position) const {
     Value out = position.offset();
-    session_->incremental.save(out);
-    session_->signals.save(out);
+    session_->incremental->save(out);
+    session_->signals->save(out);
     return out;
   }
 
   // Only the last record has an offset: all of them are stored, or all come again.
   Records with_offset(Records out, const BinlogPosition& position) {
-    if (out.empty()) out.push_back(envelope_.progress());
+    if (out.empty()) out.push_back(rules_.envelope.progress());
     out.back().offset = offset_ = offset_of(position);
     last_offset_ = context_.clock.now();
     return out;
   }
 
   TaskContext context_;
-  Config config_;
-  std::string mode_;
   CaptureRules rules_;
-  GtidSources sources_;
-  Envelope envelope_;
+  std::string mode_;
   Heartbeats heartbeats_;
   HistoryTopic history_;
   runtime::Cancellation canceller_;
@@ -319,13 +299,11 @@ ConfigErrors check_binlog_source(const Config& given) {
 
 template <const ConfigKeys& (*Keys)()>
 Result<std::unique_ptr<SourceTask>> make_binlog_task(TaskContext context) {
-  Config config = with_current_names(Keys(), context.config);
+  const Config config = with_current_names(Keys(), context.config);
   const ConfigErrors errors = check_binlog_settings(Keys(), config);
   if (!errors.empty()) return fail(Errc::kInvalidConfig, errors.front().why);
   DOHLE_ASSIGN(CaptureRules rules, CaptureRules::of(config, &Keys() == &mariadb_keys()));
-  DOHLE_ASSIGN(GtidSources sources, GtidSources::of(config));
-  return std::make_unique<BinlogSourceTask>(std::move(context), std::move(config), std::move(rules),
-                                            std::move(sources));
+  return std::make_unique<BinlogSourceTask>(std::move(context), std::move(rules));
 }
 
 template <const ConfigKeys& (*Keys)()>

@@ -1,12 +1,12 @@
-#include "connectors/mysql/mysql_tables.h"
-
+// The part of ServerSession that reads chunks of tables for incremental snapshots.
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
-#include "connectors/mysql/server_state.h"
+#include "connectors/mysql/server_session.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -47,23 +47,16 @@ Result<> add_to_chunk(const TextRow& row, const CapturedTable& table, Chunk& chu
 
 }  // namespace
 
-Result<std::vector<TableName>> MysqlTables::captured_tables() {
-  return list_server_tables(server_, rules_.filter, true);
+Result<std::vector<TableName>> ServerSession::captured_tables() {
+  return list_server_tables(*connection, rules.filter, true);
 }
 
-std::string MysqlTables::quoted(const TableName& table) const { return quoted_table(table); }
-
-Result<> MysqlTables::execute(const std::string& sql) { return server_.run_statements(sql); }
-
-Result<Chunk> MysqlTables::read_chunk(const ChunkQuery& query) {
-  DOHLE_ASSIGN(const auto table, CapturedTable::make(query.table, catalog_.find(query.table), rules_));
+Result<Chunk> ServerSession::read_chunk(const ChunkQuery& query) {
+  DOHLE_ASSIGN(const auto table, CapturedTable::make(query.table, catalog.find(query.table), rules));
   const std::vector<ColumnDefinition>& columns = table->definition()->columns;
-  std::vector<std::string> names(columns.size());
-  std::ranges::transform(columns, names.begin(), &ColumnDefinition::name);
+  const std::vector<std::string> names = to_vector(columns, &ColumnDefinition::name);
   DOHLE_ASSIGN(const auto key, chunk_key_columns(query, names, table->definition()->key, *table));
-  std::vector<std::string> order;
-  order.reserve(key.size());
-  for (const std::size_t column : key) order.push_back(order_expression(columns[column]));
+  const auto order = to_vector(key, [&columns](std::size_t column) { return order_expression(columns[column]); });
   const auto literal_of = [&](std::size_t part, const std::string& text) {
     return key_literal(columns[key[part]], text);
   };
@@ -72,16 +65,15 @@ Result<Chunk> MysqlTables::read_chunk(const ChunkQuery& query) {
   std::vector<std::string> selected = table->select_list();
   for (std::size_t i = 0; i < order.size(); ++i) selected.push_back(fmt::format("{} AS `chunk key {}`", order[i], i));
   DOHLE_TRY(
-      server_.start(fmt::format("SELECT {} FROM {} {}", fmt::join(selected, ", "), quoted(query.table), clauses)));
-  const TableDefinition& definition = *table->definition();
+      connection->start(fmt::format("SELECT {} FROM {} {}", fmt::join(selected, ", "), quoted(query.table), clauses)));
   const auto is_required = [&](std::size_t column) { return !columns[column].is_nullable; };
   Chunk out{.table = table,
-            .is_key_unique = query.surrogate_key.empty() && !definition.key.empty(),
+            .is_key_unique = query.surrogate_key.empty() && !table->definition()->key.empty(),
             .may_have_null_keys = !std::ranges::all_of(key, is_required)};
   Result<> added;
   std::size_t bytes = 0;
   for (TextRow row;;) {
-    DOHLE_ASSIGN(const bool has_row, server_.next_row(row));
+    DOHLE_ASSIGN(const bool has_row, connection->next_row(row));
     if (!has_row) break;
     out.is_cut = bytes >= query.max_bytes;
     if (!added || out.is_cut) continue;

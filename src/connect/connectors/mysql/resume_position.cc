@@ -8,19 +8,7 @@
 
 namespace dohle::connect::debezium::mysql {
 
-Result<GtidSources> GtidSources::of(const Config& config) {
-  GtidSources out;
-  DOHLE_ASSIGN(out.included_, NamePatterns::of(config, "gtid.source.includes"));
-  DOHLE_ASSIGN(out.excluded_, NamePatterns::of(config, "gtid.source.excludes"));
-  if (out.included_.is_empty() || out.excluded_.is_empty()) return out;
-  return fail(Errc::kInvalidConfig, "gtid.source.includes and gtid.source.excludes cannot both be set");
-}
-
-bool GtidSources::includes(const std::string& source) const {
-  return included_.is_empty() ? !excluded_.find(source) : included_.find(source).has_value();
-}
-
-Result<BinlogPosition> resume_position(BinlogPosition stored, const ServerInfo& server, const GtidSources& sources) {
+Result<BinlogPosition> resume_position(BinlogPosition stored, const ServerInfo& server, const NameFilter& sources) {
   const bool is_other_server = !stored.server.empty() && stored.server != server.identity;
   if (!server.has_gtids || !stored.gtids || stored.gtids->is_empty()) {
     if (!is_other_server) return stored;
@@ -44,14 +32,6 @@ Result<BinlogPosition> resume_position(BinlogPosition stored, const ServerInfo& 
         server.skippable_gtids->of_sources([&](const std::string& source) { return !sources.includes(source); }));
   }
   return stored;
-}
-
-Result<BinlogPosition> position_before(const TransactionStart& start, const ServerInfo& server,
-                                       const GtidSources& sources) {
-  BinlogPosition out{.file = start.file, .pos = start.pos, .server = start.server};
-  if (start.server == server.identity) return out;
-  if (!start.gtid.empty()) out.gtids = GtidSet::parse(start.gtids_before);
-  return resume_position(std::move(out), server, sources);
 }
 
 }  // namespace dohle::connect::debezium::mysql

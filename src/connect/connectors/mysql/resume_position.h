@@ -7,7 +7,6 @@
 #include <string>
 
 #include <base/result.h>
-#include <connect/config.h>
 
 #include "connectors/debezium/name_patterns.h"
 #include "connectors/mysql/binlog/binlog_position.h"
@@ -27,24 +26,8 @@ struct ServerInfo {
   bool is_galera_node = false;    // its peers may have the same server_id
 };
 
-// gtid.source.includes and gtid.source.excludes.
-class GtidSources {
- public:
-  // kInvalidConfig names the setting.
-  [[nodiscard]] static Result<GtidSources> of(const Config& config);
-  // `source` is a server's UUID in MySQL, and a domain in MariaDB.
-  [[nodiscard]] bool includes(const std::string& source) const;
-
- private:
-  NamePatterns included_;
-  NamePatterns excluded_;
-};
-
 // kOffsetOutOfRange when `stored` has no meaning on this server.
 [[nodiscard]] Result<BinlogPosition> resume_position(BinlogPosition stored, const ServerInfo& server,
-                                                     const GtidSources& sources);
-// The position from which the server sends that transaction again.
-[[nodiscard]] Result<BinlogPosition> position_before(const TransactionStart& start, const ServerInfo& server,
-                                                     const GtidSources& sources);
+                                                     const NameFilter& sources);
 
 }  // namespace dohle::connect::debezium::mysql

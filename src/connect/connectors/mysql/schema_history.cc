@@ -2,21 +2,19 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 
 #include <fmt/format.h>
 
 #include <connect/json_text.h>
 
+#include "connectors/debezium/change_log.h"
 #include "data/json_members.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
 
 bool is_covered_by(const BinlogPosition& record, const BinlogPosition& offset) {
-  // binlog.1000000 comes after binlog.999999.
-  const bool by_file = std::tuple(record.file.size(), record.file, record.pos) <=
-                       std::tuple(offset.file.size(), offset.file, offset.pos);
+  const bool by_file = LogPosition{record.file, record.pos} <= LogPosition{offset.file, offset.pos};
   const GtidSet* before = record.usable_gtids();
   const GtidSet* done = offset.usable_gtids();
   if (before != nullptr && done != nullptr) {
@@ -46,12 +44,11 @@ std::string record_text(const std::string& server, const BinlogPosition& positio
 }
 
 std::optional<ExactLabels> labels_in(const Value& record) {
-  const Value* labels = record.find("labels");
-  if (labels == nullptr || labels->as<Value::List>() == nullptr) return std::nullopt;
+  const auto* labels = json_member(record, "labels").as<Value::List>();
+  if (labels == nullptr) return std::nullopt;
   ExactLabels out{std::string(record.text_at("table")), std::string(record.text_at("column")), {}};
-  const Value::List& list = *labels->as<Value::List>();
-  for (std::size_t i = 0; i < list.size(); ++i) {
-    if (const auto* text = list[i].as<std::string>()) out.labels[i] = *text;
+  for (std::size_t i = 0; i < labels->size(); ++i) {
+    if (const auto* text = (*labels)[i].as<std::string>()) out.labels[i] = *text;
   }
   return out;
 }
@@ -84,18 +81,14 @@ std::string history_record(const std::string& server, const BinlogPosition& posi
 std::string history_base_record(const std::string& server, BinlogPosition& offset, std::int64_t now_ms) {
   const BinlogPosition at{.file = offset.file, .pos = offset.pos, .gtids = offset.gtids, .time_s = offset.time_s};
   offset.history_id = history_id_of(Value::List{at.offset(), now_ms});
-  Value::Map content;
-  content.push_back({"base", true});
-  return record_text(server, at, now_ms, offset.history_id, content);
+  return record_text(server, at, now_ms, offset.history_id, Value::Map{{"base", true}});
 }
 
 Result<> HistoryReplay::take(std::string_view record) {
   const auto json = parse_json(record);
   if (!json) return fail(Errc::kMalformed, "the schema history has a record that is not JSON: " + json.error().message);
-  const Value* source = json->find("source");
-  const Value* offset = json->find("position");
-  if (source == nullptr || offset == nullptr || source->text_at("server") != server_) return {};
-  auto position = BinlogPosition::of(*offset);
+  if (json_member(*json, "source").text_at("server") != server_) return {};
+  auto position = BinlogPosition::of(json_member(*json, "position"));
   if (!position) return {};
   Statement statement{.sql = std::string(json->text_at("ddl")),
                       .database = std::string(json->text_at("databaseName")),

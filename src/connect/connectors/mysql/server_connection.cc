@@ -186,6 +186,12 @@ Result<std::string_view> ServerConnection::read_packet() {
   return std::string_view(reinterpret_cast<const char*>(handle->net.read_pos), size);
 }
 
+Result<std::string_view> ServerConnection::read_event() {
+  DOHLE_ASSIGN(const std::string_view packet, read_packet());
+  if (!packet.starts_with('\0')) return fail(Errc::kClosed, "the server has stopped sending its binlog");
+  return packet.substr(1);
+}
+
 bool ServerConnection::is_readable() const {
   return runtime::wait_until_readable(mariadb_library()->socket(handle_of(handle_)), runtime::Duration(0));
 }

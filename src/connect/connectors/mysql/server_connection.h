@@ -47,6 +47,8 @@ class ServerConnection {
   [[nodiscard]] Result<> send_command(std::uint8_t command, std::string_view arguments);
   // Valid until the next call.
   [[nodiscard]] Result<std::string_view> read_packet();
+  // The next event of a binlog that is followed, valid as long as a packet. kClosed if the server ends the binlog.
+  [[nodiscard]] Result<std::string_view> read_event();
   // Whether the socket has unread bytes. The library may have buffered some more.
   [[nodiscard]] bool is_readable() const;
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
@@ -168,16 +169,15 @@ Result<> check_binlog_filters(ServerConnection& server, const CaptureFilter& fil
   return {};
 }
 
-Result<std::string> check_captured_tables(ServerConnection& server, const ServerInfo& info, const Config& config,
-                                          const CaptureFilter& filter) {
+Result<std::string> check_captured_tables(ServerConnection& server, const ServerInfo& info, const CaptureRules& rules) {
   const auto channels = read_channels(server, info.is_mariadb);
   if (!channels && channels.error().code != Errc::kPermissionDenied) return fail(channels.error());
   std::vector<ReplicationFilter> filters;
   for (const Channel& channel : channels.value_or(std::vector<Channel>())) filters.emplace_back(channel);
   if (std::ranges::any_of(filters, &ReplicationFilter::is_empty)) filters.clear();
-  const std::string& signals = config.text("signal.data.collection");
+  const std::string& signals = rules.config.text("signal.data.collection");
   if (filters.empty() && signals.empty()) return std::string();
-  DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(server, filter, true));
+  DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(server, rules.filter, true));
   for (const TableName& table : tables) {
     const auto excludes = [&table](const ReplicationFilter& one) { return !one.excluding_setting(table).empty(); };
     if (filters.empty() || table.text() == signals || !std::ranges::all_of(filters, excludes)) continue;
@@ -257,10 +257,7 @@ Result<std::vector<TableName>> list_server_tables(ServerConnection& server, cons
     ranked.emplace_back(filter.rank(row[0], row[1]), TableName{row[0], row[1]});
   }
   std::ranges::sort(ranked);
-  std::vector<TableName> out;
-  out.reserve(ranked.size());
-  for (auto& [rank, table] : ranked) out.push_back(std::move(table));
-  return out;
+  return to_vector(ranked, [](const auto& entry) { return entry.second; });
 }
 
 Result<Statement> read_create_table(ServerConnection& server, const TableName& table) {

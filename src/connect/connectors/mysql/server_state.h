@@ -7,7 +7,9 @@
 
 #include <base/result.h>
 
-#include "connectors/mysql/binlog_changes.h"
+#include "connectors/debezium/change_log.h"
+#include "connectors/mysql/ddl/schema_catalog.h"
+#include "connectors/mysql/resume_position.h"
 #include "connectors/mysql/server_connection.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -30,7 +32,7 @@ struct ReplicationState {
 [[nodiscard]] Result<> check_binlog_filters(ServerConnection& server, const CaptureFilter& filter);
 // A warning, or an empty text, about a missing signal table or a captured table that a replica's filters leave out.
 [[nodiscard]] Result<std::string> check_captured_tables(ServerConnection& server, const ServerInfo& info,
-                                                        const Config& config, const CaptureFilter& filter);
+                                                        const CaptureRules& rules);
 // The catalog hides what the user has no privilege for. kInvalidConfig if an include list names such a table or
 // database.
 [[nodiscard]] Result<> check_hidden_tables(ServerConnection& server, const Config& config, const CaptureFilter& filter);

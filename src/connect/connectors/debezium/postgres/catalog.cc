@@ -22,6 +22,18 @@ Result<bool> come_as_root(Postgres& database, const Config& config) {
 
 }  // namespace
 
+std::string qualified_name(const TableName& table) {
+  return quoted_name(table.schema) + "." + quoted_name(table.table);
+}
+
+Result<std::vector<TableName>> query_tables(Postgres& database, const std::string& sql,
+                                            const SqlParameters& parameters) {
+  DOHLE_ASSIGN(const SqlRows rows, database.run(sql, parameters));
+  std::vector<TableName> out(rows.size());
+  for (std::size_t row = 0; row < rows.size(); ++row) out[row] = {rows.text(row, 0), rows.text(row, 1)};
+  return out;
+}
+
 Result<TypeCatalog> read_types(Postgres& database) {
   // Not the rows of tables, of which there are as many as tables.
   auto rows = database.run(
@@ -56,16 +68,15 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
   if (!rows) return fail(rows.error());
   std::vector<TableId> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
-    TableId table{.schema = rows->text(row, 0),
-                  .name = rows->text(row, 1),
+    TableId table{.name = {rows->text(row, 0), rows->text(row, 1)},
                   .has_partitions = rows->at(row, 2) == "t",
                   .oid = rows->number<std::uint32_t>(row, 3),
                   .replica_identity = rows->text(row, 5),
                   .names_rows = rows->at(row, 4) == "t"};
-    if (filter.takes(table.schema, table.name)) out.push_back(std::move(table));
+    if (filter.takes(table.name.schema, table.name.table)) out.push_back(std::move(table));
   }
   std::ranges::sort(out, {}, [&](const TableId& table) {
-    return std::pair(filter.rank(table.schema, table.name), table.schema + "." + table.name);
+    return std::pair(filter.rank(table.name.schema, table.name.table), table.name.text());
   });
   return out;
 }
@@ -74,21 +85,16 @@ Result<bool> misses_partitions(Postgres& database, const Config& config, const C
                                const std::string& table) {
   DOHLE_ASSIGN(const bool as_root, come_as_root(database, config));
   if (as_root) return false;
-  auto rows = database.run(
+  constexpr const char* kPartitions =
       "SELECT n.nspname, c.relname FROM pg_class root JOIN pg_namespace r ON r.oid = root.relnamespace "
-      "JOIN pg_inherits i ON i.inhparent = root.oid JOIN pg_class c ON c.oid = i.inhrelid "
-      "JOIN pg_namespace n ON n.oid = c.relnamespace WHERE root.relkind = 'p' AND r.nspname || '.' || root.relname = "
-      "$1",
-      {table});
-  if (!rows) return fail(rows.error());
-  for (std::size_t row = 0; row < rows->size(); ++row) {
-    if (filter.takes(rows->text(row, 0), rows->text(row, 1))) return false;
-  }
-  return rows->size() > 0;
+      "JOIN pg_inherits i ON i.inhparent = root.oid JOIN pg_class c ON c.oid = i.inhrelid JOIN pg_namespace n "
+      "ON n.oid = c.relnamespace WHERE root.relkind = 'p' AND r.nspname || '.' || root.relname = $1";
+  DOHLE_ASSIGN(const auto partitions, query_tables(database, kPartitions, {table}));
+  const auto is_captured = [&filter](const TableName& name) { return filter.takes(name.schema, name.table); };
+  return !partitions.empty() && std::ranges::none_of(partitions, is_captured);
 }
 
-Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std::string& schema,
-                                const std::string& name) {
+Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const TableName& name) {
   const SqlParameters table{std::to_string(oid)};
   auto rows = database.run(
       "SELECT a.attname, a.atttypid, a.atttypmod, a.attnotnull OR t.typnotnull, a.attgenerated <> '', "
@@ -97,7 +103,7 @@ Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std
       "WHERE a.attrelid = $1::oid AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum",
       table);
   if (!rows) return fail(rows.error());
-  CatalogTable out{.schema = schema, .name = name};
+  CatalogTable out{.schema = name.schema, .name = name.table};
   for (std::size_t row = 0; row < rows->size(); ++row) {
     out.columns.push_back({.name = rows->text(row, 0),
                            .type = rows->number<std::uint32_t>(row, 1),
@@ -123,10 +129,11 @@ Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std
 Result<bool> may_have_key(Postgres& database, const TableShape& table, const Row& row) {
   std::string sql = fmt::format("SELECT 1 FROM {}.{} WHERE true", quoted_name(table.schema), quoted_name(table.table));
   SqlParameters values;
-  for (const auto& [name, cell] : table.key_cells(row)) {
-    if (cell.kind != Cell::Kind::kText) return false;  // NULL is never a duplicate
-    values.emplace_back(std::string(cell.text));
-    sql += fmt::format(" AND {} = ${}", quoted_name(name), values.size());
+  for (const std::size_t index : table.key_columns()) {
+    if (index >= row.size()) continue;
+    if (row[index].kind != Cell::Kind::kText) return false;  // NULL is never a duplicate
+    values.emplace_back(std::string(row[index].text));
+    sql += fmt::format(" AND {} = ${}", quoted_name(table.column_name(index)), values.size());
   }
   const auto rows = database.run(sql + " LIMIT 1", values);
   if (!rows && is_worth_another_try(rows.error())) return fail(rows.error());
@@ -165,9 +172,7 @@ Result<> prepare_publication(Postgres& database, const Config& config, const std
                                                   name, quoted_name(name)));
   }
   std::string members;
-  for (const TableId& table : tables) {
-    members += (members.empty() ? "" : ", ") + quoted_name(table.schema) + "." + quoted_name(table.name);
-  }
+  for (const TableId& table : tables) members += (members.empty() ? "" : ", ") + qualified_name(table.name);
   if (mode == "filtered" && tables.empty()) {
     return fail(Errc::kInvalidConfig, "the database has none of the tables that are to be captured");
   }

@@ -9,7 +9,7 @@
 #include <base/result.h>
 #include <connect/config.h>
 
-#include "connectors/debezium/capture_filter.h"
+#include "connectors/debezium/chunk_source.h"
 #include "connectors/debezium/postgres/column_codec.h"
 #include "connectors/debezium/postgres/position.h"
 #include "connectors/debezium/postgres/table_shape.h"
@@ -18,14 +18,17 @@
 namespace dohle::connect::debezium {
 
 struct TableId {
-  std::string schema;
-  std::string name;
+  TableName name;
   bool has_partitions = false;
   std::uint32_t oid = 0;
   std::string replica_identity = "d";  // as the catalog has it: d, n, f or i
   bool names_rows = true;  // it has a replica identity, without which rows cannot be changed while they are published
 };
 
+[[nodiscard]] std::string qualified_name(const TableName& table);
+// Runs a query whose columns are a schema and a table.
+[[nodiscard]] Result<std::vector<TableName>> query_tables(Postgres& database, const std::string& sql,
+                                                          const SqlParameters& parameters = {});
 [[nodiscard]] Result<TypeCatalog> read_types(Postgres& database);
 // Those that are captured, in the order of a snapshot.
 [[nodiscard]] Result<std::vector<TableId>> list_tables(Postgres& database, const Config& config,
@@ -34,8 +37,7 @@ struct TableId {
 [[nodiscard]] Result<bool> misses_partitions(Postgres& database, const Config& config, const CaptureFilter& filter,
                                              const std::string& table);
 // By its number, which stays when its name changes. Without columns when there is no such table any more.
-[[nodiscard]] Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const std::string& schema,
-                                              const std::string& name);
+[[nodiscard]] Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const TableName& name);
 // kInvalidConfig when the slot is none that can be used here.
 [[nodiscard]] Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string& name);
 // Makes it, or gives it the tables that are captured, as publication.autocreate.mode says.

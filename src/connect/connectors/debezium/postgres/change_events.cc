@@ -10,9 +10,9 @@
 
 namespace dohle::connect::debezium {
 
-ChangeEvents::ChangeEvents(RecordStyle style, const CaptureFilter& filter, Position from, ShapeOf shape_of, KeyChecks key_checks)
-    : envelope_(style),
-      style_(std::move(style)),
+ChangeEvents::ChangeEvents(RecordStyle style, const CaptureFilter& filter, Position from, ShapeOf shape_of,
+                           KeyChecks key_checks)
+    : envelope_(std::move(style)),
       filter_(filter),
       shape_of_(std::move(shape_of)),
       key_checks_(std::move(key_checks)),
@@ -40,8 +40,6 @@ void ChangeEvents::advance(std::int64_t lsn) {
   position_.changes.clear();
 }
 
-Result<> ChangeEvents::apply(const Step& /*step*/, const Other& /*other*/) { return {}; }
-
 Result<> ChangeEvents::apply(const Step& /*step*/, Relation relation) {
   written_keys_.forget_rows(relation.id);
   DOHLE_ASSIGN(tables_[relation.id], shape_of_(relation));
@@ -66,7 +64,7 @@ Result<> ChangeEvents::apply(const Step& step, const Begin& begin) {
   position_.last_change = "BEGIN";
   position_.changes.clear();
   position_.open_transaction.clear();
-  if (!style_.with_transactions) return {};
+  if (!envelope_.style().with_transactions) return {};
   position_.open_transaction = std::to_string(begin.transaction);
   step.out.push_back(transaction_record("BEGIN"));
   return {};
@@ -74,11 +72,11 @@ Result<> ChangeEvents::apply(const Step& step, const Begin& begin) {
 
 Result<> ChangeEvents::apply(const Step& step, const Commit& commit) {
   is_in_transaction_ = false;
-  written_keys_.clear();
+  written_keys_ = {};
   skips_until_.reset();
   position_.lsn = position_.processed = position_.committed = commit.end_lsn;
   position_.last_change = "COMMIT";
-  if (style_.with_transactions) step.out.push_back(transaction_record("END"));
+  if (envelope_.style().with_transactions) step.out.push_back(transaction_record("END"));
   position_.changes.clear();
   position_.open_transaction.clear();
   return {};
@@ -97,9 +95,9 @@ Result<const TableShape*> ChangeEvents::table(const Step& step, std::uint32_t re
 }
 
 ChangeContext ChangeEvents::context(const Step& step, const TableShape& table) {
-  ChangeContext out{.source = postgres_source_block(style_, position_, table.schema, table.table, "false"),
+  ChangeContext out{.source = postgres_source_block(envelope_.style(), position_, table.schema, table.table, "false"),
                     .now_ms = step.now_ms};
-  if (style_.with_transactions) {
+  if (envelope_.style().with_transactions) {
     out.transaction_id = position_.transaction_id();
     out.counts = &position_.changes;
   }
@@ -111,20 +109,8 @@ SourceRecord ChangeEvents::transaction_record(std::string_view status) const {
                                position_.time_us.value_or(0) / 1000);
 }
 
-// The catalog may be ahead of the log. The server describes the table again after the ALTER TABLE.
-void ChangeEvents::allow_nulls(std::uint32_t relation, const Row& row) {
-  const auto at = tables_.find(relation);
-  if (at == tables_.end() || !at->second) return;
-  if (auto relaxed = at->second->allowing_nulls_of(row)) at->second = std::move(relaxed);
-}
-
-const TableShape* ChangeEvents::with_deferrable_key(std::uint32_t relation) const {
-  const auto at = tables_.find(relation);
-  return at != tables_.end() && at->second && at->second->has_deferrable_key() ? at->second.get() : nullptr;
-}
-
 Result<bool> ChangeEvents::is_key_deleted(const TableShape& table, const Row& old, char old_kind, WrittenKeys::Removal removal) const {
-  if (style_.skips('d')) return false;
+  if (envelope_.style().skips('d')) return false;
   std::string problem;
   if (const std::string* column = old_kind == 'K' ? table.missing_key_column(old) : nullptr) {
     problem = fmt::format("{}.{}.{}: a delete lacks this key column, because it is not in the replica identity. Name "
@@ -146,64 +132,51 @@ Result<bool> ChangeEvents::is_key_deleted(const TableShape& table, const Row& ol
   return false;
 }
 
-Result<> ChangeEvents::apply(const Step& step, const Insert& insert) {
-  if (const TableShape* deferrable = with_deferrable_key(insert.relation)) {
-    written_keys_.write(insert.relation, *deferrable, insert.row, nullptr, false);
+Result<> ChangeEvents::apply(const Step& step, const RowChange& change) {
+  auto removal = WrittenKeys::Removal::kLastRow;
+  // This also applies to the changes that are skipped because an earlier task has sent them.
+  if (const auto at = tables_.find(change.relation); at != tables_.end() && at->second) {
+    std::shared_ptr<const TableShape>& known = at->second;
+    if (known->has_deferrable_key()) removal = written_keys_.take(*known, change);
+    // The catalog may be ahead of the log. The server describes the table again after the ALTER TABLE.
+    if (auto relaxed = known->allowing_nulls_of(change.row)) known = std::move(relaxed);
+    if (change.old_kind == 'O') {
+      if (auto relaxed = known->allowing_nulls_of(change.old)) known = std::move(relaxed);
+    }
   }
-  allow_nulls(insert.relation, insert.row);
-  DOHLE_ASSIGN(const TableShape* const shape, table(step, insert.relation, "INSERT"));
-  if (shape == nullptr || style_.skips('c')) return {};
-  DOHLE_ASSIGN(RowImage after, shape->read(insert.row));
-  envelope_.add(*shape, {.operation = "c", .key = std::move(after.key), .after = std::move(after.value)},
-                context(step, *shape), step.out);
+  DOHLE_ASSIGN(const TableShape* const shape, table(step, change.relation, change.command));
+  if (shape == nullptr || envelope_.style().skips(change.operation)) return {};
+  if (change.operation == 'u') return add_update(step, *shape, change, removal);
+  const bool is_delete = change.operation == 'd';
+  if (is_delete) {
+    DOHLE_ASSIGN(const bool is_deleted, is_key_deleted(*shape, change.old, change.old_kind, removal));
+    if (!is_deleted) return {};
+  }
+  DOHLE_ASSIGN(RowImage row, shape->read(is_delete ? change.old : change.row));
+  envelope_.add(*shape, row_record(is_delete ? "d" : "c", std::move(row)), context(step, *shape), step.out);
   return {};
 }
 
-Result<> ChangeEvents::apply(const Step& step, const Update& update) {
-  auto removal = WrittenKeys::Removal::kLastRow;
-  if (const TableShape* deferrable = with_deferrable_key(update.relation)) {
-    // Without an old row, the key has not changed.
-    removal = written_keys_.write(update.relation, *deferrable, update.row, update.old_kind != 0 ? &update.old : &update.row, update.old_kind == 'O');
-  }
-  allow_nulls(update.relation, update.row);
-  if (update.old_kind == 'O') allow_nulls(update.relation, update.old);
-  DOHLE_ASSIGN(const TableShape* const shape, table(step, update.relation, "UPDATE"));
-  if (shape == nullptr || style_.skips('u')) return {};
-  DOHLE_ASSIGN(RowImage after, shape->read(update.row, update.old_kind != 0 ? &update.old : nullptr));
+Result<> ChangeEvents::add_update(const Step& step, const TableShape& shape, const RowChange& update,
+                                  WrittenKeys::Removal removal) {
+  DOHLE_ASSIGN(RowImage after, shape.read(update.row, update.old_kind != 0 ? &update.old : nullptr));
   std::optional<RowImage> before;
   if (update.old_kind != 0) {
-    DOHLE_ASSIGN(RowImage old, shape->read(update.old));
+    DOHLE_ASSIGN(before, shape.read(update.old));
     // The key columns that the old row lacks are taken to be unchanged.
-    const bool lacks_key = update.old_kind == 'K' && shape->missing_key_column(update.old) != nullptr;
-    if (lacks_key && !shape->changes_known_key_column(update.old, update.row)) old.key = after.key;
-    if (!(old.key == after.key)) {
-      DOHLE_ASSIGN(const bool is_deleted, is_key_deleted(*shape, update.old, update.old_kind, removal));
+    const bool lacks_key = update.old_kind == 'K' && shape.missing_key_column(update.old) != nullptr;
+    if (lacks_key && !shape.changes_known_key_column(update.old, update.row)) before->key = after.key;
+    if (before->key != after.key) {
+      DOHLE_ASSIGN(const bool is_deleted, is_key_deleted(shape, update.old, update.old_kind, removal));
       if (!is_deleted) {
-        ChangeRecord record{.operation = "c", .key = std::move(after.key), .after = std::move(after.value)};
-        if (!lacks_key) record.headers.push_back({"__debezium.oldkey", {shape->key_schema, std::move(old.key)}});
-        envelope_.add(*shape, std::move(record), context(step, *shape), step.out);
+        ChangeRecord record = row_record("c", std::move(after));
+        if (!lacks_key) record.headers.push_back({"__debezium.oldkey", {shape.key_schema, std::move(before->key)}});
+        envelope_.add(shape, std::move(record), context(step, shape), step.out);
         return {};
       }
     }
-    before = std::move(old);
   }
-  envelope_.add_update(*shape, std::move(before), std::move(after), context(step, *shape), step.out);
-  return {};
-}
-
-Result<> ChangeEvents::apply(const Step& step, const Delete& removed) {
-  auto removal = WrittenKeys::Removal::kLastRow;
-  if (const TableShape* deferrable = with_deferrable_key(removed.relation)) {
-    removal = written_keys_.remove(removed.relation, *deferrable, removed.old, removed.old_kind == 'O');
-  }
-  if (removed.old_kind == 'O') allow_nulls(removed.relation, removed.old);
-  DOHLE_ASSIGN(const TableShape* const shape, table(step, removed.relation, "DELETE"));
-  if (shape == nullptr) return {};
-  DOHLE_ASSIGN(const bool is_deleted, is_key_deleted(*shape, removed.old, removed.old_kind, removal));
-  if (!is_deleted) return {};
-  DOHLE_ASSIGN(RowImage before, shape->read(removed.old));
-  envelope_.add(*shape, {.operation = "d", .key = std::move(before.key), .before = std::move(before.value)},
-                context(step, *shape), step.out);
+  envelope_.add_update(shape, std::move(before), std::move(after), context(step, shape), step.out);
   return {};
 }
 
@@ -229,7 +202,7 @@ Result<> ChangeEvents::apply(const Step& step, const Message& message) {
   }
   if (!filter_.takes_message(std::string(message.prefix))) return {};
   Value transaction;
-  if (message.is_transactional && style_.with_transactions) {
+  if (message.is_transactional && envelope_.style().with_transactions) {
     transaction = transaction_block(position_.transaction_id(), position_.changes, "message");
   }
   step.out.push_back(message_record(envelope_, position_, message, std::move(transaction), step.now_ms));

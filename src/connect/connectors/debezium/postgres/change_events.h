@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -58,25 +57,20 @@ class ChangeEvents {
   Result<> apply(const Step& step, Relation relation);
   Result<> apply(const Step& step, const Begin& begin);
   Result<> apply(const Step& step, const Commit& commit);
-  Result<> apply(const Step& step, const Insert& insert);
-  Result<> apply(const Step& step, const Update& update);
-  Result<> apply(const Step& step, const Delete& removed);
+  Result<> apply(const Step& step, const RowChange& change);
   Result<> apply(const Step& step, const Truncate& truncate);
   Result<> apply(const Step& step, const Message& message);
-  Result<> apply(const Step& step, const Other& other);
+  Result<> apply(const Step& /*step*/, const Other& /*other*/) { return {}; }
+  Result<> add_update(const Step& step, const TableShape& shape, const RowChange& update, WrittenKeys::Removal removal);
 
   // The table, if it is captured and this change was not read before the task started.
   [[nodiscard]] Result<const TableShape*> table(const Step& step, std::uint32_t relation, std::string_view change);
-  // Null unless the table is captured and has such a key. Also while changes of an earlier task are skipped.
-  [[nodiscard]] const TableShape* with_deferrable_key(std::uint32_t relation) const;
   // Whether the old row's key gets a delete. kMalformed if that could be wrong, unless such changes are tolerated.
   [[nodiscard]] Result<bool> is_key_deleted(const TableShape& table, const Row& old, char old_kind, WrittenKeys::Removal removal) const;
-  void allow_nulls(std::uint32_t relation, const Row& row);
   [[nodiscard]] ChangeContext context(const Step& step, const TableShape& table);
   [[nodiscard]] SourceRecord transaction_record(std::string_view status) const;
 
   Envelope envelope_;
-  RecordStyle style_;
   const CaptureFilter& filter_;
   ShapeOf shape_of_;
   KeyChecks key_checks_;

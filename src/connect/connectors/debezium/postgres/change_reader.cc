@@ -10,12 +10,10 @@
 #include "connectors/debezium/postgres/pgoutput.h"
 #include "connectors/debezium/shared_settings.h"
 #include "sql/dialects/postgres_quoting.h"
-#include "sql/drivers/postgres.h"
 
 namespace dohle::connect::debezium {
 
-ChangeReader::ChangeReader(std::unique_ptr<CopyConnection> connection, const Config& config,
-                           std::unique_ptr<ChangeEvents> events)
+ChangeReader::ChangeReader(std::unique_ptr<CopyConnection> connection, const Config& config, ChangeEvents events)
     : connection_(std::move(connection)),
       events_(std::move(events)),
       most_records_(static_cast<std::size_t>(config.number("max.batch.size"))),
@@ -23,34 +21,26 @@ ChangeReader::ChangeReader(std::unique_ptr<CopyConnection> connection, const Con
       patience_(std::chrono::milliseconds(config.number("poll.interval.ms"))),
       status_interval_(std::chrono::milliseconds(config.number("status.update.interval.ms"))) {}
 
-Result<std::unique_ptr<ChangeReader>> ChangeReader::start(std::unique_ptr<CopyConnection> connection,
-                                                          const Config& config, std::int64_t from,
-                                                          std::unique_ptr<ChangeEvents> events) {
+Result<> ChangeReader::start(const Config& config, std::int64_t from) {
   const std::string& slot = config.text("slot.name");
   const std::string publication = enclosed(quoted_name(config.text("publication.name")), '\'', '\'');
-  DOHLE_ASSIGN(const auto version, connection->run("SHOW server_version_num"));
+  DOHLE_ASSIGN(const auto version, connection_->run("SHOW server_version_num"));
   constexpr int kWithMessages = 140'000;
   const bool has_messages = !version.empty() && std::atoi(version.front().c_str()) >= kWithMessages;
-  const auto started = connection->start(
+  Result<> started = connection_->start(
       fmt::format("START_REPLICATION SLOT {} LOGICAL {:X}/{:X} (proto_version '1', publication_names {}{})",
                   quoted_name(slot), static_cast<std::uint64_t>(from) >> 32U, from & 0xFFFFFFFF, publication,
                   has_messages ? ", messages 'true'" : ""));
   if (!started && started.error().code == Errc::kWouldBlock) {
     return fail(Errc::kWouldBlock, started.error().message + "; each connector needs a slot.name of its own");
   }
-  if (!started) return fail(started.error());
-  return std::unique_ptr<ChangeReader>(new ChangeReader(std::move(connection), config, std::move(events)));
-}
-
-// Changes with one place in the log, as COPY makes them, stay together: a position cannot lie between them.
-bool ChangeReader::is_full(const std::vector<SourceRecord>& out, std::int64_t next_lsn) const {
-  return (out.size() >= most_records_ || bytes_ >= max_bytes_) && next_lsn != last_lsn_;
+  return started;
 }
 
 Result<> ChangeReader::take(const WalData& data, std::int64_t now_ms, std::vector<SourceRecord>& out) {
   last_lsn_ = data.lsn;
   bytes_ += data.change.size();
-  return events_->take(data.lsn, data.change, now_ms, out);
+  return events_.take(data.lsn, data.change, now_ms, out);
 }
 
 Result<std::vector<SourceRecord>> ChangeReader::read(runtime::Cancellation& interruption, const runtime::Clock& clock,
@@ -64,7 +54,7 @@ Result<std::vector<SourceRecord>> ChangeReader::read(runtime::Cancellation& inte
     DOHLE_TRY(take(std::get<WalData>(piece), clock.wall_ms(), out));
   }
   while (!interruption.is_cancelled()) {
-    const bool is_whole = !events_->is_in_transaction();
+    const bool is_whole = !events_.is_in_transaction();
     const runtime::Duration left = until - clock.now();
     if (is_whole && out.empty() && (left <= runtime::Duration(0) || position().committed >= until_lsn)) break;
     // The end of a transaction follows its changes at once.
@@ -79,7 +69,7 @@ Result<std::vector<SourceRecord>> ChangeReader::read(runtime::Cancellation& inte
     }
     DOHLE_ASSIGN(const auto decoded, decode_replication(piece.data));
     if (const auto* alive = std::get_if<KeepAlive>(&decoded)) {
-      events_->advance(alive->end_lsn);
+      events_.advance(alive->end_lsn);
       if (!alive->wants_answer) continue;
       // A server that stops waits until it hears that all is stored; so the position is stored now.
       is_asked_ = is_whole && out.empty();
@@ -88,7 +78,8 @@ Result<std::vector<SourceRecord>> ChangeReader::read(runtime::Cancellation& inte
       continue;
     }
     const WalData& data = std::get<WalData>(decoded);
-    if (is_full(out, data.lsn)) {
+    // Changes with the same LSN, as COPY writes them, stay in one batch: no position lies between them.
+    if ((out.size() >= most_records_ || bytes_ >= max_bytes_) && data.lsn != last_lsn_) {
       held_ = piece.data;
       break;
     }

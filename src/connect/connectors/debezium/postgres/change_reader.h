@@ -1,10 +1,8 @@
 // ChangeReader: follows a replication slot, and tells the server how far it has come. Blocks.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,10 +16,10 @@ namespace dohle::connect::debezium {
 
 class ChangeReader {
  public:
-  // `connection` is for replication. What lies before `from` in the log is not sent.
-  [[nodiscard]] static Result<std::unique_ptr<ChangeReader>> start(std::unique_ptr<CopyConnection> connection,
-                                                                   const Config& config, std::int64_t from,
-                                                                   std::unique_ptr<ChangeEvents> events);
+  // `connection` is for replication.
+  ChangeReader(std::unique_ptr<CopyConnection> connection, const Config& config, ChangeEvents events);
+  // Must come first. The server does not send the changes before `from`.
+  [[nodiscard]] Result<> start(const Config& config, std::int64_t from);
 
   // Records of whole transactions, or as many as fit into a batch. None after some time without changes, or once
   // the log has been read up to `until_lsn`.
@@ -29,20 +27,17 @@ class ChangeReader {
                                                        const runtime::Clock& clock, std::int64_t until_lsn);
   // What lies before this place in the log is stored in Kafka, and a position that is no earlier.
   [[nodiscard]] Result<> confirm(std::int64_t lsn, const runtime::Clock& clock);
-  [[nodiscard]] const Position& position() const { return events_->position(); }
-  [[nodiscard]] const ChangeEvents& events() const { return *events_; }
+  [[nodiscard]] const Position& position() const { return events_.position(); }
+  [[nodiscard]] const ChangeEvents& events() const { return events_; }
   // Whether the server waits to hear how far all is stored.
   [[nodiscard]] bool is_asked() const { return is_asked_; }
 
  private:
-  ChangeReader(std::unique_ptr<CopyConnection> connection, const Config& config, std::unique_ptr<ChangeEvents> events);
-  // Whether the batch ends before this piece.
-  [[nodiscard]] bool is_full(const std::vector<SourceRecord>& out, std::int64_t next_lsn) const;
   Result<> take(const WalData& data, std::int64_t now_ms, std::vector<SourceRecord>& out);
   [[nodiscard]] Result<> tell(const runtime::Clock& clock);
 
   std::unique_ptr<CopyConnection> connection_;
-  std::unique_ptr<ChangeEvents> events_;
+  ChangeEvents events_;
   std::size_t most_records_;
   std::size_t max_bytes_;
   runtime::Duration patience_;

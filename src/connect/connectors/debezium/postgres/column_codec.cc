@@ -3,38 +3,51 @@
 #include <algorithm>
 #include <array>
 
+#include <base/collections.h>
+
 namespace dohle::connect::debezium {
 namespace {
 
 // Numbers of types that every PostgreSQL has, as in its pg_type.
 enum Oid : std::uint32_t {
-  kBool = 16,
   kBytea = 17,
-  kInt8 = 20,
-  kInt2 = 21,
-  kInt4 = 23,
-  kOid = 26,
-  kJson = 114,
   kXml = 142,
   kPoint = 600,
-  kFloat4 = 700,
-  kFloat8 = 701,
   kMoney = 790,
   kBpchar = 1042,
   kVarchar = 1043,
   kDate = 1082,
   kTime = 1083,
   kTimestamp = 1114,
-  kTimestampTz = 1184,
   kInterval = 1186,
-  kTimeTz = 1266,
   kBitColumn = 1560,
   kVarbit = 1562,
   kNumeric = 1700,
-  kUuid = 2950,
-  kTsvector = 3614,
-  kJsonb = 3802,
 };
+
+// A type whose schema depends on neither its modifier nor a setting.
+struct FixedType {
+  std::uint32_t oid;
+  ColumnCodec::Kind kind;
+  Type type;
+  std::string_view schema_name = {};
+};
+constexpr auto kFixedTypes = std::to_array<FixedType>({
+    {16, ColumnCodec::Kind::kBoolean, Type::kBoolean},
+    {20, ColumnCodec::Kind::kInteger, Type::kInt64},
+    {21, ColumnCodec::Kind::kInteger, Type::kInt16},
+    {23, ColumnCodec::Kind::kInteger, Type::kInt32},
+    {26, ColumnCodec::Kind::kInteger, Type::kInt64},  // oid
+    {114, ColumnCodec::Kind::kText, Type::kString, "io.debezium.data.Json"},
+    {kXml, ColumnCodec::Kind::kText, Type::kString, "io.debezium.data.Xml"},
+    {700, ColumnCodec::Kind::kFraction, Type::kFloat32},
+    {701, ColumnCodec::Kind::kFraction, Type::kFloat64},
+    {1184, ColumnCodec::Kind::kZonedMoment, Type::kString, "io.debezium.time.ZonedTimestamp"},
+    {1266, ColumnCodec::Kind::kZonedTime, Type::kString, "io.debezium.time.ZonedTime"},
+    {2950, ColumnCodec::Kind::kText, Type::kString, "io.debezium.data.Uuid"},
+    {3614, ColumnCodec::Kind::kText, Type::kString, "io.debezium.data.Tsvector"},
+    {3802, ColumnCodec::Kind::kText, Type::kString, "io.debezium.data.Json"},  // jsonb
+});
 
 // "char", name, text, cidr, macaddr8, macaddr, inet, and the ranges
 constexpr std::array<std::uint32_t, 15> kTexts{18,       19,   25,   650,  774,  829,  869, kBpchar,
@@ -49,11 +62,6 @@ Schema free_decimal_schema() {
   out.doc = "Variable scaled decimal";
   out.fields = {{"scale", schema_of(Type::kInt32)}, {"value", schema_of(Type::kBytes)}};
   return out;
-}
-
-template <typename Range>
-bool contains(const Range& range, std::uint32_t type) {
-  return std::ranges::find(range, type) != range.end();
 }
 
 }  // namespace
@@ -78,13 +86,11 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
       for (const std::string& label : known.labels) labels += (labels.empty() ? "" : ",") + label;
       out->schema_.parameters = {{"allowed", labels}};
       out->is_enumeration_ = true;
-    } else if (known.element != 0 && !contains(kNeverInArrays, known.element)) {
+    } else if (known.element != 0 && std::ranges::count(kNeverInArrays, known.element) == 0) {
       if (auto element = make(known.element, modifier, types, modes)) {
-        Schema schema{.type = Type::kArray};
-        Schema inner = element->schema();
-        inner.optional = !element->is_enumeration_;
-        schema.values = std::make_shared<const Schema>(std::move(inner));
-        out = ColumnCodec(Kind::kArray, std::move(schema), modes);
+        const auto inner = std::make_shared<Schema>(element->schema());
+        inner->optional = !element->is_enumeration_;
+        out = ColumnCodec(Kind::kArray, {.type = Type::kArray, .values = inner}, modes);
         out->element_ = std::make_shared<const ColumnCodec>(std::move(*element));
       }
     } else if (known.element == 0) {
@@ -97,21 +103,12 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
 }
 
 std::optional<ColumnCodec> ColumnCodec::make_known(std::uint32_t type, std::int32_t modifier, const ValueModes& modes) {
-  if (contains(kTexts, type)) return make_text(modes);
+  if (std::ranges::count(kTexts, type) > 0) return make_text(modes);
+  if (const FixedType* fixed = find_by(kFixedTypes, &FixedType::oid, type)) {
+    if (fixed->schema_name.empty()) return ColumnCodec(fixed->kind, {.type = fixed->type}, modes);
+    return ColumnCodec(fixed->kind, semantic_schema(fixed->type, fixed->schema_name), modes);
+  }
   switch (type) {
-    case kBool:
-      return ColumnCodec(Kind::kBoolean, {.type = Type::kBoolean}, modes);
-    case kInt2:
-      return ColumnCodec(Kind::kInteger, {.type = Type::kInt16}, modes);
-    case kInt4:
-      return ColumnCodec(Kind::kInteger, {.type = Type::kInt32}, modes);
-    case kInt8:
-    case kOid:
-      return ColumnCodec(Kind::kInteger, {.type = Type::kInt64}, modes);
-    case kFloat4:
-      return ColumnCodec(Kind::kFraction, {.type = Type::kFloat32}, modes);
-    case kFloat8:
-      return ColumnCodec(Kind::kFraction, {.type = Type::kFloat64}, modes);
     case kNumeric:
       return make_numeric(modifier, modes);
     case kMoney:
@@ -122,15 +119,6 @@ std::optional<ColumnCodec> ColumnCodec::make_known(std::uint32_t type, std::int3
     case kVarbit:
       return ColumnCodec(modifier == 1 ? Kind::kBit : Kind::kBits, bits_schema(modifier < 0 ? INT32_MAX : modifier),
                          modes);
-    case kJson:
-    case kJsonb:
-      return make_text(modes, "io.debezium.data.Json");
-    case kXml:
-      return make_text(modes, "io.debezium.data.Xml");
-    case kUuid:
-      return make_text(modes, "io.debezium.data.Uuid");
-    case kTsvector:
-      return make_text(modes, "io.debezium.data.Tsvector");
     case kPoint:
       return ColumnCodec(Kind::kPoint, spatial_schema(true), modes);
     case kDate:
@@ -139,10 +127,6 @@ std::optional<ColumnCodec> ColumnCodec::make_known(std::uint32_t type, std::int3
       return ColumnCodec(Kind::kTime, local_time_schema(modes.times, false, fraction_digits(modifier)), modes);
     case kTimestamp:
       return ColumnCodec(Kind::kMoment, local_time_schema(modes.times, true, fraction_digits(modifier)), modes);
-    case kTimeTz:
-      return ColumnCodec(Kind::kZonedTime, semantic_schema(Type::kString, "io.debezium.time.ZonedTime"), modes);
-    case kTimestampTz:
-      return ColumnCodec(Kind::kZonedMoment, semantic_schema(Type::kString, "io.debezium.time.ZonedTimestamp"), modes);
     case kInterval:
       return ColumnCodec(Kind::kInterval,
                          modes.intervals_as_text ? semantic_schema(Type::kString, "io.debezium.time.Interval")
@@ -180,9 +164,7 @@ ColumnCodec ColumnCodec::make_numeric(std::int32_t modifier, const ValueModes& m
 
 ColumnCodec ColumnCodec::make_money(const ValueModes& modes) {
   ColumnCodec out = make_numeric(-1, modes);
-  if (modes.numbers == ValueModes::Numbers::kPrecise) {
-    out = ColumnCodec(Kind::kDecimal, *decimal_schema(modes.money_digits), modes);
-  }
+  if (modes.numbers == ValueModes::Numbers::kPrecise) out.schema_ = *decimal_schema(modes.money_digits);
   out.scale_ = modes.money_digits;
   out.is_money_ = true;
   return out;

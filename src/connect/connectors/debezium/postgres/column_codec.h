@@ -11,7 +11,6 @@
 #include <vector>
 
 #include <base/result.h>
-#include <connect/config.h>
 #include <connect/schema.h>
 
 #include "connectors/debezium/value_modes.h"
@@ -44,7 +43,7 @@ class ColumnCodec {
   // By the expression that the catalog has for it; null where Debezium knows none.
   [[nodiscard]] Value default_value(std::string_view expression) const;
 
- private:
+  // How the server's text is parsed.
   enum class Kind : std::uint8_t {
     kBoolean,
     kInteger,
@@ -64,6 +63,8 @@ class ColumnCodec {
     kPoint,
     kArray,
   };
+
+ private:
   ColumnCodec(Kind kind, Schema schema, const ValueModes& modes)
       : kind_(kind), schema_(std::move(schema)), modes_(modes) {}
   static std::optional<ColumnCodec> make_known(std::uint32_t type, std::int32_t modifier, const ValueModes& modes);

@@ -48,19 +48,6 @@ Result<Value> read_bits(std::string_view text) {
   return Value::Octets{std::move(out)};
 }
 
-Result<std::string> read_hex(std::string_view text) {
-  if (!text.starts_with("\\x") || text.size() % 2 != 0) return no_value(text, "bytes in hexadecimal");
-  std::string out;
-  out.reserve(text.size() / 2);
-  for (std::size_t i = 2; i < text.size(); i += 2) {
-    std::uint8_t byte = 0;
-    const auto [end, error] = std::from_chars(text.data() + i, text.data() + i + 2, byte, 16);
-    if (error != std::errc() || end != text.data() + i + 2) return no_value(text, "bytes in hexadecimal");
-    out += static_cast<char>(byte);
-  }
-  return out;
-}
-
 Value point(double x, double y) {
   std::string bytes("\x01\x01\0\0\0", 5);  // in the lowest byte first, a point
   for (const double each : {x, y}) bytes.append(reinterpret_cast<const char*>(&each), sizeof(each));
@@ -222,8 +209,8 @@ Result<Value> ColumnCodec::read_decimal(std::string_view text) const {
 Result<Value> ColumnCodec::read_bytes(std::string_view text) const {
   // Types that are not known come as their text.
   if (!text.starts_with("\\x")) return binary_value(std::string(text), modes_.binary);
-  DOHLE_ASSIGN(std::string bytes, read_hex(text));
-  return binary_value(std::move(bytes), modes_.binary);
+  if (auto bytes = hex_decode(text.substr(2))) return binary_value(std::move(*bytes), modes_.binary);
+  return no_value(text, "bytes in hexadecimal");
 }
 
 Result<Value> ColumnCodec::read_temporal(std::string_view text) const {
@@ -264,17 +251,14 @@ Result<Value> ColumnCodec::read_pairs(std::string_view text) const {
     auto key = text[at] == '"' ? quoted(text, at) : std::nullopt;
     if (!key || !text.substr(at).starts_with("=>")) return no_value(text, "hstore");
     at += 2;
-    Value value;
-    if (text.substr(at).starts_with('"')) {
-      auto held = quoted(text, at);
-      if (!held) return no_value(text, "hstore");
-      value = std::move(*held);
-    } else if (text.substr(at).starts_with("NULL")) {
+    if (text.substr(at).starts_with("NULL")) {
       at += 4;
+      out.push_back({std::move(*key), Value()});
+    } else if (auto value = text.substr(at).starts_with('"') ? quoted(text, at) : std::nullopt) {
+      out.push_back({std::move(*key), std::move(*value)});
     } else {
       return no_value(text, "hstore");
     }
-    out.push_back({std::move(*key), std::move(value)});
     if (text.substr(at).starts_with(", ")) at += 2;
   }
   if (modes_.hstore_as_map) return out;
@@ -295,16 +279,11 @@ Result<Value> ColumnCodec::read_array(std::string_view text) const {
     if (text[at] == '"') {
       const auto element = quoted(text, at);
       if (!element) return no_value(whole, "array");
-      DOHLE_ASSIGN(Value value, element_->read(*element));
-      out.push_back(std::move(value));
+      DOHLE_ASSIGN(out.emplace_back(), element_->read(*element));
     } else {
       const std::string_view element = text.substr(at, text.find(',', at) - at);
       at += element.size();
-      Value value;
-      if (element != "NULL") {
-        DOHLE_ASSIGN(value, element_->read(element));
-      }
-      out.push_back(std::move(value));
+      DOHLE_ASSIGN(out.emplace_back(), element == "NULL" ? Result<Value>() : element_->read(element));
     }
     if (at < text.size() && text[at] != ',') return no_value(whole, "array");
   }

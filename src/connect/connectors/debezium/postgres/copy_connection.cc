@@ -1,5 +1,6 @@
 #include "connectors/debezium/postgres/copy_connection.h"
 
+#include <algorithm>
 #include <optional>
 
 #include <fmt/format.h>
@@ -33,71 +34,61 @@ Result<std::unique_ptr<CopyConnection>> CopyConnection::connect(ConnectionSettin
   return std::unique_ptr<CopyConnection>(new CopyConnection(open, canceller));
 }
 
-CopyConnection::CopyConnection(void* connection, runtime::Cancellation& canceller)
-    : connection_(connection), watch_(canceller, libpq()->socket(static_cast<PGconn*>(connection))) {}
+CopyConnection::CopyConnection(PGconn* connection, runtime::Cancellation& canceller)
+    : connection_(connection, libpq()->finish),
+      watch_(canceller, libpq()->socket(connection)),
+      piece_(nullptr, libpq()->free) {}
 
-CopyConnection::~CopyConnection() {
-  drop_piece();
-  libpq()->finish(static_cast<PGconn*>(connection_));
-}
-
-std::unexpected<Error> CopyConnection::failure(const void* answer) const {
+std::unexpected<Error> CopyConnection::failure(const PGresult* result) const {
   const Libpq& pq = *libpq();
-  const auto* result = static_cast<const PGresult*>(answer);
   const char* state = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_SQLSTATE);
   const char* message = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_MESSAGE_PRIMARY);
   const char* hint = result == nullptr ? nullptr : pq.error_field(result, PG_DIAG_MESSAGE_HINT);
-  std::string why = one_line(message == nullptr ? pq.error(static_cast<PGconn*>(connection_)) : message);
+  std::string why = one_line(message == nullptr ? pq.error(connection_.get()) : message);
   if (hint != nullptr) why += fmt::format(" ({})", one_line(hint));
   return fail(kind_of(state == nullptr ? "" : state), "PostgreSQL says: " + why);
 }
 
+Result<std::shared_ptr<PGresult>> CopyConnection::execute(const std::string& sql, std::initializer_list<int> expected) {
+  std::shared_ptr<PGresult> result(libpq()->run_plain(connection_.get(), sql.c_str()), libpq()->clear);
+  if (std::ranges::count(expected, libpq()->result_status(result.get())) == 0) return failure(result.get());
+  return result;
+}
+
 Result<std::vector<std::string>> CopyConnection::run(const std::string& sql) {
-  const Libpq& pq = *libpq();
-  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
-  const ExecStatusType status = pq.result_status(answer.get());
-  if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) return failure(answer.get());
+  DOHLE_ASSIGN(const auto result, execute(sql, {PGRES_COMMAND_OK, PGRES_TUPLES_OK}));
   std::vector<std::string> out;
-  if (pq.rows(answer.get()) == 0) return out;
-  for (int i = 0; i < pq.columns(answer.get()); ++i) out.emplace_back(pq.value(answer.get(), 0, i));
+  if (libpq()->rows(result.get()) == 0) return out;
+  for (int i = 0; i < libpq()->columns(result.get()); ++i) out.emplace_back(libpq()->value(result.get(), 0, i));
   return out;
 }
 
 Result<std::vector<std::string>> CopyConnection::column_names(const std::string& sql) {
-  const Libpq& pq = *libpq();
-  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
-  if (pq.result_status(answer.get()) != PGRES_TUPLES_OK) return failure(answer.get());
-  std::vector<std::string> out;
-  out.reserve(static_cast<std::size_t>(pq.columns(answer.get())));
-  for (int i = 0; i < pq.columns(answer.get()); ++i) out.emplace_back(pq.name(answer.get(), i));
+  DOHLE_ASSIGN(const auto result, execute(sql, {PGRES_TUPLES_OK}));
+  std::vector<std::string> out(static_cast<std::size_t>(libpq()->columns(result.get())));
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = libpq()->name(result.get(), static_cast<int>(i));
   return out;
 }
 
 Result<> CopyConnection::start(const std::string& sql) {
-  const Libpq& pq = *libpq();
-  const Answer answer(pq.run_plain(static_cast<PGconn*>(connection_), sql.c_str()), pq.clear);
-  const ExecStatusType status = pq.result_status(answer.get());
-  if (status != PGRES_COPY_OUT && status != PGRES_COPY_BOTH) return failure(answer.get());
+  DOHLE_TRY(execute(sql, {PGRES_COPY_OUT, PGRES_COPY_BOTH}));
   return {};
-}
-
-void CopyConnection::drop_piece() {
-  if (piece_ != nullptr) libpq()->free(piece_);
-  piece_ = nullptr;
 }
 
 Result<CopyConnection::Piece> CopyConnection::next(runtime::Duration at_most) {
   const Libpq& pq = *libpq();
-  auto* connection = static_cast<PGconn*>(connection_);
-  drop_piece();
+  auto* connection = connection_.get();
+  piece_.reset();
   constexpr int kDoNotWait = 1;
-  int size = pq.get_copy(connection, &piece_, kDoNotWait);
+  char* data = nullptr;
+  int size = pq.get_copy(connection, &data, kDoNotWait);
   if (size == 0) {
     if (!runtime::wait_until_readable(pq.socket(connection), at_most)) return Piece{};
     if (pq.consume(connection) == 0) return failure(nullptr);
-    size = pq.get_copy(connection, &piece_, kDoNotWait);
+    size = pq.get_copy(connection, &data, kDoNotWait);
   }
-  if (size > 0) return Piece{Piece::Kind::kData, {piece_, static_cast<std::size_t>(size)}};
+  piece_.reset(data);
+  if (size > 0) return Piece{Piece::Kind::kData, {data, static_cast<std::size_t>(size)}};
   if (size == 0) return Piece{};
   if (size == -2) return failure(nullptr);
   // It has ended, or failed; then the answer says why.
@@ -113,7 +104,7 @@ Result<CopyConnection::Piece> CopyConnection::next(runtime::Duration at_most) {
 
 Result<> CopyConnection::send(std::string_view data) {
   const Libpq& pq = *libpq();
-  auto* connection = static_cast<PGconn*>(connection_);
+  auto* connection = connection_.get();
   if (pq.put_copy(connection, data.data(), static_cast<int>(data.size())) != 1 || pq.flush(connection) < 0) {
     return failure(nullptr);
   }

@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,7 +13,7 @@
 #include <runtime/clock.h>
 #include <runtime/live/cancellation.h>
 
-#include "sql/url/jdbc_url.h"
+#include "sql/drivers/postgres.h"
 
 namespace dohle::connect::debezium {
 
@@ -23,9 +23,6 @@ class CopyConnection {
   // kClosed when nobody answers, kPermissionDenied for a user who may not.
   [[nodiscard]] static Result<std::unique_ptr<CopyConnection>> connect(ConnectionSettings settings, Purpose purpose,
                                                                        runtime::Cancellation& canceller);
-  ~CopyConnection();
-  CopyConnection(const CopyConnection&) = delete;
-  CopyConnection& operator=(const CopyConnection&) = delete;
 
   // The first row of the answer. kWouldBlock for what another connection uses, kClosed when this one is gone, else
   // kInvalidRequest; with the server's own words.
@@ -45,13 +42,14 @@ class CopyConnection {
   [[nodiscard]] Result<> send(std::string_view data);
 
  private:
-  CopyConnection(void* connection, runtime::Cancellation& canceller);
-  [[nodiscard]] std::unexpected<Error> failure(const void* answer) const;
-  void drop_piece();
+  CopyConnection(pg_conn* connection, runtime::Cancellation& canceller);
+  // Fails unless the result has one of these values of ExecStatusType.
+  [[nodiscard]] Result<std::shared_ptr<pg_result>> execute(const std::string& sql, std::initializer_list<int> expected);
+  [[nodiscard]] std::unexpected<Error> failure(const pg_result* result) const;
 
-  void* connection_;
+  std::unique_ptr<pg_conn, void (*)(pg_conn*)> connection_;
   runtime::Cancellation::Watch watch_;
-  char* piece_ = nullptr;
+  std::unique_ptr<char, void (*)(void*)> piece_;
 };
 
 }  // namespace dohle::connect::debezium

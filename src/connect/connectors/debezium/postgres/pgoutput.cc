@@ -48,10 +48,6 @@ Row read_row(Reader& in) {
   return out;
 }
 
-void expect(Reader& in, char kind) {
-  if (static_cast<char>(in.read<std::uint8_t>()) != kind) in.set_failed();
-}
-
 Relation read_relation(Reader& in) {
   Relation out{.id = in.read<std::uint32_t>()};
   out.schema = read_name(in);
@@ -71,24 +67,17 @@ Relation read_relation(Reader& in) {
   return out;
 }
 
-Update read_update(Reader& in) {
-  Update out{.relation = in.read<std::uint32_t>()};
+RowChange read_row_change(Reader& in, std::string_view command, char operation) {
+  RowChange out{.command = command, .operation = operation, .relation = in.read<std::uint32_t>()};
   auto kind = static_cast<char>(in.read<std::uint8_t>());
-  if (kind == 'K' || kind == 'O') {
+  if (operation != 'c' && (kind == 'K' || kind == 'O')) {
     out.old_kind = kind;
     out.old = read_row(in);
+    if (operation == 'd') return out;
     kind = static_cast<char>(in.read<std::uint8_t>());
   }
-  if (kind != 'N') in.set_failed();
+  if (kind != 'N' || operation == 'd') in.set_failed();
   out.row = read_row(in);
-  return out;
-}
-
-Delete read_delete(Reader& in) {
-  Delete out{.relation = in.read<std::uint32_t>()};
-  out.old_kind = static_cast<char>(in.read<std::uint8_t>());
-  if (out.old_kind != 'K' && out.old_kind != 'O') in.set_failed();
-  out.old = read_row(in);
   return out;
 }
 
@@ -127,16 +116,12 @@ std::optional<Change> read_change(Reader& in, char kind) {
     }
     case 'R':
       return read_relation(in);
-    case 'I': {
-      Insert out{.relation = in.read<std::uint32_t>()};
-      expect(in, 'N');
-      out.row = read_row(in);
-      return out;
-    }
+    case 'I':
+      return read_row_change(in, "INSERT", 'c');
     case 'U':
-      return read_update(in);
+      return read_row_change(in, "UPDATE", 'u');
     case 'D':
-      return read_delete(in);
+      return read_row_change(in, "DELETE", 'd');
     case 'T':
       return read_truncate(in);
     case 'M':

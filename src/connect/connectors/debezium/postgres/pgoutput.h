@@ -44,20 +44,13 @@ struct Begin {
 struct Commit {
   std::int64_t end_lsn = 0;
 };
-struct Insert {
+struct RowChange {
+  std::string_view command;  // "INSERT", "UPDATE" or "DELETE"
+  char operation = 0;        // the same as in records: c, u or d
   std::uint32_t relation = 0;
-  Row row;
-};
-struct Update {
-  std::uint32_t relation = 0;
-  char old_kind = 0;  // 'K': old holds the key alone, which has changed; 'O': the whole row; 0: there is none
+  char old_kind = 0;  // 'K': old holds the key alone; 'O': the whole row; 0: there is none
   Row old;
-  Row row;
-};
-struct Delete {
-  std::uint32_t relation = 0;
-  char old_kind = 0;
-  Row old;
+  Row row;  // empty in a delete
 };
 struct Truncate {
   std::vector<std::uint32_t> relations;
@@ -69,7 +62,7 @@ struct Message {  // by pg_logical_emit_message()
 };
 struct Other {};  // names of types, origins
 
-using Change = std::variant<Other, Relation, Begin, Commit, Insert, Update, Delete, Truncate, Message>;
+using Change = std::variant<Other, Relation, Begin, Commit, RowChange, Truncate, Message>;
 
 // kMalformed for anything that is no such message.
 [[nodiscard]] Result<Change> decode_change(std::string_view bytes);

@@ -34,7 +34,7 @@ TEST(Pgoutput, ReadsUpdatesOfAnyRow) {
         ChangeWriter('U').number<std::uint32_t>(7).bytes({&kind, 1}).row(old).bytes("N").row(next).text();
     const auto change = decode_change(message);
     ASSERT_TRUE(change) << seed;
-    const auto& update = std::get<Update>(*change);
+    const auto& update = std::get<RowChange>(*change);
     EXPECT_EQ(update.relation, 7U);
     EXPECT_EQ(update.old_kind, kind);
     expect_rows(update.old, old);

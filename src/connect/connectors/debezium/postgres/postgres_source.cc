@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 
 #include "api/source_identity.h"
@@ -36,8 +37,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       : context_(std::move(context)),
         config_(std::move(config)),
         filter_(std::move(filter)),
-        style_(postgres_style(config_)),
-        envelope_(style_),
+        envelope_(postgres_style(config_)),
         heartbeats_(config_, envelope_) {}
 
   ~PostgresSourceTask() override {
@@ -106,7 +106,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
  private:
   struct SnapshotTable {
     TableId id;
-    std::string select;  // empty: all rows
+    std::string select;  // empty: that of snapshot.select.statement.overrides, or all rows
   };
 
   // The slot stays active until its WAL sender has noticed the closed connection. A leaked slot retains WAL for ever.
@@ -149,7 +149,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (context_.interruption.is_cancelled()) return {};
     const auto source_of = [this](const TableLayout& table) {
       const Position now{.time_us = context_.clock.wall_ms() * 1000};
-      return postgres_source_block(style_, now, table.schema, table.table, "incremental");
+      return postgres_source_block(envelope_.style(), now, table.schema, table.table, "incremental");
     };
     DOHLE_TRY(incremental_->process(out, *source_, *this, source_of, context_.clock.wall_ms()));
     DOHLE_TRY(signals_->deliver(*incremental_, *source_, context_.interruption, context_.clock.now()));
@@ -194,9 +194,9 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> added, unpublished_tables(*database_, config_, tables));
     if (added.empty()) return {};
     gap_warning_ = fmt::format(
-        "{} captured tables, such as {}.{}, were not in the publication when the task started; their earlier rows and "
+        "{} captured tables, such as {}, were not in the publication when the task started; their earlier rows and "
         "changes need a snapshot",
-        added.size(), added.front().schema, added.front().name);
+        added.size(), added.front().name.text());
     log::warn("connect", "{}", gap_warning_);
     return {};
   }
@@ -208,21 +208,19 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> captured, list_tables(*database_, config_, filter_));
     std::vector<SnapshotTable> tables;
     for (const ChunkQuery& one : incremental_->blocking_tables()) {
-      const auto id =
-          std::ranges::find(captured, one.table, [](const TableId& each) { return TableName{each.schema, each.name}; });
-      if (id == captured.end()) {
+      if (const TableId* id = find_by(captured, &TableId::name, one.table)) {
+        tables.push_back({*id, one.filter});
+      } else {
         incremental_->note_missing_table(one.table);
-        continue;
       }
-      tables.push_back({*id, one.filter.empty() ? snapshot_override(config_, id->schema, id->name) : one.filter});
     }
     paused_at_ = changes_->position();
     changes_.reset();
-    return begin_snapshot(tables, "");
+    return begin_snapshot(std::move(tables), "");
   }
 
-  [[nodiscard]] Value snapshot_state() const {
-    Value out = object({});
+  // Adds the progress of incremental snapshots and of the signal topic to an offset.
+  [[nodiscard]] Value snapshot_state(Value out = object({})) const {
     incremental_->save(out);
     signals_->save(out);
     return out;
@@ -233,8 +231,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
-    incremental_->save(offset_);
-    signals_->save(offset_);
+    offset_ = snapshot_state(std::move(offset_));
     saved_state_ = snapshot_state();
     out.back().offset = offset_;
     given_ = position;
@@ -244,11 +241,11 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   Result<> start() {
     DOHLE_ASSIGN(database_, Postgres::connect(database_of(config_), {.cancellation = &canceller_}));
     for (const std::string& statement : initial_statements(config_)) DOHLE_TRY(database_->run(statement));
-    source_ = std::make_unique<PostgresTables>(config_, filter_, style_, *database_, canceller_);
+    source_ = std::make_unique<PostgresTables>(config_, filter_, envelope_.style(), *database_, canceller_);
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
     const std::string mode = word(config_, "snapshot.mode");
     if (!stored_) {
-      offset_ = context_.stored_offset(object({{"server", style_.server}}));
+      offset_ = context_.stored_offset(object({{"server", envelope_.style().server}}));
       if (!offset_.is_null()) stored_ = Position::of(offset_);
     }
     incremental_ = std::make_unique<IncrementalSnapshot>(config_, envelope_, offset_);
@@ -280,10 +277,9 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> present, list_tables(*database_, config_, filter_));
     std::vector<SnapshotTable> selected;
     for (const TableId& id : present) {
-      if (!filter_.is_in_snapshot(id.schema, id.name)) continue;
-      selected.push_back({id, snapshot_override(config_, id.schema, id.name)});
+      if (filter_.is_in_snapshot(id.name.schema, id.name.table)) selected.push_back({id, ""});
     }
-    return begin_snapshot(selected, exported);
+    return begin_snapshot(std::move(selected), exported);
   }
 
   // Opens the replication connection. Forgets a position of another history if `mode` takes a snapshot instead.
@@ -328,7 +324,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     return made[2];
   }
 
-  Result<> begin_snapshot(const std::vector<SnapshotTable>& tables, const std::string& exported) {
+  Result<> begin_snapshot(std::vector<SnapshotTable> tables, const std::string& exported) {
     DOHLE_ASSIGN(rows_, source_->connect());
     DOHLE_TRY(rows_->run("BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"));
     if (!exported.empty()) DOHLE_TRY(rows_->run("SET TRANSACTION SNAPSHOT " + quoted_text(exported)));
@@ -343,15 +339,16 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
                           .time_us = std::strtoll(now[2].c_str(), nullptr, 10),
                           .in_snapshot = true};
     snapshot_ = std::make_unique<SnapshotRecords>(envelope_, [this](const TableLayout& table, std::string_view place) {
-      return postgres_source_block(style_, snapshot_position_, table.schema, table.table, place);
+      return postgres_source_block(envelope_.style(), snapshot_position_, table.schema, table.table, place);
     });
-    tables_.assign(tables.rbegin(), tables.rend());
-    for (const SnapshotTable& table : tables) {
-      if (table.select.empty()) DOHLE_TRY(source_->lock(*rows_, table.id));
+    for (auto& [id, select] : tables) {
+      if (select.empty()) select = snapshot_override(config_, id.name.schema, id.name.table);
+      if (select.empty()) DOHLE_TRY(source_->lock(*rows_, id));
     }
+    tables_.assign(tables.rbegin(), tables.rend());
     rows_read_ = 0;
     reading_.reset();
-    log::info("connect", "Starting the snapshot of {} tables of {}", tables_.size(), style_.database);
+    log::info("connect", "Starting the snapshot of {} tables of {}", tables_.size(), envelope_.style().database);
     return {};
   }
 
@@ -402,20 +399,21 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(replication_, connect_for_replication());
     }
     const Position position = stored_.value_or(Position());
-    const std::int64_t from = position.resume_lsn();
     KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) { return may_have_key(*database_, table, row); }};
     constexpr std::string_view kMode = "event.processing.failure.handling.mode";
     if (!config_.is(kMode, "fail")) checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
-    auto events = std::make_unique<ChangeEvents>(style_, filter_, position,
-                                                 [this](const Relation& relation) { return shape_of(relation); }, std::move(checks));
-    DOHLE_ASSIGN(changes_, ChangeReader::start(std::move(replication_), config_, from, std::move(events)));
+    ChangeEvents events(
+        envelope_.style(), filter_, position, [this](const Relation& relation) { return shape_of(relation); },
+        std::move(checks));
+    changes_ = std::make_unique<ChangeReader>(std::move(replication_), config_, std::move(events));
+    DOHLE_TRY(changes_->start(config_, position.resume_lsn()));
     last_offset_ = context_.clock.now();
     return {};
   }
 
   Result<std::shared_ptr<const TableShape>> shape_of(const Relation& relation) {
     if (!filter_.takes(relation.schema, relation.table)) return nullptr;
-    DOHLE_ASSIGN(const CatalogTable table, read_table(*database_, relation.id, relation.schema, relation.table));
+    DOHLE_ASSIGN(const CatalogTable table, read_table(*database_, relation.id, {relation.schema, relation.table}));
     return source_->shape_of(table, relation.columns);
   }
 
@@ -436,7 +434,6 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   TaskContext context_;
   Config config_;
   CaptureFilter filter_;
-  RecordStyle style_;
   Envelope envelope_;
   Heartbeats heartbeats_;
   runtime::Cancellation canceller_;

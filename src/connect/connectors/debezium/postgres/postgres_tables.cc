@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 
 #include "connectors/debezium/postgres/copy_text.h"
@@ -16,31 +17,26 @@
 namespace dohle::connect::debezium {
 namespace {
 
+std::string from_clause(const TableId& id) { return (id.has_partitions ? "" : "ONLY ") + qualified_name(id.name); }
+
 // One expression for each column: its name, or NULL where records do not need it.
 std::vector<std::string> select_list(const CatalogTable& table, const TableLayout& layout) {
-  std::vector<std::string> out;
-  out.reserve(table.columns.size());
-  for (std::size_t i = 0; i < table.columns.size(); ++i) {
-    out.push_back(layout.needs(i) ? quoted_name(table.columns[i].name) : "NULL");
-  }
+  std::vector<std::string> out(table.columns.size());
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = layout.needs(i) ? quoted_name(table.columns[i].name) : "NULL";
   return out;
 }
 
 // Debezium's snapshot has their rows under the parent's name, but their changes would never follow.
 Result<> warn_of_uncaptured_children(Postgres& catalog, const CaptureFilter& filter, const TableId& parent) {
-  DOHLE_ASSIGN(
-      const SqlRows rows,
-      catalog.run(
-          "WITH RECURSIVE below (id) AS (SELECT inhrelid FROM pg_inherits WHERE inhparent = $1::oid UNION "
-          "SELECT inhrelid FROM pg_inherits JOIN below ON inhparent = id) SELECT n.nspname, c.relname FROM below "
-          "JOIN pg_class c ON c.oid = id JOIN pg_namespace n ON n.oid = c.relnamespace",
-          {std::to_string(parent.oid)}));
-  for (std::size_t row = 0; row < rows.size(); ++row) {
-    const std::string schema(rows.at(row, 0).value_or(""));
-    const std::string name(rows.at(row, 1).value_or(""));
-    if (filter.takes(schema, name)) continue;
-    log::warn("connect", "{}.{} inherits from {}.{} but is not captured, so its rows and changes have no records",
-              schema, name, parent.schema, parent.name);
+  constexpr const char* kChildren =
+      "WITH RECURSIVE below (id) AS (SELECT inhrelid FROM pg_inherits WHERE inhparent = $1::oid UNION "
+      "SELECT inhrelid FROM pg_inherits JOIN below ON inhparent = id) SELECT n.nspname, c.relname FROM below "
+      "JOIN pg_class c ON c.oid = id JOIN pg_namespace n ON n.oid = c.relnamespace";
+  DOHLE_ASSIGN(const auto children, query_tables(catalog, kChildren, {std::to_string(parent.oid)}));
+  for (const TableName& child : children) {
+    if (filter.takes(child.schema, child.table)) continue;
+    log::warn("connect", "{} inherits from {} but is not captured, so its rows and changes have no records",
+              child.text(), parent.name.text());
   }
   return {};
 }
@@ -78,18 +74,8 @@ Result<std::shared_ptr<const TableShape>> PostgresTables::shape_of(const Catalog
 }
 
 Result<std::shared_ptr<const TableShape>> PostgresTables::shape_of_catalog(const CatalogTable& table) {
-  std::vector<Relation::Column> columns;
-  columns.reserve(table.columns.size());
-  for (const CatalogColumn& column : table.columns) columns.push_back({column.name, column.type, column.modifier});
-  return shape_of(table, columns);
-}
-
-std::string PostgresTables::quoted(const TableName& table) const {
-  return quoted_name(table.schema) + "." + quoted_name(table.table);
-}
-
-std::string PostgresTables::from_clause(const TableId& id) const {
-  return (id.has_partitions ? "" : "ONLY ") + quoted({id.schema, id.name});
+  const auto as_logged = [](const CatalogColumn& one) { return Relation::Column{one.name, one.type, one.modifier}; };
+  return shape_of(table, to_vector(table.columns, as_logged));
 }
 
 Result<> PostgresTables::lock(CopyConnection& connection, const TableId& id) const {
@@ -105,13 +91,12 @@ Result<> PostgresTables::lock(CopyConnection& connection, const TableId& id) con
           "c.relfilenode IS DISTINCT FROM pg_relation_filenode(id)",
           id.oid, id.has_partitions)));
   if (rewritten.empty()) return {};
-  return fail(Errc::kClosed,
-              fmt::format("table {}.{} was rewritten during the snapshot, which begins again", id.schema, id.name));
+  return fail(Errc::kClosed, "table " + id.name.text() + " was rewritten during the snapshot, which begins again");
 }
 
 Result<std::shared_ptr<const TableShape>> PostgresTables::start_copy(CopyConnection& connection, const TableId& id,
                                                                      const std::string& select) {
-  DOHLE_ASSIGN(const CatalogTable table, read_table(catalog_, id.oid, id.schema, id.name));
+  DOHLE_ASSIGN(const CatalogTable table, read_table(catalog_, id.oid, id.name));
   if (table.columns.empty()) return nullptr;
   DOHLE_ASSIGN(auto shape, shape_of_catalog(table));
   if (!id.has_partitions) DOHLE_TRY(warn_of_uncaptured_children(catalog_, filter_, id));
@@ -125,8 +110,8 @@ Result<std::shared_ptr<const TableShape>> PostgresTables::start_copy(CopyConnect
       if (std::ranges::find(names, name) != names.end()) continue;
       selected[i] = "NULL";
       if (!shape->is_in_key(i)) continue;
-      return fail(Errc::kInvalidConfig, fmt::format("snapshot.select.statement.overrides.{}.{} lacks the key column {}",
-                                                    id.schema, id.name, name));
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("snapshot.select.statement.overrides.{} lacks the key column {}", id.name.text(), name));
     }
   }
   DOHLE_TRY(connection.start(fmt::format("COPY (SELECT {} FROM {}) TO STDOUT", fmt::join(selected, ", "), from)));
@@ -135,27 +120,20 @@ Result<std::shared_ptr<const TableShape>> PostgresTables::start_copy(CopyConnect
 
 Result<std::vector<TableName>> PostgresTables::captured_tables() {
   DOHLE_ASSIGN(listed_, list_tables(catalog_, config_, filter_));
-  std::vector<TableName> out;
-  out.reserve(listed_.size());
-  for (const TableId& id : listed_) out.push_back({id.schema, id.name});
-  return out;
+  return to_vector(listed_, &TableId::name);
 }
 
 Result<Chunk> PostgresTables::read_chunk(const ChunkQuery& query) {
   if (listed_.empty()) DOHLE_TRY(captured_tables());
-  const auto id =
-      std::ranges::find(listed_, query.table, [](const TableId& one) { return TableName{one.schema, one.name}; });
-  if (id == listed_.end()) return fail(Errc::kInvalidRequest, "the table is not captured");
-  DOHLE_ASSIGN(const CatalogTable table, read_table(catalog_, id->oid, id->schema, id->name));
+  const TableId* id = find_by(listed_, &TableId::name, query.table);
+  if (id == nullptr) return fail(Errc::kInvalidRequest, "the table is not captured");
+  DOHLE_ASSIGN(const CatalogTable table, read_table(catalog_, id->oid, id->name));
   DOHLE_ASSIGN(const auto shape, shape_of_catalog(table));
-  std::vector<std::string> names;
-  names.reserve(table.columns.size());
-  for (const CatalogColumn& column : table.columns) names.push_back(column.name);
+  const std::vector<std::string> names = to_vector(table.columns, &CatalogColumn::name);
   DOHLE_ASSIGN(const std::vector<std::size_t> key, chunk_key_columns(query, names, table.key, *shape));
   std::vector<std::string> selected = select_list(table, *shape);
-  std::vector<std::string> order;
-  order.reserve(key.size());
-  for (const std::size_t column : key) order.push_back(selected[column] = quoted_name(names[column]));
+  for (const std::size_t column : key) selected[column] = quoted_name(names[column]);
+  const auto order = to_vector(key, [&selected](std::size_t column) { return selected[column]; });
   const auto literal_of = [](std::size_t /*column*/, const std::string& text) { return quoted_text(text); };
   DOHLE_ASSIGN(const std::string clauses, chunk_clauses(query, order, literal_of));
   if (!queries_) {

@@ -39,12 +39,11 @@ class PostgresTables final : public ChunkSource {
   [[nodiscard]] Result<Chunk> read_chunk(const ChunkQuery& query) override;
   // `sql` may have several statements.
   [[nodiscard]] Result<> execute(const std::string& sql) override;
-  [[nodiscard]] std::string quoted(const TableName& table) const override;
+  [[nodiscard]] std::string quoted(const TableName& table) const override { return qualified_name(table); }
 
  private:
   [[nodiscard]] Result<std::shared_ptr<const TableShape>> shape_of_catalog(const CatalogTable& table);
   [[nodiscard]] Result<std::unique_ptr<CopyConnection>> connect_with(std::vector<std::string> statements);
-  [[nodiscard]] std::string from_clause(const TableId& id) const;
 
   const Config& config_;
   const CaptureFilter& filter_;

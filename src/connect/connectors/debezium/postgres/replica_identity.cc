@@ -23,8 +23,6 @@ std::optional<std::string> clause(const std::string& text) {
   return "USING INDEX " + quoted_name(text.substr(kIndex.size()));
 }
 
-std::string full_name(const TableId& table) { return quoted_name(table.schema) + "." + quoted_name(table.name); }
-
 }  // namespace
 
 Result<ReplicaIdentities> replica_identities(const Config& config) {
@@ -48,16 +46,16 @@ Result<> prepare_replica_identities(Postgres& database, const Config& config, co
   DOHLE_ASSIGN(const ReplicaIdentities asked, replica_identities(config));
   std::string without;
   for (const TableId& table : tables) {
-    const auto at = std::ranges::find_if(
-        asked, [&](const auto& one) { return one.first.find(table.schema + "." + table.name).has_value(); });
+    const std::string name = table.name.text();
+    const auto at = std::ranges::find_if(asked, [&](const auto& one) { return one.first.find(name).has_value(); });
     if (at == asked.end()) {
-      if (!table.names_rows) without += (without.empty() ? "" : ", ") + table.schema + "." + table.name;
+      if (!table.names_rows) without += (without.empty() ? "" : ", ") + name;
       continue;
     }
     // Only where it differs: this waits for all who are at work in the table.
     const bool is_so = ascii_upper(table.replica_identity) == at->second.substr(0, 1);
     if (is_so) continue;
-    auto set = database.run(fmt::format("ALTER TABLE {} REPLICA IDENTITY {}", full_name(table), at->second));
+    auto set = database.run(fmt::format("ALTER TABLE {} REPLICA IDENTITY {}", qualified_name(table.name), at->second));
     if (!set) return fail(set.error().code, "replica.identity.autoset.values: " + set.error().message);
   }
   if (without.empty()) return {};

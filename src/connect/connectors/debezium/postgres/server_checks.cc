@@ -10,6 +10,7 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 
 #include "connectors/debezium/shared_settings.h"
@@ -17,6 +18,8 @@
 
 namespace dohle::connect::debezium {
 namespace {
+
+constexpr const char* kPublishedTables = "SELECT schemaname, tablename FROM pg_publication_tables t WHERE pubname = $1";
 
 // Returns a warning, or an empty text.
 Result<std::string> check_published_operations(Postgres& database, const Config& config) {
@@ -40,25 +43,21 @@ Result<std::string> check_published_operations(Postgres& database, const Config&
       "The parameter publish of publication {} lacks truncate; add it there, or add t to skipped.operations", name);
 }
 
-bool has_plain_snapshot(const Config& config, const CaptureFilter& filter, const std::string& schema,
-                        const std::string& table) {
+bool has_plain_snapshot(const Config& config, const CaptureFilter& filter, const TableName& name) {
   return !config.is("snapshot.mode", "no_data") && !config.is("snapshot.mode", "never") &&
-         filter.is_in_snapshot(schema, table) && snapshot_override(config, schema, table).empty();
+         filter.is_in_snapshot(name.schema, name.table) && snapshot_override(config, name.schema, name.table).empty();
 }
 
 // A snapshot does not apply the publication's row filters, which PostgreSQL has from version 15 on.
 Result<std::string> check_row_filters(Postgres& database, const Config& config, const CaptureFilter& filter) {
-  DOHLE_ASSIGN(const SqlRows rows, database.run("SELECT schemaname, tablename FROM pg_publication_tables t WHERE "
-                                                "pubname = $1 AND to_jsonb(t) ->> 'rowfilter' IS NOT NULL",
-                                                {config.text("publication.name")}));
-  for (std::size_t row = 0; row < rows.size(); ++row) {
-    const std::string schema = rows.text(row, 0);
-    const std::string table = rows.text(row, 1);
-    if (!filter.takes(schema, table) || !has_plain_snapshot(config, filter, schema, table)) continue;
+  const std::string sql = std::string(kPublishedTables) + " AND to_jsonb(t) ->> 'rowfilter' IS NOT NULL";
+  DOHLE_ASSIGN(const auto filtered, query_tables(database, sql, {config.text("publication.name")}));
+  for (const TableName& name : filtered) {
+    if (!filter.takes(name.schema, name.table) || !has_plain_snapshot(config, filter, name)) continue;
     return fmt::format(
-        "The publication has a row filter for {}.{}, so the snapshot has rows whose changes do not arrive; repeat the "
+        "The publication has a row filter for {}, so the snapshot has rows whose changes do not arrive; repeat the "
         "filter in snapshot.select.statement.overrides",
-        schema, table);
+        name.text());
   }
   return std::string();
 }
@@ -69,11 +68,11 @@ struct PublishedColumn {
   bool is_in_primary_key = false;
   bool is_in_identity = false;
 };
-using PublishedColumns = std::map<std::pair<std::string, std::string>, std::vector<PublishedColumn>>;
+using PublishedColumns = std::map<TableName, std::vector<PublishedColumn>>;
 
 // Without message.key.columns, only the columns that may cause a warning. OFFSET 0 keeps the server from computing
 // a table's list of names again for each column.
-Result<PublishedColumns> read_published_columns(Postgres& database, const Config& config) {
+Result<PublishedColumns> read_published_columns(Postgres& database, const Config& config, const CaptureFilter& filter) {
   DOHLE_ASSIGN(
       const SqlRows rows,
       database.run(
@@ -96,50 +95,20 @@ Result<PublishedColumns> read_published_columns(Postgres& database, const Config
     const auto is_true = [&](std::size_t column) { return rows.at(row, column) == "t"; };
     out[{rows.text(row, 0), rows.text(row, 1)}].push_back({rows.text(row, 2), is_true(3), is_true(4), is_true(5)});
   }
+  std::erase_if(out, [&filter](const auto& entry) { return !filter.takes(entry.first.schema, entry.first.table); });
   return out;
 }
 
-// Empty if replaying the records by their keys gives the table.
-std::string key_warning(const Config& config, const CaptureFilter& filter, const std::string& schema,
-                        const std::string& table, const std::vector<PublishedColumn>& columns) {
-  const auto is_in_custom_key = [&](const PublishedColumn& column) {
-    return !filter.key_columns(schema, table, {column.name}).empty();
-  };
-  const bool has_custom_key = std::ranges::any_of(columns, is_in_custom_key);
-  const bool has_deletes = std::ranges::count(list_items(word(config, "skipped.operations")), "d") == 0;
-  for (const PublishedColumn& column : columns) {
-    const bool is_in_key = has_deletes && (has_custom_key ? is_in_custom_key(column) : column.is_in_primary_key);
-    if (is_in_key && !column.is_in_identity) {
-      return fmt::format(
-          "The key column {}.{}.{} is not in the replica identity, so a delete fails the task and its changes go "
-          "unnoticed; "
-          "set REPLICA IDENTITY FULL",
-          schema, table, column.name);
-    }
-  }
-  return {};
-}
-
-std::string omission_warning(const Config& config, const CaptureFilter& filter, const std::string& schema,
-                             const std::string& table, const std::vector<PublishedColumn>& columns) {
-  for (const PublishedColumn& column : columns) {
-    if (column.is_omitted && filter.takes_column(schema, table, column.name) &&
-        has_plain_snapshot(config, filter, schema, table)) {
-      return fmt::format(
-          "The publication omits {}.{}.{}, so it is in the snapshot but in no change; add it to column.exclude.list",
-          schema, table, column.name);
-    }
-  }
-  return {};
-}
-
-Result<std::string> check_columns(Postgres& database, const Config& config, const CaptureFilter& filter,
-                                  decltype(&key_warning) column_warning) {
-  DOHLE_ASSIGN(const PublishedColumns tables, read_published_columns(database, config));
+Result<std::string> check_omitted_columns(Postgres& database, const Config& config, const CaptureFilter& filter) {
+  DOHLE_ASSIGN(const PublishedColumns tables, read_published_columns(database, config, filter));
   for (const auto& [name, columns] : tables) {
-    if (!filter.takes(name.first, name.second)) continue;
-    std::string warning = column_warning(config, filter, name.first, name.second, columns);
-    if (!warning.empty()) return warning;
+    if (!has_plain_snapshot(config, filter, name)) continue;
+    for (const PublishedColumn& column : columns) {
+      if (!column.is_omitted || !filter.takes_column(name.schema, name.table, column.name)) continue;
+      return fmt::format(
+          "The publication omits {}.{}, so it is in the snapshot but in no change; add it to column.exclude.list",
+          name.text(), column.name);
+    }
   }
   return std::string();
 }
@@ -171,15 +140,10 @@ Result<> check_server_settings(Postgres& database, bool needs_slot) {
 
 Result<std::vector<TableId>> unpublished_tables(Postgres& database, const Config& config,
                                                 const std::vector<TableId>& tables) {
-  DOHLE_ASSIGN(const SqlRows members,
-               database.run("SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1",
-                            {config.text("publication.name")}));
-  std::set<std::pair<std::string, std::string>> published;
-  for (std::size_t row = 0; row < members.size(); ++row) {
-    published.emplace(members.text(row, 0), members.text(row, 1));
-  }
+  DOHLE_ASSIGN(const auto members, query_tables(database, kPublishedTables, {config.text("publication.name")}));
+  const std::set<TableName> published(members.begin(), members.end());
   std::vector<TableId> out = tables;
-  std::erase_if(out, [&published](const TableId& table) { return published.contains({table.schema, table.name}); });
+  std::erase_if(out, [&published](const TableId& table) { return published.contains(table.name); });
   return out;
 }
 
@@ -199,9 +163,8 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
     missing.emplace_back(unlogged.text(row, 0) + "." + unlogged.text(row, 1), "it is UNLOGGED");
   }
   for (const TableId& table : unpublished) {
-    missing.emplace_back(table.schema + "." + table.name,
-                         fmt::format("the publication lacks it: ALTER PUBLICATION {} ADD TABLE {}.{}",
-                                     quoted_name(publication), quoted_name(table.schema), quoted_name(table.name)));
+    missing.emplace_back(table.name.text(), fmt::format("the publication lacks it: ALTER PUBLICATION {} ADD TABLE {}",
+                                                        quoted_name(publication), qualified_name(table.name)));
   }
   // With no_tables, the user adds tables to the publication later.
   const bool is_filled_later = config.is("publication.autocreate.mode", "no_tables");
@@ -214,28 +177,37 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
                        missing.front().first, missing.front().second);
   }
   const std::string& signals = config.text("signal.data.collection");
-  const auto is_signal_table = [&signals](const TableId& table) { return table.schema + "." + table.name == signals; };
+  const auto is_signal_table = [&signals](const TableId& table) { return table.name.text() == signals; };
   if (!signals.empty() && std::ranges::none_of(tables, is_signal_table)) {
     return fmt::format("signal.data.collection names {}, which does not exist", signals);
   }
   if (!warning.empty()) return warning;
   DOHLE_ASSIGN(warning, check_row_filters(database, config, filter));
   if (!warning.empty()) return warning;
-  return check_columns(database, config, filter, omission_warning);
+  return check_omitted_columns(database, config, filter);
 }
 
 Result<std::string> find_untracked_key(Postgres& database, const Config& config, const CaptureFilter& filter) {
-  return check_columns(database, config, filter, key_warning);
+  if (std::ranges::count(list_items(word(config, "skipped.operations")), "d") > 0) return std::string();
+  DOHLE_ASSIGN(const PublishedColumns tables, read_published_columns(database, config, filter));
+  for (const auto& [name, columns] : tables) {
+    const auto custom = filter.key_columns(name.schema, name.table, to_vector(columns, &PublishedColumn::name));
+    for (const PublishedColumn& column : columns) {
+      const bool is_in_key = custom.empty() ? column.is_in_primary_key : std::ranges::count(custom, column.name) > 0;
+      if (!is_in_key || column.is_in_identity) continue;
+      return fmt::format(
+          "The key column {}.{} is not in the replica identity, so a delete fails the task and its changes go "
+          "unnoticed; set REPLICA IDENTITY FULL",
+          name.text(), column.name);
+    }
+  }
+  return std::string();
 }
 
 Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter) {
-  DOHLE_ASSIGN(const SqlRows rows, database.run("SELECT schemaname, tablename FROM pg_tables"));
-  std::vector<std::string> captured;
-  for (std::size_t row = 0; row < rows.size(); ++row) {
-    if (!filter.takes(rows.text(row, 0), rows.text(row, 1))) continue;
-    captured.push_back(rows.text(row, 0) + "." + rows.text(row, 1));
-  }
-  return filter.missing_tables(std::move(captured));
+  DOHLE_ASSIGN(auto tables, query_tables(database, "SELECT schemaname, tablename FROM pg_tables"));
+  std::erase_if(tables, [&filter](const TableName& name) { return !filter.takes(name.schema, name.table); });
+  return filter.missing_tables(to_vector(tables, &TableName::text));
 }
 
 Result<WalState> read_wal_state(Postgres& database) {

@@ -1,9 +1,5 @@
 #include "connectors/debezium/postgres/settings.h"
 
-#include <algorithm>
-#include <iterator>
-#include <utility>
-
 #include "api/joined_keys.h"
 #include "connectors/debezium/shared_settings.h"
 
@@ -58,10 +54,8 @@ ConfigKeys replication_settings() {
       {.name = "replica.identity.autoset.values",
        .otherwise = "",
        .about = "The replica identities to set at startup: schema.table:FULL, DEFAULT, NOTHING or INDEX name, ..."},
-      {.name = "event.processing.failure.handling.mode",
-       .otherwise = "fail",
-       .about = "For a delete whose key is incomplete, or may belong to another row.",
-       .allowed = {"fail", "warn", "skip", "ignore"}},
+      failure_mode_key("event.processing.failure.handling.mode",
+                       "For a delete whose key is incomplete, or may belong to another row."),
       {.name = "status.update.interval.ms",
        .type = kInt,
        .otherwise = "10000",

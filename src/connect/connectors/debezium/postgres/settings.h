@@ -1,9 +1,6 @@
 // The settings of Debezium's connector for PostgreSQL.
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include <connect/config.h>
 
 #include "sql/url/jdbc_url.h"

@@ -4,9 +4,11 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::connect::debezium {
@@ -79,9 +81,7 @@ void describe_type(const Relation::Column& column, const TypeCatalog& types, Sou
     if (type->second.base_modifier != -1) modifier = type->second.base_modifier;
     type = inner;
   }
-  const auto [length, scale] = length_and_scale(type->second.name, modifier);
-  out.length = length;
-  out.scale = scale;
+  std::tie(out.length, out.scale) = length_and_scale(type->second.name, modifier);
 }
 
 }  // namespace
@@ -93,19 +93,17 @@ TableShape TableShape::make(const CatalogTable& table, const std::vector<Relatio
   for (const Relation::Column& column : columns) {
     SourceColumn& source = sources.emplace_back(SourceColumn{.name = column.name, .longest = length_of(column)});
     describe_type(column, types, source);
-    const auto known = std::ranges::find(table.columns, column.name, &CatalogColumn::name);
-    const bool is_known = known != table.columns.end();
+    const CatalogColumn* known = find_by(table.columns, &CatalogColumn::name, column.name);
     Column reader{.name = column.name,
                   .codec = ColumnCodec::make(column.type, column.modifier, types, style.modes),
-                  .is_optional = !is_known || !known->never_null};
+                  .is_optional = known == nullptr || !known->never_null};
     if (reader.codec) {
-      if (is_known && !known->is_generated && !known->default_expression.empty()) {
+      if (known != nullptr && !known->is_generated && !known->default_expression.empty()) {
         reader.default_value = reader.codec->default_value(known->default_expression);
       }
-      Schema field = reader.codec->schema();
-      field.optional = reader.is_optional;
-      field.default_value = reader.default_value;
-      source.schema = std::move(field);
+      source.schema = reader.codec->schema();
+      source.schema->optional = reader.is_optional;
+      source.schema->default_value = reader.default_value;
     }
     readers.push_back(std::move(reader));
   }
@@ -121,8 +119,7 @@ TableShape TableShape::make(const CatalogTable& table, const std::vector<Relatio
 const std::string* TableShape::missing_key_column(const Row& identity) const {
   if (identity.size() != columns_.size()) return nullptr;
   for (const std::size_t index : key_columns()) {
-    const Cell::Kind kind = identity[index].kind;
-    if (kind != Cell::Kind::kText && kind != Cell::Kind::kUnchanged) return &columns_[index].name;
+    if (identity[index].kind == Cell::Kind::kNull) return &columns_[index].name;
   }
   return nullptr;
 }
@@ -135,19 +132,10 @@ bool TableShape::changes_known_key_column(const Row& identity, const Row& row) c
   });
 }
 
-std::vector<std::pair<std::string, Cell>> TableShape::key_cells(const Row& row) const {
-  std::vector<std::pair<std::string, Cell>> out;
-  for (const std::size_t index : key_columns()) {
-    if (index < row.size()) out.emplace_back(columns_[index].name, row[index]);
-  }
-  return out;
-}
-
 std::shared_ptr<const TableShape> TableShape::allowing_nulls_of(const Row& row) const {
   std::shared_ptr<TableShape> out;
   for (std::size_t i = 0; i < std::min(row.size(), columns_.size()); ++i) {
-    const bool is_null = row[i].kind != Cell::Kind::kText && row[i].kind != Cell::Kind::kUnchanged;
-    if (!is_null || columns_[i].is_optional || !needs(i)) continue;
+    if (row[i].kind != Cell::Kind::kNull || columns_[i].is_optional || !needs(i)) continue;
     if (!out) out = std::make_shared<TableShape>(*this);
     out->columns_[i].is_optional = true;
     out->make_optional(i);
@@ -181,17 +169,14 @@ Result<RowImage> TableShape::read(const Row& row, const Row* old) const {
         return fail(value.error().code, fmt::format("{}.{}.{}: {}", schema, table, column.name, value.error().message));
       }
       cells[i] = std::move(*value);
-      continue;
-    }
-    if (cell->kind == Cell::Kind::kUnchanged) {
+    } else if (cell->kind == Cell::Kind::kUnchanged) {
       cells[i] = column.codec->unchanged();
       if (!cells[i].is_null()) continue;
       return fail(Errc::kMalformed,
                   fmt::format("{}.{}.{}: the server omits a large unchanged value, and its type has no placeholder; "
                               "exclude the column to get past it, and set REPLICA IDENTITY FULL",
                               schema, table, column.name));
-    }
-    if (cells[i].is_null() && !column.is_optional) {
+    } else if (!column.is_optional) {
       cells[i] = column.default_value.is_null() ? column.codec->zero() : column.default_value;
     }
   }

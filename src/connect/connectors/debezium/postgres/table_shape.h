@@ -53,8 +53,7 @@ class TableShape : public TableLayout {
   [[nodiscard]] const std::string* missing_key_column(const Row& identity) const;
   // The same for an update: whether a key column that the old row does have gets another value.
   [[nodiscard]] bool changes_known_key_column(const Row& identity, const Row& row) const;
-  // The names and values of the key columns of a row.
-  [[nodiscard]] std::vector<std::pair<std::string, Cell>> key_cells(const Row& row) const;
+  [[nodiscard]] const std::string& column_name(std::size_t index) const { return columns_[index].name; }
   // Whether the records' key is unique only at the end of a transaction.
   [[nodiscard]] bool has_deferrable_key() const { return has_deferrable_key_; }
   // The value of a row in which the server has omitted every column.

@@ -29,17 +29,18 @@ std::optional<std::size_t> logged_row_hash(const Row& row) {
 
 }  // namespace
 
-WrittenKeys::Removal WrittenKeys::write(std::uint32_t relation, const TableShape& shape, const Row& row, const Row* old,
-                                        bool is_old_whole) {
+WrittenKeys::Removal WrittenKeys::take(const TableShape& shape, const RowChange& change) {
   constexpr std::size_t kMaxBytes = std::size_t{128} << 20U;
   constexpr std::size_t kEntryBytes = 100;
-  Row whole = row;
-  for (std::size_t i = 0; old != nullptr && i < std::min(whole.size(), old->size()); ++i) {
-    if (whole[i].kind == Cell::Kind::kUnchanged && (*old)[i].kind == Cell::Kind::kText) whole[i] = (*old)[i];
+  if (change.operation == 'd') return remove(shape, change);
+  Row whole = change.row;
+  for (std::size_t i = 0; i < std::min(whole.size(), change.old.size()); ++i) {
+    if (whole[i].kind == Cell::Kind::kUnchanged && change.old[i].kind == Cell::Kind::kText) whole[i] = change.old[i];
   }
-  std::pair key(relation, logged_key_text(shape, whole));
-  const bool keeps_key = old != nullptr && logged_key_text(shape, *old) == key.second;
-  const Removal out = old == nullptr || keeps_key ? Removal::kLastRow : remove(relation, shape, *old, is_old_whole);
+  std::pair key(change.relation, logged_key_text(shape, whole));
+  const bool changes_key = change.old_kind != 0 && logged_key_text(shape, change.old) != key.second;
+  const bool keeps_key = change.operation == 'u' && !changes_key;
+  const Removal out = changes_key ? remove(shape, change) : Removal::kLastRow;
   if (const auto at = rows_.find(key); at != rows_.end()) {
     at->second = logged_row_hash(whole);
   } else if (!keeps_key && bytes_ >= kMaxBytes) {
@@ -51,11 +52,10 @@ WrittenKeys::Removal WrittenKeys::write(std::uint32_t relation, const TableShape
   return out;
 }
 
-WrittenKeys::Removal WrittenKeys::remove(std::uint32_t relation, const TableShape& shape, const Row& old,
-                                         bool is_whole) {
-  const auto at = rows_.find({relation, logged_key_text(shape, old)});
+WrittenKeys::Removal WrittenKeys::remove(const TableShape& shape, const RowChange& change) {
+  const auto at = rows_.find({change.relation, logged_key_text(shape, change.old)});
   if (at == rows_.end()) return is_incomplete_ ? Removal::kUnknown : Removal::kLastRow;
-  const std::optional<std::size_t> hash = is_whole ? logged_row_hash(old) : std::nullopt;
+  const std::optional<std::size_t> hash = change.old_kind == 'O' ? logged_row_hash(change.old) : std::nullopt;
   if (hash && at->second && hash != at->second) return Removal::kReplaced;
   at->second.reset();
   return Removal::kUnknown;
@@ -66,7 +66,5 @@ void WrittenKeys::forget_rows(std::uint32_t relation) {
     at->second.reset();
   }
 }
-
-void WrittenKeys::clear() { *this = {}; }
 
 }  // namespace dohle::connect::debezium

@@ -24,14 +24,14 @@ class WrittenKeys {
     kUnknown,   // an equal row, or one from before the transaction, may keep it
   };
 
-  // An insert, or with `old` an update. Returns what becomes of the old key if the update changes it.
-  Removal write(std::uint32_t relation, const TableShape& shape, const Row& row, const Row* old, bool is_old_whole);
-  Removal remove(std::uint32_t relation, const TableShape& shape, const Row& old, bool is_whole);
+  // Returns what becomes of the old key if the change deletes or replaces it.
+  Removal take(const TableShape& shape, const RowChange& change);
   // The table's columns may have changed, or it was truncated: earlier rows can no longer be compared.
   void forget_rows(std::uint32_t relation);
-  void clear();
 
  private:
+  Removal remove(const TableShape& shape, const RowChange& change);
+
   // By table and key: a hash of the row that was sent last, if it is known.
   std::map<std::pair<std::uint32_t, std::string>, std::optional<std::size_t>> rows_;
   std::size_t bytes_ = 0;

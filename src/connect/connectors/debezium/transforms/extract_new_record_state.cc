@@ -1,6 +1,5 @@
 // ExtractNewRecordState: makes the row that a change has left of the change.
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -55,19 +54,14 @@ struct Reference {
     out.parent = point == std::string_view::npos ? parent_of(out.field) : place.substr(0, point);
     out.name = prefix + (point == std::string_view::npos ? out.field : out.parent + "_" + out.field);
     if (colon != std::string_view::npos) out.name = prefix + std::string(text.substr(colon + 1));
-    if (!out.field.empty() &&
-        text.find(':', colon == std::string_view::npos ? colon : colon + 1) == std::string_view::npos)
-      return out;
+    if (!out.field.empty() && std::ranges::count(text, ':') <= 1) return out;
     return fail(Errc::kInvalidConfig, fmt::format("'{}' names no field; examples are op and source.ts_ms:when", text));
   }
 
   // Nothing: changes have no such field.
   [[nodiscard]] std::optional<SchemaAndValue> in(const SchemaAndValue& change) const {
-    auto found = std::optional(change);
-    if (!parent.empty()) {
-      found = find(change, parent);
-      if (!found) return std::nullopt;
-    }
+    auto found = parent.empty() ? std::optional(change) : find(change, parent);
+    if (!found) return std::nullopt;
     const bool has_field = found->schema && found->schema->field(field);
     if (!has_field) found = change;
     const auto at = found->schema->field(field);
@@ -78,10 +72,8 @@ struct Reference {
 
  private:
   static std::string parent_of(std::string_view field) {
-    constexpr std::array<std::string_view, 3> kOfTransaction{"id", "total_order", "data_collection_order"};
-    constexpr std::array<std::string_view, 4> kOfChange{"op", "ts_ms", "ts_us", "ts_ns"};
-    if (std::ranges::find(kOfTransaction, field) != kOfTransaction.end()) return "transaction";
-    return std::ranges::find(kOfChange, field) != kOfChange.end() ? "" : "source";
+    if (field == "id" || field == "total_order" || field == "data_collection_order") return "transaction";
+    return field == "op" || field == "ts_ms" || field == "ts_us" || field == "ts_ns" ? "" : "source";
   }
 };
 
@@ -160,48 +152,36 @@ class ExtractNewRecordState final : public Transform {
   SchemaAndValue flattened(const SchemaAndValue& change, const SchemaAndValue& row, bool is_deletion) {
     const auto* before = row.value.as<Value::Struct>();
     if (before == nullptr || !row.schema) return row;
-    std::vector<SchemaAndValue> added;
-    std::vector<std::string_view> names;
+    Value::Struct out = *before;
+    std::vector<std::pair<std::string_view, SchemaRef>> added;
     if (rewrites()) {
+      for (std::size_t i = 0; with_defaults_ && i < out.fields.size(); ++i) {
+        if (out.fields[i].is_null()) out.fields[i] = row.schema->fields[i].schema->default_value;
+      }
       static const SchemaRef kText = schema_of(Type::kString);
-      added.push_back({kText, is_deletion ? "true" : "false"});
-      names.emplace_back("__deleted");
+      added.emplace_back("__deleted", kText);
+      out.fields.emplace_back(is_deletion ? "true" : "false");
     }
     for (const Reference& field : fields_) {
       auto found = field.in(change);
       if (!found) continue;
-      added.push_back(std::move(*found));
-      names.push_back(field.name);
+      added.emplace_back(field.name, std::move(found->schema));
+      out.fields.push_back(std::move(found->value));
     }
-    Value::Struct out = *before;
-    for (std::size_t i = 0; rewrites() && with_defaults_ && i < out.fields.size(); ++i) {
-      if (out.fields[i].is_null()) out.fields[i] = row.schema->fields[i].schema->default_value;
-    }
-    for (SchemaAndValue& each : added) out.fields.push_back(std::move(each.value));
-    return {schema_for(row.schema, names, added), std::move(out)};
-  }
-
-  SchemaRef schema_for(const SchemaRef& row, const std::vector<std::string_view>& names,
-                       const std::vector<SchemaAndValue>& added) {
-    const auto made = rows_.get(row, [&](const Schema& schema) -> Result<Schema> {
-      Schema out = schema;
-      out.optional = false;
-      for (std::size_t i = 0; i < names.size(); ++i) {
-        out.fields.push_back({std::string(names[i]), optional_like(added[i].schema)});
-      }
-      return out;
-    });
-    return *made;
+    const auto with_added = [&](Schema schema) -> Result<Schema> {
+      schema.optional = false;
+      for (const auto& [name, like] : added) schema.fields.push_back({std::string(name), optional_like(like)});
+      return schema;
+    };
+    return {*rows_.get(row.schema, with_added), std::move(out)};
   }
 
   SchemaRef optional_like(const SchemaRef& schema) {
-    const auto made = optional_.get(schema, [](const Schema& like) -> Result<Schema> {
-      Schema out = like;
+    return *optional_.get(schema, [](Schema out) -> Result<Schema> {
       out.optional = true;
       out.default_value = {};
       return out;
     });
-    return *made;
   }
 
   std::vector<Reference> fields_;

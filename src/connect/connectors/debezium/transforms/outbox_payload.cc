@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <connect/json_text.h>
 
 #include "data/record_budget.h"
@@ -85,10 +86,7 @@ Result<SchemaRef> infer_schema(Samples samples, const std::string& name, const P
 Value typed_value(const Value& json, const Schema& schema, const PayloadStyle& style) {
   if (const auto* number = json.as<Decimal>()) return number->to_double();
   if (const auto* elements = json.as<Value::List>()) {
-    Value::List out;
-    out.reserve(elements->size());
-    for (const Value& element : *elements) out.push_back(typed_value(element, *schema.values, style));
-    return out;
+    return to_vector(*elements, [&](const Value& element) { return typed_value(element, *schema.values, style); });
   }
   const auto* entries = json.as<Value::Map>();
   if (entries == nullptr) return json;

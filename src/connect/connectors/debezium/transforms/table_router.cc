@@ -23,10 +23,7 @@ const ConfigKeys& table_router_keys() {
       {.name = "key.field.name", .otherwise = "__dbz__physicalTableIdentifier", .about = "The name of that field."},
       {.name = "key.field.regex", .otherwise = "", .about = "Matches the original topic, to shorten the field."},
       {.name = "key.field.replacement", .otherwise = "", .about = "The value of the field where that matches."},
-      {.name = "schema.name.adjustment.mode",
-       .otherwise = "none",
-       .about = "Whether schema names are made valid for Avro.",
-       .allowed = {"none", "avro", "avro_unicode"}},
+      debezium::name_adjustment_key("schema.name.adjustment.mode", "Whether schema names are made valid for Avro."),
   };
   return kKeys;
 }

@@ -227,9 +227,8 @@ Result<BinlogEvent> parse_event(std::string_view bytes, bool has_checksum) {
   if (!has_checksum && out.kind != EventKind::kRotate) return out;
   if (has_valid_checksum(bytes)) {
     out.body.remove_suffix(kChecksumSize);
-  } else if (out.kind != EventKind::kRotate || out.end_pos != 0) {
-    if (has_checksum)
-      return fail(Errc::kCorrupt, fmt::format("the event that ends at {} has a wrong checksum", out.end_pos));
+  } else if (has_checksum && (out.kind != EventKind::kRotate || out.end_pos != 0)) {
+    return fail(Errc::kCorrupt, fmt::format("the event that ends at {} has a wrong checksum", out.end_pos));
   }
   return out;
 }

@@ -59,7 +59,7 @@ struct BinlogPosition {
   // Nothing when the offset names no file.
   [[nodiscard]] static std::optional<BinlogPosition> of(const Value& offset);
   [[nodiscard]] Value offset() const;
-  // For a reader that gets other events than those that were counted: the open transaction is sent from its start.
+  // Forgets what has been sent of the open transaction, so that a reader with other events sends it from its start.
   void restart_transaction();
   // Null unless the server can be asked to resume by GTIDs.
   [[nodiscard]] const GtidSet* usable_gtids() const { return gtids && !gtids->is_empty() ? &*gtids : nullptr; }

@@ -10,8 +10,8 @@
 #include <fmt/format.h>
 
 #include "connectors/debezium/name_patterns.h"
+#include "connectors/debezium/value_modes.h"
 #include "connectors/mysql/binlog/byte_cursor.h"
-#include "connectors/mysql/ddl/sql_tokens.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
@@ -29,14 +29,7 @@ std::vector<std::uint64_t> dashed_numbers(std::string_view text) {
 // Empty when the text is not a UUID.
 std::string uuid_bytes(std::string text) {
   std::erase(text, '-');
-  if (text.size() != 32) return {};
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    std::uint8_t byte = 0;
-    if (std::from_chars(text.data() + i, text.data() + i + 2, byte, 16).ptr != text.data() + i + 2) return {};
-    out += static_cast<char>(byte);
-  }
-  return out;
+  return text.size() == 32 ? hex_decode(text).value_or("") : "";
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "connectors/mysql/binlog/transaction_scan.h"
 
-#include <algorithm>
 #include <iterator>
 
 #include <fmt/format.h>

@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (!is_usable) continue;
       for (const mysql::ColumnDefinition& column : change.definition->columns) {
         static_cast<void>(
-            mysql::ColumnConverter(column, kRules.modes).from_text(rest.substr(0, rest.find('\0')), false));
+            mysql::ColumnConverter(column, kRules.style.modes).from_text(rest.substr(0, rest.find('\0')), false));
       }
     }
   }

@@ -29,12 +29,7 @@ bool may_define(const Statement& statement, const std::string& name, bool is_mar
 
 std::optional<TableName> written_by(const Statement& statement, bool is_mariadb) {
   SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
-  if (in.take("SET STATEMENT")) {
-    while (!in.at_end() && !in.take("FOR")) in.skip();
-  }
-  if (in.take("WITH")) {
-    while (!in.at_end() && !in.at("UPDATE") && !in.at("DELETE")) in.skip();
-  }
+  in.skip_statement_prefix();
   if (in.take("CREATE")) return table_filled_by_query(in, statement.database);
   if (in.take("ANALYZE")) in.take("FORMAT = JSON");  // MariaDB runs the statement that follows
   if (in.take("LOAD")) {

@@ -4,17 +4,13 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 
 #include "connectors/mysql/ddl/charsets.h"
 #include "connectors/mysql/ddl/table_edits.h"
 
 namespace dohle::connect::debezium::mysql {
 namespace {
-
-void skip_wait_option(SqlTokens& in) {
-  if (in.take("WAIT")) in.skip();
-  in.take("NOWAIT");
-}
 
 void note_parse_error(const SqlTokens& in, TableDefinition& table) {
   if (!in.error().empty()) table.problem = "a statement that defines it cannot be parsed: " + in.error();
@@ -59,13 +55,11 @@ TableName SchemaCatalog::read_name(const Context& context) const {
 }
 
 std::shared_ptr<const TableDefinition> SchemaCatalog::find(const TableName& name) const {
-  const auto at = tables_.find(folded(name));
-  return at == tables_.end() ? nullptr : at->second;
+  return find_or(tables_, folded(name));
 }
 
 std::string SchemaCatalog::charset_of(const std::string& database) const {
-  const auto at = database_charsets_.find(database);
-  return at == database_charsets_.end() ? server_charset_ : at->second;
+  return find_or(database_charsets_, database, server_charset_);
 }
 
 void SchemaCatalog::set_labels(const std::string& database, const ExactLabels& exact) {
@@ -89,16 +83,7 @@ std::vector<SchemaChange> SchemaCatalog::apply(const Statement& statement) {
                {.is_mariadb = is_mariadb_, .sql_mode = statement.sql_mode, .has_binary_strings = statement.is_binary});
   std::vector<SchemaChange> out;
   const Context context{in, statement, out};
-  if (in.take("SET STATEMENT")) {
-    while (!in.at_end() && !in.take("FOR")) {
-      // The server parses the statement under the session's mode, but logs this one.
-      if (same_name(in.peek().text, "sql_mode")) in.set_unknown_escapes();
-      in.skip();
-    }
-  }
-  if (in.take("WITH")) {
-    while (!in.at_end() && !in.at("UPDATE") && !in.at("DELETE")) in.skip();
-  }
+  in.skip_statement_prefix();
   if (in.take("CREATE")) {
     on_create(context);
   } else if (in.take("ALTER")) {
@@ -266,8 +251,7 @@ void SchemaCatalog::on_drop(const Context& context) {
     } while (in.take(","));
   } else if (in.take("INDEX")) {
     in.take("IF EXISTS");
-    TableEdits edits;
-    edits.dropped_indexes.push_back(in.name());
+    const TableEdits edits{.dropped_indexes = {in.name()}};
     in.expect("ON");
     edit_table(context, read_name(context), edits);
   }
@@ -278,11 +262,10 @@ void SchemaCatalog::on_rename(const Context& context) {
   in.take("IF EXISTS");
   do {
     const TableName from = read_name(context);
-    skip_wait_option(in);
+    if (in.take("WAIT")) in.skip();
+    in.take("NOWAIT");
     in.expect("TO");
-    TableEdits edits;
-    edits.new_name = read_name(context);
-    edit_table(context, from, edits);
+    edit_table(context, from, {.new_name = read_name(context)});
   } while (in.take(","));
 }
 

@@ -17,10 +17,7 @@ constexpr std::string_view kDigits = "0123456789";
 
 char upper_of(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c; }
 
-bool is_name_character(char c) {
-  return kDigits.contains(c) || (upper_of(c) >= 'A' && upper_of(c) <= 'Z') || c == '_' || c == '$' ||
-         static_cast<std::uint8_t>(c) >= 0x80;
-}
+bool is_name_character(char c) { return is_alphanumeric_or(c, "_$") || static_cast<std::uint8_t>(c) >= 0x80; }
 
 std::size_t end_of_digits(std::string_view text, std::size_t from) {
   return std::min(text.find_first_not_of(kDigits, from), text.size());
@@ -183,11 +180,10 @@ SqlToken SqlTokens::next() {
 
 bool SqlTokens::at(std::string_view words) {
   for (std::size_t i = 0; !words.empty(); ++i) {
-    const std::string_view word = words.substr(0, words.find(' '));
+    const std::string_view word = take_until(words, ' ');
     const SqlToken& token = peek(i);
     const bool is_plain = token.kind == SqlToken::Kind::kWord || token.kind == SqlToken::Kind::kSymbol;
     if (!is_plain || !same_name(token.text, word)) return false;
-    words.remove_prefix(std::min(word.size() + 1, words.size()));
   }
   return true;
 }
@@ -237,6 +233,18 @@ bool SqlTokens::at_item_end() { return at_end() || at(",") || at(")"); }
 
 void SqlTokens::skip_item() {
   while (!at_item_end()) skip();
+}
+
+void SqlTokens::skip_statement_prefix() {
+  if (take("SET STATEMENT")) {
+    while (!at_end() && !take("FOR")) {
+      // The server parses the statement under the session's mode, but logs this one.
+      if (same_name(peek().text, "sql_mode")) dialect_.has_unknown_escapes = true;
+      skip();
+    }
+  }
+  if (!take("WITH")) return;
+  while (!at_end() && !at("UPDATE") && !at("DELETE")) skip();
 }
 
 void SqlTokens::fail(std::string_view expected) {

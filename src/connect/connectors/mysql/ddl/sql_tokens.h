@@ -49,7 +49,6 @@ class SqlTokens {
   SqlTokens(std::string_view sql, SqlDialect dialect) : rest_(sql), dialect_(dialect) {}
 
   [[nodiscard]] const SqlDialect& dialect() const { return dialect_; }
-  void set_unknown_escapes() { dialect_.has_unknown_escapes = true; }
   [[nodiscard]] const SqlToken& peek(std::size_t ahead = 0);
   SqlToken next();
   [[nodiscard]] bool at_end() { return peek().kind == SqlToken::Kind::kEnd; }
@@ -68,6 +67,8 @@ class SqlTokens {
   // Whether an item of a list ends here: at a comma, a closing parenthesis or the end.
   [[nodiscard]] bool at_item_end();
   void skip_item();
+  // Consumes SET STATEMENT ... FOR, and the WITH clause of an UPDATE or DELETE.
+  void skip_statement_prefix();
 
   void fail(std::string_view expected);
   // Empty unless something failed.

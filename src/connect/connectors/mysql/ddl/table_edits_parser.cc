@@ -1,6 +1,6 @@
 // The parsers of table_edits.h.
 #include <algorithm>
-#include <array>
+#include <initializer_list>
 #include <utility>
 
 #include "connectors/mysql/ddl/table_edits.h"
@@ -8,21 +8,17 @@
 namespace dohle::connect::debezium::mysql {
 namespace {
 
-template <std::size_t N>
-bool at_any(SqlTokens& in, const std::array<std::string_view, N>& choices) {
+bool at_any(SqlTokens& in, std::initializer_list<std::string_view> choices) {
   return std::ranges::any_of(choices, [&in](std::string_view words) { return in.at(words); });
 }
 
 // Parses an index or a constraint, if one comes next.
 bool parse_constraint(SqlTokens& in, TableEdits& out) {
-  constexpr std::array<std::string_view, 4> kConstraints{"PRIMARY", "UNIQUE", "FOREIGN", "CHECK"};
-  constexpr std::array<std::string_view, 7> kWithoutEffect{"FOREIGN",      "CHECK",      "PERIOD FOR", "PERIOD IF",
-                                                           "VECTOR INDEX", "VECTOR KEY", "VECTOR ("};
   std::string name;
   bool is_conditional = false;
   if (in.take("CONSTRAINT")) {
     is_conditional = in.take("IF NOT EXISTS");
-    if (!at_any(in, kConstraints)) name = in.name();
+    if (!at_any(in, {"PRIMARY", "UNIQUE", "FOREIGN", "CHECK"})) name = in.name();
   }
   const bool is_primary = in.take("PRIMARY KEY");
   const bool is_unique = is_primary || in.take("UNIQUE");
@@ -34,7 +30,7 @@ bool parse_constraint(SqlTokens& in, TableEdits& out) {
                         .columns = parse_key_columns(in),
                         .is_unique = is_unique,
                         .is_conditional = is_conditional});
-  } else if (!at_any(in, kWithoutEffect)) {
+  } else if (!at_any(in, {"FOREIGN", "CHECK", "PERIOD FOR", "PERIOD IF", "VECTOR INDEX", "VECTOR KEY", "VECTOR ("})) {
     return false;
   }
   in.skip_item();
@@ -97,7 +93,6 @@ void parse_change(SqlTokens& in, bool has_new_name, TableEdits& out) {
 }
 
 void parse_drop(SqlTokens& in, TableEdits& out) {
-  constexpr std::array<std::string_view, 4> kWithoutEffect{"FOREIGN", "CHECK", "PERIOD FOR", "PERIOD IF"};
   if (in.take("PRIMARY KEY")) {
     out.dropped_indexes.emplace_back("PRIMARY");
   } else if (in.take("INDEX") || in.take("KEY") || in.take("CONSTRAINT")) {
@@ -105,7 +100,7 @@ void parse_drop(SqlTokens& in, TableEdits& out) {
     out.dropped_indexes.push_back(in.name());
   } else if (in.take("SYSTEM VERSIONING")) {
     out.is_versioned = false;
-  } else if (!at_any(in, kWithoutEffect)) {
+  } else if (!at_any(in, {"FOREIGN", "CHECK", "PERIOD FOR", "PERIOD IF"})) {
     in.take("COLUMN");
     in.take("IF EXISTS");
     out.dropped_columns.push_back(in.column_name());
