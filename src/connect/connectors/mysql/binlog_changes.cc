@@ -18,14 +18,15 @@
 namespace dohle::connect::debezium::mysql {
 namespace {
 
+// A binary literal may have any bytes, but the schema history is JSON.
 std::string statement_text(std::string_view bytes, const std::string& charset) {
-  auto text = Charset(charset).to_utf8(bytes);
-  return text ? std::move(*text) : with_valid_utf8(bytes);
+  const auto text = Charset(charset).to_utf8(bytes);
+  return replace_invalid_utf8(text ? std::string_view(*text) : bytes);
 }
 
 // The server logs the id in hexadecimal, as in XA END X'78',X'',1.
 std::string xid_after(std::string_view keywords, std::string_view sql) {
-  return with_valid_utf8(trimmed(sql.substr(keywords.size())));
+  return replace_invalid_utf8(trimmed(sql.substr(keywords.size())));
 }
 
 }  // namespace

@@ -319,6 +319,17 @@ TEST(BinlogChanges, UsesTheCatalogFromTheLastTableIdOnAfterAnyRestart) {
   }
 }
 
+TEST(BinlogChanges, ReplaysAHistoryWithAnOverlongOrSurrogateLiteral) {
+  for (const std::string bytes : {"\xC0\x80", "\xED\xA0\x80", "\xFF\xC0\x80"}) {
+    TestBinlog binlog = binlog_with_table();
+    binlog.statement("create table other (b varbinary(3) default '" + bytes + "')");
+    BinlogRun run;
+    run.resume(binlog);
+    ASSERT_EQ(run.history.size(), 2U) << run.error;
+    EXPECT_TRUE(HistoryReplay("s").take(run.history.back()));
+  }
+}
+
 TEST(BinlogChanges, SavepointNamesIgnoreCaseAndAccents) {
   for (const auto& [set, named, rows] : {std::tuple("Ä", "ä", 1U), {"é", "E", 1U}, {"Ж", "ж", 1U}, {"ж", "з", 0U}}) {
     TestBinlog binlog = binlog_with_table();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <base/collections.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -88,7 +89,7 @@ Result<ExactLabels> read_exact_labels(ServerConnection& scratch, ServerConnectio
   ExactLabels out{table.table, column.name, {}};
   for (const auto& row : rows.value_or(ServerConnection::Rows())) {
     const std::size_t index = std::strtoull(row[0].c_str(), nullptr, 10);
-    if (column.lossy_labels.contains(index)) out.labels[index] = with_valid_utf8(row[1]);
+    if (column.lossy_labels.contains(index)) out.labels[index] = replace_invalid_utf8(row[1]);
   }
   return out;
 }

@@ -6,6 +6,7 @@
 
 #include <base/collections.h>
 #include <base/hex.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 
 #include "connectors/mysql/replication_filter.h"
@@ -91,7 +92,7 @@ Result<ReplicationState> read_replication(ServerConnection& server, const Server
     if (channel["Slave_SQL_Running"] == "Yes" && channel["Slave_IO_Running"] == "Yes") continue;
     const std::string error = channel["Last_SQL_Error"] + channel["Last_IO_Error"];
     out.trouble = "The server is a replica whose replication is not running" +
-                  (error.empty() ? "; if it was promoted, RESET REPLICA ALL" : ": " + with_valid_utf8(error));
+                  (error.empty() ? "; if it was promoted, RESET REPLICA ALL" : ": " + replace_invalid_utf8(error));
   }
   return out;
 }
@@ -263,7 +264,7 @@ Result<std::vector<TableName>> list_server_tables(ServerConnection& server, cons
 Result<Statement> read_create_table(ServerConnection& server, const TableName& table) {
   DOHLE_ASSIGN(const auto rows, server.query("SHOW CREATE TABLE " + quoted_table(table), 2));
   if (rows.empty()) return fail(Errc::kNotFound, "there is no table " + table.text());
-  return Statement{.sql = with_valid_utf8(rows.front()[1]), .database = table.schema, .is_from_snapshot = true};
+  return Statement{.sql = replace_invalid_utf8(rows.front()[1]), .database = table.schema, .is_from_snapshot = true};
 }
 
 Result<std::vector<Statement>> read_definitions(ServerConnection& server, const Config& config,

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <utility>
 
 #include <fmt/format.h>
@@ -40,17 +39,6 @@ std::string latin1_to_utf8(std::string_view bytes) {
 }
 
 }  // namespace
-
-std::string with_valid_utf8(std::string_view bytes) {
-  std::string out;
-  while (!bytes.empty()) {
-    const auto size = static_cast<std::size_t>(std::max(std::countl_one(static_cast<std::uint8_t>(bytes.front())), 1));
-    const bool is_valid = size <= bytes.size() && looks_like_utf8(bytes.substr(0, size));
-    out += is_valid ? bytes.substr(0, size) : kReplacementCharacter;
-    bytes.remove_prefix(is_valid ? size : 1);
-  }
-  return out;
-}
 
 Charset::Charset(std::string name) : name_(std::move(name)) {
   if (name_.starts_with("utf8") || name_ == "ascii" || name_ == "binary") kind_ = Kind::kUtf8;

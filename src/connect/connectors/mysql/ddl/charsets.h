@@ -29,7 +29,5 @@ class Charset {
 };
 
 inline constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
-// For a statement, which may have any bytes in a binary literal: those that are not UTF-8 become U+FFFD.
-[[nodiscard]] std::string with_valid_utf8(std::string_view bytes);
 
 }  // namespace dohle::connect::debezium::mysql

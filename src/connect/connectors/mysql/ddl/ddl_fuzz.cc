@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include <base/check.h>
+#include <base/text_encoding.h>
 
 #include "connectors/mysql/captured_table.h"
 #include "connectors/mysql/ddl/schema_catalog.h"
@@ -19,7 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (std::string_view rest(reinterpret_cast<const char*>(data), size); !rest.empty();) {
     const std::string_view sql = rest.substr(0, rest.find('\0'));
     rest.remove_prefix(std::min(sql.size() + 1, rest.size()));
-    for (const mysql::SchemaChange& change : catalog.apply({.sql = mysql::with_valid_utf8(sql), .database = "shop"})) {
+    for (const mysql::SchemaChange& change :
+         catalog.apply({.sql = dohle::replace_invalid_utf8(sql), .database = "shop"})) {
       if (!change.definition) continue;
       const bool is_usable = mysql::CapturedTable::make(change.table, change.definition, kRules).has_value();
       DOHLE_CHECK(is_usable == change.definition->problem.empty());
