@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cstdlib>
 #include <string>
-#include <vector>
 
+#include <base/collections.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -20,11 +21,9 @@ std::string label_number(const ColumnDefinition& column, std::size_t index) {
 
 // Rows (i, number), with the index of each lossy label.
 std::string label_numbers(const ColumnDefinition& column) {
-  std::vector<std::string> rows;
-  rows.reserve(column.lossy_labels.size());
-  for (const std::size_t index : column.lossy_labels) {
-    rows.push_back(fmt::format("SELECT {} AS i, {} AS number", index, label_number(column, index)));
-  }
+  const auto rows = to_vector(column.lossy_labels, [&column](std::size_t index) {
+    return fmt::format("SELECT {} AS i, {} AS number", index, label_number(column, index));
+  });
   return fmt::format("({}) numbers", fmt::join(rows, " UNION ALL "));
 }
 
@@ -90,7 +89,7 @@ Result<ExactLabels> read_exact_labels(ServerConnection& scratch, ServerConnectio
   ExactLabels out{table.table, column.name, {}};
   for (const auto& row : rows.value_or(ServerConnection::Rows())) {
     const std::size_t index = std::strtoull(row[0].c_str(), nullptr, 10);
-    if (column.lossy_labels.contains(index)) out.labels[index] = with_valid_utf8(row[1]);
+    if (column.lossy_labels.contains(index)) out.labels[index] = replace_invalid_utf8(row[1]);
   }
   return out;
 }

@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/hex.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 
 #include "connectors/mysql/replication_filter.h"
@@ -90,7 +92,7 @@ Result<ReplicationState> read_replication(ServerConnection& server, const Server
     if (channel["Slave_SQL_Running"] == "Yes" && channel["Slave_IO_Running"] == "Yes") continue;
     const std::string error = channel["Last_SQL_Error"] + channel["Last_IO_Error"];
     out.trouble = "The server is a replica whose replication is not running" +
-                  (error.empty() ? "; if it was promoted, RESET REPLICA ALL" : ": " + with_valid_utf8(error));
+                  (error.empty() ? "; if it was promoted, RESET REPLICA ALL" : ": " + replace_invalid_utf8(error));
   }
   return out;
 }
@@ -168,16 +170,15 @@ Result<> check_binlog_filters(ServerConnection& server, const CaptureFilter& fil
   return {};
 }
 
-Result<std::string> check_captured_tables(ServerConnection& server, const ServerInfo& info, const Config& config,
-                                          const CaptureFilter& filter) {
+Result<std::string> check_captured_tables(ServerConnection& server, const ServerInfo& info, const CaptureRules& rules) {
   const auto channels = read_channels(server, info.is_mariadb);
   if (!channels && channels.error().code != Errc::kPermissionDenied) return fail(channels.error());
   std::vector<ReplicationFilter> filters;
   for (const Channel& channel : channels.value_or(std::vector<Channel>())) filters.emplace_back(channel);
   if (std::ranges::any_of(filters, &ReplicationFilter::is_empty)) filters.clear();
-  const std::string& signals = config.text("signal.data.collection");
+  const std::string& signals = rules.config.text("signal.data.collection");
   if (filters.empty() && signals.empty()) return std::string();
-  DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(server, filter, true));
+  DOHLE_ASSIGN(const std::vector<TableName> tables, list_server_tables(server, rules.filter, true));
   for (const TableName& table : tables) {
     const auto excludes = [&table](const ReplicationFilter& one) { return !one.excluding_setting(table).empty(); };
     if (filters.empty() || table.text() == signals || !std::ranges::all_of(filters, excludes)) continue;
@@ -257,16 +258,13 @@ Result<std::vector<TableName>> list_server_tables(ServerConnection& server, cons
     ranked.emplace_back(filter.rank(row[0], row[1]), TableName{row[0], row[1]});
   }
   std::ranges::sort(ranked);
-  std::vector<TableName> out;
-  out.reserve(ranked.size());
-  for (auto& [rank, table] : ranked) out.push_back(std::move(table));
-  return out;
+  return to_vector(ranked, [](const auto& entry) { return entry.second; });
 }
 
 Result<Statement> read_create_table(ServerConnection& server, const TableName& table) {
   DOHLE_ASSIGN(const auto rows, server.query("SHOW CREATE TABLE " + quoted_table(table), 2));
   if (rows.empty()) return fail(Errc::kNotFound, "there is no table " + table.text());
-  return Statement{.sql = with_valid_utf8(rows.front()[1]), .database = table.schema, .is_from_snapshot = true};
+  return Statement{.sql = replace_invalid_utf8(rows.front()[1]), .database = table.schema, .is_from_snapshot = true};
 }
 
 Result<std::vector<Statement>> read_definitions(ServerConnection& server, const Config& config,
