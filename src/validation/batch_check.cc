@@ -53,14 +53,14 @@ BatchCheck::BatchCheck(std::string_view topic, const records::BatchView& batch, 
       reader_(batch, decompressor, {rules.max_record_bytes}),
       steps_left_(kBatchSteps + kStepsPerByte * batch.size_bytes()) {}
 
-void BatchCheck::advance(std::uint64_t work_limit, Scope scope) {
+void BatchCheck::advance(std::uint64_t work_limit, Scope scope, const FindCached& cached) {
   auto& [key, value] = parts_;
   while (!is_done_ && work_ < work_limit && (has_record_ || read_record())) {
     const Part* failed = &key;
-    Result<> result = check_id(key);
+    Result<> result = check_id(key, cached);
     if (result) {
       failed = &value;
-      result = check_id(value);
+      result = check_id(value, cached);
     }
     if (query_) return;
     if (result && checks_payload_) {
@@ -105,7 +105,7 @@ bool BatchCheck::read_record() {
   return has_record_;
 }
 
-Result<> BatchCheck::check_id(Part& part) {
+Result<> BatchCheck::check_id(Part& part, const FindCached& cached) {
   const records::RecordView& record = reader_.record();
   const std::optional<Bytes>& field = part.name == RecordPart::kKey ? record.key : record.value;
   part.match = nullptr;
@@ -122,13 +122,13 @@ Result<> BatchCheck::check_id(Part& part) {
     part.match = &*known;
     return {};
   }
-  DOHLE_ASSIGN(Accepted accepted, accept_id(part));
+  DOHLE_ASSIGN(Accepted accepted, accept_id(part, cached));
   if (part.accepted.size() == kMaxAccepted) part.accepted.clear();
   part.match = &part.accepted.emplace_back(std::move(accepted));
   return {};
 }
 
-Result<BatchCheck::Accepted> BatchCheck::accept_id(const Part& part) {
+Result<BatchCheck::Accepted> BatchCheck::accept_id(const Part& part, const FindCached& cached) {
   using enum SchemaQuery::Kind;
   DOHLE_ASSIGN(const serde::SchemaTag tag, serde::read_schema_tag(part.name, part.field, part.header));
   const auto strategy = part.strategy.value_or(serde::SubjectNameStrategy::kTopicName);
@@ -137,30 +137,34 @@ Result<BatchCheck::Accepted> BatchCheck::accept_id(const Part& part) {
   Bytes data = tag.without_id(part.field);
   std::string record_name;
   if (strategy != serde::SubjectNameStrategy::kTopicName) {
-    DOHLE_ASSIGN(out.schema, result_of({kSchema, id, ""}));
+    DOHLE_ASSIGN(out.schema, result_of({kSchema, id, ""}, cached));
     Bytes header_indexes = tag.indexes;
     DOHLE_ASSIGN(record_name, registry::take_record_name(*out.schema, tag.is_in_header ? header_indexes : data));
   }
   DOHLE_ASSIGN(out.subject, serde::subject_name(strategy, topic_, part.name == RecordPart::kKey, record_name));
-  DOHLE_TRY(result_of({kMembership, id, out.subject}));
+  DOHLE_TRY(result_of({kMembership, id, out.subject}, cached));
   if (checks_payload_ && out.schema == nullptr) {
-    DOHLE_ASSIGN(out.schema, result_of({kSchema, id, out.subject}));
+    DOHLE_ASSIGN(out.schema, result_of({kSchema, id, out.subject}, cached));
   }
   out.header = as_text(part.header);
   out.prefix = as_text(part.field.first(part.field.size() - data.size()));
   return out;
 }
 
-Result<const registry::ParsedSchema*> BatchCheck::result_of(SchemaQuery query) {
-  const auto found = results_.find(query);
-  if (found != results_.end()) {
-    const QueryResult& result = found->second;
-    if (result) return result->parsed.get();
-    return fail(is_missing(result) ? Errc::kNotFound : kUnchecked, result.error().message);
+Result<const registry::ParsedSchema*> BatchCheck::result_of(SchemaQuery query, const FindCached& cached) {
+  auto found = results_.find(query);
+  if (found == results_.end()) {
+    if (results_.size() == kMaxQueriesPerBatch) return fail(Errc::kMalformed, "its batch names too many schemas");
+    const QueryResult* const known = cached ? cached(query) : nullptr;
+    if (known == nullptr || !*known) {
+      query_ = std::move(query);
+      return fail(kNeedsQuery);
+    }
+    found = results_.emplace(std::move(query), *known).first;
   }
-  if (results_.size() == kMaxQueriesPerBatch) return fail(Errc::kMalformed, "its batch names too many schemas");
-  query_ = std::move(query);
-  return fail(kNeedsQuery);
+  const QueryResult& result = found->second;
+  if (result) return result->parsed.get();
+  return fail(is_missing(result) ? Errc::kNotFound : kUnchecked, result.error().message);
 }
 
 Result<> BatchCheck::check_payload(const Part& part) {

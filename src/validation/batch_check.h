@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -25,6 +26,8 @@ inline constexpr std::size_t kMaxQueriesPerBatch = 1000;
 class BatchCheck {
  public:
   enum class Scope : std::uint8_t { kIds, kAll };
+  // The result of a query if it is known without a lookup, or null.
+  using FindCached = std::function<const QueryResult*(const SchemaQuery&)>;
 
   // `topic`, the bytes of `batch` and `decompressor`, which may be null, must outlive the object.
   BatchCheck(std::string_view topic, const records::BatchView& batch, const security::SchemaRules& rules,
@@ -32,7 +35,7 @@ class BatchCheck {
 
   // Continues until there is a verdict, a query, or work() has reached `work_limit`. With kIds it also stops before a
   // payload.
-  void advance(std::uint64_t work_limit, Scope scope);
+  void advance(std::uint64_t work_limit, Scope scope, const FindCached& cached = {});
   // The bytes read so far, and their equivalent for other work.
   [[nodiscard]] std::uint64_t work() const { return work_; }
   [[nodiscard]] bool is_done() const { return is_done_; }
@@ -64,9 +67,9 @@ class BatchCheck {
   };
 
   bool read_record();
-  Result<> check_id(Part& part);
-  Result<Accepted> accept_id(const Part& part);
-  Result<const registry::ParsedSchema*> result_of(SchemaQuery query);
+  Result<> check_id(Part& part, const FindCached& cached);
+  Result<Accepted> accept_id(const Part& part, const FindCached& cached);
+  Result<const registry::ParsedSchema*> result_of(SchemaQuery query, const FindCached& cached);
   Result<> check_payload(const Part& part);
   [[nodiscard]] bool are_all_like_current_record() const;
   void report(const Error& error, std::string_view what);

@@ -51,8 +51,9 @@ class RegistryValidator final : public security::RecordValidator {
             {produced.topic, rules.counts_only},
             std::move(decompressor),
             BatchCheck(produced.topic, batch, rules, borrowed)};
+    const auto find_cached = [this, &job](const SchemaQuery& query) { return cache_.find(query, job.requester); };
     do {
-      job.check.advance(kWorkOnShard, BatchCheck::Scope::kIds);
+      job.check.advance(kWorkOnShard, BatchCheck::Scope::kIds, find_cached);
     } while (resolve_from_cache(job));
     if (job.check.is_done()) return finish(job, job.check.take_verdict());
     return continue_on_thread(std::move(job), gate_.enter());

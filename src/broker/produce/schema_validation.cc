@@ -41,11 +41,9 @@ Result<std::unique_ptr<security::RecordValidator>> open_validator(BrokerShard& h
   return fail(Errc::kInvalidConfig, "the broker cannot use confluent.schema.registry.url; its startup log says why");
 }
 
-security::SchemaRules rules_of(const metadata::ConfigMap& topic, const storage::LogConfig& log) {
+security::SchemaRules rules_of(const metadata::ConfigMap& topic) {
   const auto is_on = [&topic](std::string_view name) { return ascii_lower(setting_text(topic, name)) == "true"; };
   constexpr std::string_view kDefaultStrategy = "TopicNameStrategy";
-  // A record is decompressed into memory as a whole.
-  constexpr std::int32_t kRecordBytes = 8 << 20;
   security::SchemaRules rules;
   if (is_on("confluent.key.schema.validation")) {
     rules.key_strategy = setting_text(topic, "confluent.key.subject.name.strategy", kDefaultStrategy);
@@ -55,8 +53,6 @@ security::SchemaRules rules_of(const metadata::ConfigMap& topic, const storage::
   }
   rules.checks_payload = is_on("schema.validation.payload");
   rules.counts_only = setting_text(topic, "schema.validation.mode") == "count";
-  rules.max_record_bytes = static_cast<std::size_t>(
-      std::min(log.max_decompressed_message_bytes, std::max(kRecordBytes, log.max_message_bytes)));
   return rules;
 }
 
@@ -81,9 +77,25 @@ AppendOutcome rejection_for(SchemaVerdict verdict) {
 SchemaValidation::SchemaValidation(BrokerShard& here, runtime::Shards& shards, security::RecordValidatorFactory factory)
     : here_(here), validator_(open_validator(here, shards, factory)) {}
 
+security::SchemaRules SchemaValidation::rules_for(replication::Partition& partition) {
+  if (rules_image_ != here_.image()) {
+    rules_.clear();
+    rules_image_ = here_.image();
+  }
+  const security::SchemaRules* const cached = rules_.find(partition.id().topic);
+  auto rules = cached != nullptr ? *cached : rules_of(topic_configs_of(*rules_image_, partition.topic()));
+  if (cached == nullptr) rules_[partition.id().topic] = rules;
+  // A record is decompressed into memory as a whole.
+  constexpr std::int32_t kRecordBytes = 8 << 20;
+  const storage::LogConfig& log = partition.log().config();
+  rules.max_record_bytes = static_cast<std::size_t>(
+      std::min(log.max_decompressed_message_bytes, std::max(kRecordBytes, log.max_message_bytes)));
+  return rules;
+}
+
 runtime::ValueTask<SchemaValidation::Rejection> SchemaValidation::check(replication::Partition& partition,
                                                                         Bytes records) {
-  const auto rules = rules_of(topic_configs_of(*here_.image(), partition.topic()), partition.log().config());
+  const auto rules = rules_for(partition);
   const auto parsed = records::BatchView::parse(records);
   // The log rejects what is not a batch of format 2.
   if ((rules.key_strategy.empty() && rules.value_strategy.empty()) || !parsed || !parsed->is_v2()) return Rejection();

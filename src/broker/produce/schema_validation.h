@@ -37,6 +37,8 @@ class SchemaValidation {
   [[nodiscard]] runtime::Task<void> close();
 
  private:
+  // Parses the settings of a topic once for each metadata image.
+  security::SchemaRules rules_for(replication::Partition& partition);
   runtime::Task<Rejection> await_verdict(runtime::Task<security::SchemaVerdict> verdict, security::ProducedBatch batch,
                                          bool counts_only);
   Rejection apply_verdict(security::SchemaVerdict verdict, const security::ProducedBatch& batch, bool counts_only);
@@ -44,6 +46,8 @@ class SchemaValidation {
 
   BrokerShard& here_;
   Result<std::unique_ptr<security::RecordValidator>> validator_;
+  metadata::ImageRef rules_image_;  // owns the texts that rules_ views
+  HashMap<TopicId, security::SchemaRules> rules_;
   HashSet<TopicId> logged_topics_;  // since the interval began
   runtime::MonotonicTime next_log_interval_;
 };
