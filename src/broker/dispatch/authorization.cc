@@ -1,14 +1,10 @@
 #include "dispatch/authorization.h"
 
-#include <algorithm>
-
-#include <coordinator/group/offset_errors.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
 #include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
 #include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_client_quotas_request.h>
@@ -17,10 +13,6 @@
 #include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
-#include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
-#include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 #include <protocol/messages/write_txn_markers_request.h>
 #include <protocol/messages/write_txn_markers_response.h>
 
@@ -77,8 +69,7 @@ ErrorCode ToSubscribe::check(const Access& access, const protocol::ConsumerGroup
                              std::int16_t version) {
   const ErrorCode error = OnGroup<AclOperation::kRead>::check(access, request, version);
   if (error != ErrorCode::kNone || !request.subscribed_topic_names) return error;
-  const auto may_describe = [&](const Text& topic) { return access.allows_topic(AclOperation::kDescribe, topic); };
-  return error_unless(std::ranges::all_of(*request.subscribed_topic_names, may_describe),
+  return error_unless(may_describe_all(access, *request.subscribed_topic_names),
                       ErrorCode::kTopicAuthorizationFailed);
 }
 
@@ -144,16 +135,6 @@ protocol::JoinGroupResponse denied_response(const protocol::JoinGroupRequest& re
   auto response = metadata::error_response(request, error);
   if (version >= kFirstJoinWithNullProtocol) response.protocol_name.reset();
   return response;
-}
-
-protocol::OffsetCommitResponse denied_response(const protocol::OffsetCommitRequest& request, std::int16_t /*version*/,
-                                               ErrorCode error) {
-  return coordinator::commit_error(request, error);
-}
-
-protocol::TxnOffsetCommitResponse denied_response(const protocol::TxnOffsetCommitRequest& request,
-                                                  std::int16_t /*version*/, ErrorCode error) {
-  return coordinator::commit_error(request, error);
 }
 
 protocol::WriteTxnMarkersResponse denied_response(const protocol::WriteTxnMarkersRequest& request,

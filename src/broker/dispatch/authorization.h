@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include <coordinator/group/offset_errors.h>
 #include <coordinator/share/state_messages.h>
 #include <metadata/error_responses.h>
 #include <protocol/error_code.h>
@@ -90,6 +91,8 @@ template <typename Request>
 [[nodiscard]] Request::Response denied_response(const Request& request, std::int16_t /*version*/, ErrorCode error) {
   if constexpr (Request::kName.contains("ShareGroupState")) {
     return coordinator::state_error_response(request, error);
+  } else if constexpr (Request::kName.contains("OffsetCommit")) {
+    return coordinator::commit_error(request, error);
   } else {
     return metadata::error_response(request, metadata::ApiError::without_message(error));
   }
@@ -105,8 +108,6 @@ DOHLE_X(DescribeClientQuotas)
 DOHLE_X(DescribeUserScramCredentials)
 DOHLE_X(InitProducerId)
 DOHLE_X(JoinGroup)
-DOHLE_X(OffsetCommit)
-DOHLE_X(TxnOffsetCommit)
 DOHLE_X(WriteTxnMarkers)
 #undef DOHLE_X
 

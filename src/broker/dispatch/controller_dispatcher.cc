@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include <broker/config/authorizer_settings.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/api_versions_request.h>
@@ -14,6 +12,7 @@
 #include <protocol/messages/describe_configs_request.h>
 #include <protocol/messages/describe_configs_response.h>
 
+#include "dispatch/dispatcher.h"
 #include "fetch/transit.h"
 #include "handlers/api_versions.h"
 #include "handlers/config_resources.h"
@@ -53,34 +52,14 @@ std::vector<AnnouncedApi> announced_apis() {
   return out;
 }
 
-template <typename Response>
-protocol::Writer encode(const protocol::RequestHeader& header, const Response& response) {
-  protocol::Writer writer;
-  protocol::ResponseHeader{.correlation_id = header.correlation_id}.encode(writer, header.api_key, header.api_version);
-  response.encode(writer, header.api_version);
+// Returns nothing if the request is malformed.
+template <typename Request>
+std::optional<protocol::Writer> serve_locally(const protocol::RequestHeader& header, Reader& reader, auto handle) {
+  const auto request = Request::decode(reader, header.api_version);
+  if (!request) return std::nullopt;
+  protocol::Writer writer = begin_answer(header);
+  handle(*request).encode(writer, header.api_version);
   return writer;
-}
-
-std::optional<protocol::Writer> answer_api_versions(const ControllerDispatcher::Home& home,
-                                                    const protocol::RequestHeader& header, Reader& reader) {
-  const auto request = ApiVersionsRequest::decode(reader, header.api_version);
-  if (!request) return std::nullopt;
-  return encode(header, describe_api_versions(
-                            *request, header.api_version,
-                            {.cluster_id = home.cluster_id, .node_id = home.node_id, .image = *home.metadata.image()},
-                            announced_apis()));
-}
-
-std::optional<protocol::Writer> answer_describe_configs(const ControllerDispatcher::Home& home, const Passed& passed,
-                                                        const protocol::RequestHeader& header, Reader& reader) {
-  const auto request = protocol::DescribeConfigsRequest::decode(reader, header.api_version);
-  if (!request) return std::nullopt;
-  const security::Access access(home.apis.authorizer(), passed.principal, passed.host,
-                                protocol::DescribeConfigsRequest::kName);
-  return encode(
-      header,
-      describe_configs(*request, {.image = home.metadata.image(), .started_with = home.config, .node_id = home.node_id},
-                       access));
 }
 
 runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed passed) {
@@ -93,9 +72,15 @@ runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed p
   }
   std::optional<protocol::Writer> answer;
   if (header->api_key == ApiVersionsRequest::kApiKey) {
-    answer = answer_api_versions(home, *header, reader);
+    answer = serve_locally<ApiVersionsRequest>(*header, reader, [&](const auto& request) {
+      const ApiVersionsSource source{home.cluster_id, home.node_id, *home.metadata.image()};
+      return describe_api_versions(request, header->api_version, source, announced_apis());
+    });
   } else if (header->api_key == protocol::DescribeConfigsRequest::kApiKey) {
-    answer = answer_describe_configs(home, passed, *header, reader);
+    answer = serve_locally<protocol::DescribeConfigsRequest>(*header, reader, [&](const auto& request) {
+      const security::Access access(home.apis.authorizer(), passed.principal, passed.host, request.kName);
+      return describe_configs(request, {home.metadata.image(), home.config, home.node_id}, access);
+    });
   } else {
     answer = co_await home.apis.handle({.header = std::move(*header),
                                         .body = reader.rest(),
@@ -111,17 +96,7 @@ runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed p
 }  // namespace
 
 runtime::Task<void> ControllerDispatcher::handle(std::unique_ptr<transport::Request> request) {
-  const auto& header = request->header();
-  if (!is_served(header)) {
-    if (header.api_key == ApiVersionsRequest::kApiKey) {
-      const auto* api = protocol::find_api(header.api_key);
-      request->respond(refuse_api_versions(header, {api->key, api->min_version, api->max_version}));
-    } else {
-      request->close_connection(
-          fmt::format("version {} of API key {} is not served on this listener", header.api_version, header.api_key));
-    }
-    co_return;
-  }
+  if (!is_served(request->header())) co_return co_await reject_unserved(std::move(request));
   const auto& connection = request->connection();
   Passed passed{request->frame().share(), connection.listener(), connection.principal, connection.peer().host,
                 connection.token_authenticated};

@@ -19,20 +19,18 @@ namespace {
 // Beside the bytes of its frame, a client's request takes no more memory than this.
 constexpr std::size_t kMostDecodedBytes = 8U << 20U;
 
-runtime::Task<void> refuse(std::unique_ptr<transport::Request> request, const HandlerRow* row) {
+}  // namespace
+
+runtime::Task<void> reject_unserved(std::unique_ptr<transport::Request> request) {
   const auto& header = request->header();
-  if (row == nullptr) {
-    request->close_connection(fmt::format("API key {} is not served on this listener", header.api_key));
-  } else if (header.api_key == protocol::ApiVersionsResponse::kApiKey) {
-    request->respond(refuse_api_versions(header, {row->api_key, row->announced_min_version, row->max_version}));
+  if (header.api_key == protocol::ApiVersionsRequest::kApiKey) {
+    request->respond(refuse_api_versions(header));
   } else {
     request->close_connection(
-        fmt::format("version {} of API key {} is not served", header.api_version, header.api_key));
+        fmt::format("version {} of API key {} is not served on this listener", header.api_version, header.api_key));
   }
   co_return;
 }
-
-}  // namespace
 
 runtime::Task<void> Dispatcher::handle(std::unique_ptr<transport::Request> request) {
   if (!is_open_) return handle_once_open(std::move(request));
@@ -40,7 +38,7 @@ runtime::Task<void> Dispatcher::handle(std::unique_ptr<transport::Request> reque
   const HandlerRow* row = find_handler(header.api_key);
   const bool served =
       row != nullptr && header.api_version >= row->min_version && header.api_version <= row->max_version;
-  if (!served) return refuse(std::move(request), row);
+  if (!served) return reject_unserved(std::move(request));
   return row->serve(here_, services_, std::move(request), static_cast<std::size_t>(row - handler_table().data()));
 }
 
@@ -70,8 +68,7 @@ void count_served(const RequestContext& ctx) {
 
 }  // namespace detail
 
-protocol::Writer begin_answer(const RequestContext& ctx) {
-  const auto& header = ctx.request.header();
+protocol::Writer begin_answer(const protocol::RequestHeader& header) {
   protocol::Writer writer;
   protocol::ResponseHeader{.correlation_id = header.correlation_id}.encode(writer, header.api_key, header.api_version);
   return writer;
@@ -88,7 +85,5 @@ void send_answer(RequestContext& ctx, protocol::Writer writer) {
   }
   ctx.request.respond(writer.finish_frame(), ctx.throttle);
 }
-
-void close_malformed(RequestContext& ctx, const Error& error) { ctx.request.close_connection(error.message); }
 
 }  // namespace dohle::broker

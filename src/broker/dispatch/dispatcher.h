@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include <protocol/writer.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 #include <transport/request.h>
@@ -11,6 +12,11 @@ namespace dohle::broker {
 
 class BrokerShard;
 class ServiceTable;
+
+// For an API or version that the listener does not serve: responds to ApiVersions, and otherwise closes the connection.
+[[nodiscard]] runtime::Task<void> reject_unserved(std::unique_ptr<transport::Request> request);
+// A writer that holds the header of the response.
+[[nodiscard]] protocol::Writer begin_answer(const protocol::RequestHeader& header);
 
 class Dispatcher final : public transport::RequestSink {
  public:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <metadata/refusals.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
 #include <protocol/messages/add_offsets_to_txn_response.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
@@ -191,6 +192,12 @@ constexpr HandlerRow share_state_row() {
   return row<Request, handle_share_state<Request>, OnCluster<kClusterAction>>();
 }
 
+// A SASL request reaches a handler only on a connection that needs no authentication.
+template <typename Request>
+Answer<typename Request::Response> reject_sasl(RequestContext& ctx, const Request& request) {
+  co_return metadata::refuse(request, ctx.request.connection().principal);
+}
+
 constexpr std::array kTable{
     // Old clients decide from the announced minimum whether they can produce at all (KAFKA-18659); versions below 3
     // are
@@ -208,7 +215,7 @@ constexpr std::array kTable{
     group_row<SyncGroupRequest, &GroupCoordinator::sync_group>(),
     row<DescribeGroupsRequest, handle_describe_groups, PerResource<>>(),
     row<ListGroupsRequest, handle_list_groups, PerResource<>>(),
-    row<SaslHandshakeRequest, handle_sasl_handshake, Unrestricted>(),
+    row<SaslHandshakeRequest, reject_sasl<SaslHandshakeRequest>, Unrestricted>(),
     row<ApiVersionsRequest, handle_api_versions, Unrestricted>(),
     controller_row<CreateTopicsRequest, AnswerOnce::kCarriedOut>(),
     controller_row<DeleteTopicsRequest>(),
@@ -227,7 +234,7 @@ constexpr std::array kTable{
     row<AlterConfigsRequest, handle_alter_configs, PerResource<>>(),
     row<AlterReplicaLogDirsRequest, handle_alter_replica_log_dirs, OnCluster<kAlter>>(),
     row<DescribeLogDirsRequest, handle_describe_log_dirs, OnCluster<kDescribe>>(),
-    row<SaslAuthenticateRequest, handle_sasl_authenticate, Unrestricted>(),
+    row<SaslAuthenticateRequest, reject_sasl<SaslAuthenticateRequest>, Unrestricted>(),
     controller_row<CreatePartitionsRequest, AnswerOnce::kCarriedOut>(),
     row<CreateDelegationTokenRequest, forward_token_request<CreateDelegationTokenRequest>, PerResource<>>(),
     row<RenewDelegationTokenRequest, forward_token_request<RenewDelegationTokenRequest>, PerResource<>>(),

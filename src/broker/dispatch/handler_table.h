@@ -16,6 +16,7 @@
 #include <runtime/task.h>
 
 #include "dispatch/authorization.h"
+#include "dispatch/dispatcher.h"
 #include "dispatch/service_table.h"
 #include "handlers/request_context.h"
 #include "handlers/throttling.h"
@@ -46,11 +47,7 @@ struct HandlerRow {
 // Null when the key is not served here.
 [[nodiscard]] const HandlerRow* find_handler(std::int16_t api_key);
 
-// Starts the answer to the context's request with its header; send it with send_answer.
-[[nodiscard]] protocol::Writer begin_answer(const RequestContext& ctx);
 void send_answer(RequestContext& ctx, protocol::Writer writer);
-// Logs why and closes the connection: what Kafka does with bytes that do not parse.
-void close_malformed(RequestContext& ctx, const Error& error);
 
 namespace detail {
 
@@ -104,7 +101,7 @@ runtime::Task<void> serve(BrokerShard& here, ServiceTable& services, std::unique
   const Access access = access_of(ctx, Request::kName);
   Reader reader = open_body(*held);
   if (const auto request = Request::decode(reader, ctx.version()); !request) {
-    close_malformed(ctx, request.error());
+    held->close_connection(request.error().message);  // as Kafka does
   } else if (auto response = co_await measured(ctx, authorize<kHandle, Rule>(ctx, *request, access, services))) {
     if constexpr (requires { response->error_code; }) {
       if (response->error_code != 0) count_error(ctx, response->error_code);
@@ -114,7 +111,7 @@ runtime::Task<void> serve(BrokerShard& here, ServiceTable& services, std::unique
         response->throttle_time_ms = co_await settle_throttle(ctx, response->throttle_time_ms);
       }
     }
-    auto writer = begin_answer(ctx);
+    auto writer = begin_answer(held->header());
     response->encode(writer, ctx.version());
     send_answer(ctx, std::move(writer));
   }

@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 
 #include <base/topic_name.h>
+#include <metadata/error_responses.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/produce_request.h>
 #include <protocol/messages/produce_response.h>
@@ -20,9 +21,9 @@
 #include <records/batch.h>
 #include <records/validator.h>
 
+#include "handlers/broker_address.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
-#include "handlers/leader_hint.h"
 #include "handlers/throttling.h"
 #include "produce/append_call.h"
 #include "produce/transactional_appends.h"
@@ -31,6 +32,7 @@
 namespace dohle::broker {
 namespace {
 
+using metadata::ApiError;
 using protocol::ErrorCode;
 using protocol::ProduceRequest;
 using protocol::ProduceResponse;
@@ -55,11 +57,6 @@ struct Prepared {
   Rows rows;
 };
 
-struct Refusal {
-  ErrorCode error = ErrorCode::kNone;
-  std::optional<std::string> message;
-};
-
 // Null unless a mirror sends these records.
 std::unique_ptr<const MirrorAppend> mirror_append_of(const ProduceRequest& request, const Row& row) {
   const auto& tags = row.asked->unknown_tags;
@@ -72,7 +69,7 @@ std::unique_ptr<const MirrorAppend> mirror_append_of(const ProduceRequest& reque
 
 // Kafka looks at the first batch of every partition before anything else, and fails as a whole where it cannot read it,
 // or when it belongs to a transaction and the request names no transactional id that the client may write to.
-Refusal refuse_request(const ProduceRequest& request, const Access& access) {
+ApiError refuse_request(const ProduceRequest& request, const Access& access) {
   const auto may_transact = [&] {
     return request.transactional_id &&
            access.allows(AclOperation::kWrite, AclResource::kTransactionalId, *request.transactional_id);
@@ -89,22 +86,18 @@ Refusal refuse_request(const ProduceRequest& request, const Access& access) {
       if (!*prefix || (*prefix)->size_bytes > bytes.size() || (*prefix)->magic != records::kMagicV2) continue;
       // Too short for its producer id.
       if ((*prefix)->size_bytes < records::layout::kProducerEpoch)
-        return {ErrorCode::kUnknownServerError, std::nullopt};
+        return ApiError::without_message(ErrorCode::kUnknownServerError);
       const auto batch = records::BatchView::parse(bytes);
       if (!batch || !batch->is_transactional() || std::exchange(is_transactional, true)) continue;
-      if (!may_transact()) return {ErrorCode::kTransactionalIdAuthorizationFailed, std::nullopt};
+      if (!may_transact()) return ApiError::without_message(ErrorCode::kTransactionalIdAuthorizationFailed);
     }
   }
   return {};
 }
 
-void answer_all(ProduceResponse& out, const Refusal& refusal) {
+void answer_all(ProduceResponse& out, const ApiError& refusal) {
   for (auto& topic : out.responses) {
-    for (auto& partition : topic.partition_responses) {
-      partition.error_code = number(refusal.error);
-      partition.base_offset = -1;
-      if (refusal.message) partition.error_message = Text(*refusal.message);
-    }
+    for (auto& partition : topic.partition_responses) metadata::set_error(partition, refusal);
   }
 }
 
@@ -285,11 +278,11 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
                                        AllShards<SlowAppends> slow_appends, AllShards<SchemaValidation> validations) {
   Prepared prepared = prepare(request);
   ProduceResponse& out = prepared.response;
-  const Refusal refusal = refuse_request(request, access);
+  const ApiError refusal = refuse_request(request, access);
   Appends appends;
-  if (refusal.error == ErrorCode::kNone) appends = collect_appends(ctx, request, access, prepared);
-  if (refusal.error != ErrorCode::kNone || appends.failed) {
-    answer_all(out, appends.failed ? Refusal{ErrorCode::kUnknownServerError, std::nullopt} : refusal);
+  if (refusal.code == ErrorCode::kNone) appends = collect_appends(ctx, request, access, prepared);
+  if (refusal.code != ErrorCode::kNone || appends.failed) {
+    answer_all(out, appends.failed ? ApiError::without_message(ErrorCode::kUnknownServerError) : refusal);
     appends.items.clear();
     appends.rows.clear();
   }

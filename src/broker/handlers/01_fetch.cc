@@ -15,9 +15,9 @@
 #include "fetch/fetch_session.h"
 #include "fetch/near_replica.h"
 #include "fetch/session_home.h"
+#include "handlers/broker_address.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
-#include "handlers/leader_hint.h"
 #include "handlers/throttling.h"
 
 namespace dohle::broker {

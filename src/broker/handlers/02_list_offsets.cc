@@ -30,16 +30,20 @@ constexpr std::chrono::seconds kMaxFlushWait{30};  // the default request.timeou
 
 struct Item {
   TopicIdPartition id;
+  ListOffsetsResponse::ListOffsetsPartitionResponse* row = nullptr;
   LeaderEpoch current_leader_epoch;
   std::int64_t timestamp = 0;
   std::optional<replication::Isolation> isolation;
   bool leader_only = true;
   std::int32_t timeout_ms = 0;  // 0 or less: the broker's
-};
+  ErrorCode not_available = ErrorCode::kOffsetNotAvailable;  // as the request's version reports it
 
-struct Outcome {
-  ErrorCode error = ErrorCode::kNone;
-  storage::TimestampOffset found;
+  [[nodiscard]] ErrorCode succeed(const storage::TimestampOffset& found) const {
+    row->timestamp = found.timestamp;
+    row->offset = found.offset.value();
+    row->leader_epoch = found.epoch.value();
+    return ErrorCode::kNone;
+  }
 };
 
 // The first request version that knows each special timestamp.
@@ -99,39 +103,39 @@ runtime::Task<FoundOffset> search_within_timeout(runtime::Executor* executor, Pa
   co_return found;
 }
 
-runtime::Task<Outcome> look_up(BrokerShard& shard, Item item) {
+runtime::Task<ErrorCode> look_up(BrokerShard& shard, Item item) {
   const auto known = shard.replica_of(item.id);
-  if (!known) co_return Outcome{known.error(), {}};
+  if (!known) co_return known.error();
   const PartitionRef partition = (*known)->shared_from_this();
   const LeaderEpoch epoch = item.current_leader_epoch;
   if (auto agrees = item.leader_only ? partition->check_leader(epoch) : partition->check_epoch(epoch); !agrees) {
-    co_return Outcome{protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition), {}};
+    co_return protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition);
   }
   if (item.timestamp == replication::kCleanedEndTimestamp) {
     const Offset end = std::max(partition->log().cleaned_end(), partition->log().log_start());
-    co_return Outcome{ErrorCode::kNone, {replication::kCleanedEndTimestamp, end, kNoLeaderEpoch}};
+    co_return item.succeed({replication::kCleanedEndTimestamp, end, kNoLeaderEpoch});
   }
   if (item.timestamp == replication::kPurgedEndTimestamp) {
-    co_return Outcome{ErrorCode::kNone, {replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch}};
+    co_return item.succeed({replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch});
   }
   const bool wants_start = item.timestamp == storage::kEarliestTimestamp;
   if (const auto end = partition->unflushed_acknowledged_end(); end && item.isolation && !wants_start) {
     const auto visible = co_await partition->wait_visible(*end, kMaxFlushWait);
-    if (!visible) co_return Outcome{protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition), {}};
+    if (!visible) co_return protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition);
   }
   // Until its followers have confirmed what a new leader began with, a client might be told less than others have read.
   const bool is_late = item.isolation && partition->is_catching_up();
-  if (is_late && item.timestamp == storage::kLatestTimestamp) co_return Outcome{ErrorCode::kOffsetNotAvailable, {}};
+  if (is_late && item.timestamp == storage::kLatestTimestamp) co_return item.not_available;
   if (!item.leader_only && item.timestamp == storage::kLatestTimestamp && is_leaderless(shard, item.id)) {
-    co_return Outcome{ErrorCode::kNone, end_with_last_epoch(partition->log())};
+    co_return item.succeed(end_with_last_epoch(partition->log()));
   }
   const bool has_timeout = item.timeout_ms > 0 && partition->log().config().tiering.enabled;
   auto search = has_timeout ? search_within_timeout(&shard.shard().executor(), partition, item)
                             : partition->offset_for_timestamp(item.timestamp, item.isolation);
   const auto found = co_await std::move(search);
-  if (!found) co_return Outcome{protocol::error_code_of(found.error(), protocol::ErrorFamily::kPartition), {}};
-  if (is_late && !*found) co_return Outcome{ErrorCode::kOffsetNotAvailable, {}};
-  co_return Outcome{ErrorCode::kNone, found->value_or(storage::TimestampOffset{})};
+  if (!found) co_return protocol::error_code_of(found.error(), protocol::ErrorFamily::kPartition);
+  if (is_late && !*found) co_return item.not_available;
+  co_return item.succeed(found->value_or(storage::TimestampOffset{}));
 }
 
 std::optional<replication::Isolation> isolation_of(const ListOffsetsRequest& request) {
@@ -166,7 +170,7 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
   const auto image = ctx.here.image();
   ListOffsetsResponse out;
   std::vector<Item> items;
-  std::vector<std::pair<std::size_t, std::size_t>> rows;
+  out.topics.reserve(request.topics.size());  // items point into the response
   // Other nodes compare the logs of replicas this way.
   const bool is_node =
       request.replica_id == kDebuggingReplicaId && access.allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
@@ -175,6 +179,7 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
     const auto* known = image->topics().find(topic.name.get());
     auto& result = out.topics.emplace_back();
     result.name = topic.name;
+    result.partitions.reserve(topic.partitions.size());
     std::map<std::int32_t, int> asked;
     for (const auto& partition : topic.partitions) ++asked[partition.partition_index];
     for (const auto& partition : topic.partitions) {
@@ -194,24 +199,16 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
       } else {
         items.push_back({{known->id, partition.partition_index},
+                         &row,
                          LeaderEpoch(partition.current_leader_epoch),
                          partition.timestamp,
                          isolation_of(request),
                          request.replica_id != kDebuggingReplicaId, request.timeout_ms});
-        rows.emplace_back(out.topics.size() - 1, result.partitions.size() - 1);
+        if (ctx.version() < kFirstVersionWithNotAvailable) items.back().not_available = ErrorCode::kLeaderNotAvailable;
       }
     }
   }
-  const auto outcomes = co_await call_partitions(ctx.here, std::move(items), &look_up);
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    auto& row = out.topics[rows[i].first].partitions[rows[i].second];
-    const bool is_unknown = outcomes[i].error == ErrorCode::kOffsetNotAvailable;
-    const bool is_old = is_unknown && ctx.version() < kFirstVersionWithNotAvailable;
-    row.error_code = number(is_old ? ErrorCode::kLeaderNotAvailable : outcomes[i].error);
-    row.timestamp = outcomes[i].found.timestamp;
-    row.offset = outcomes[i].found.offset.value();
-    row.leader_epoch = outcomes[i].found.epoch.value();
-  }
+  co_await complete_rows(ctx.here, std::move(items), &look_up);
   co_return out;
 }
 

@@ -11,6 +11,7 @@
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/metadata_response.h>
 
+#include "handlers/broker_address.h"
 #include "handlers/controller_forwarding.h"
 #include "handlers/handlers.h"
 #include "handlers/topic_description.h"
@@ -24,22 +25,24 @@ using protocol::MetadataRequest;
 using protocol::MetadataResponse;
 using ResponseTopic = MetadataResponse::MetadataResponseTopic;
 
-ResponseTopic describe(const metadata::MetadataImage& image, const metadata::TopicImage& topic,
-                       const DescribeRules& rules) {
+constexpr std::int16_t kFirstVersionWithListenerError = 6;
+
+ResponseTopic describe(const RequestContext& ctx, const metadata::TopicImage& topic) {
   ResponseTopic out;
   out.name = Text(topic.name);
   out.topic_id = topic.id.uuid;
   out.is_internal = is_internal_topic(topic.name);
   for (const auto& [index, registration] : topic.partitions) {
-    const auto partition = describe_partition(image, *registration, rules);
-    auto& row = out.partitions.emplace_back();
-    row.error_code = number(partition.error);
-    row.partition_index = index;
-    row.leader_id = partition.leader;
-    row.leader_epoch = partition.leader_epoch;
-    row.replica_nodes = partition.replicas;
-    row.isr_nodes = partition.isr;
-    row.offline_replicas = partition.offline;
+    auto& row = add_partition_row(ctx, index, *registration, out.partitions);
+    if (ctx.version() == 0) {
+      const auto unreachable = [&](std::int32_t id) { return ctx.endpoint_of(id) == nullptr; };
+      const auto hidden = std::erase_if(row.replica_nodes, unreachable) + std::erase_if(row.isr_nodes, unreachable);
+      if (hidden > 0) row.error_code = number(ErrorCode::kReplicaNotAvailable);
+    }
+    if (row.leader_id != -1) continue;
+    const bool lacks_listener = ctx.version() >= kFirstVersionWithListenerError &&
+                                ctx.here.image()->cluster().broker(registration->leader) != nullptr;
+    row.error_code = number(lacks_listener ? ErrorCode::kListenerNotFound : ErrorCode::kLeaderNotAvailable);
   }
   return out;
 }
@@ -55,10 +58,10 @@ ResponseTopic refuse(ErrorCode error, std::optional<std::string_view> name, Uuid
 
 // Kafka answers UNKNOWN_TOPIC_OR_PARTITION to the first who names a topic, and some clients fail at that. What may not
 // be created keeps this error here too.
-void describe_created(const metadata::MetadataImage& image, const DescribeRules& rules, MetadataResponse& out) {
+void describe_created(const RequestContext& ctx, MetadataResponse& out) {
   for (auto& row : out.topics) {
     if (row.error_code != number(ErrorCode::kUnknownTopicOrPartition) || !row.name) continue;
-    if (const auto* topic = image.topics().find(row.name->get())) row = describe(image, *topic, rules);
+    if (const auto* topic = ctx.here.image()->topics().find(row.name->get())) row = describe(ctx, *topic);
   }
 }
 
@@ -74,14 +77,9 @@ runtime::Task<void> wait_for_controller(RequestContext& ctx) {
 
 void add_brokers(RequestContext& ctx, const metadata::MetadataImage& image, MetadataResponse& out) {
   for (const auto& [id, broker] : image.cluster().brokers) {
-    const auto* endpoint = broker->endpoint(ctx.listener());
-    if (broker->fenced || endpoint == nullptr) continue;
-    auto& row = out.brokers.emplace_back();
-    const auto [host, port] = ctx.broker.advertised(id, *endpoint, ctx.local());
-    row.node_id = id;
-    row.host = host;
-    row.port = port;
-    if (broker->rack) row.rack = Text(*broker->rack);
+    if (ctx.endpoint_of(id) == nullptr) continue;
+    out.brokers.emplace_back().node_id = id;
+    set_broker_address(ctx, id, out.brokers.back());
   }
   out.controller_id =
       out.brokers.empty() ? -1 : out.brokers[ctx.here.shard().random().below(out.brokers.size())].node_id;
@@ -132,10 +130,8 @@ ErrorCode check_topics(const MetadataRequest& request, std::int16_t version) {
 MetadataResponse refuse_all(const MetadataRequest& request, ErrorCode error) {
   MetadataResponse out;
   for (const auto& topic : *request.topics) {
-    auto& row = out.topics.emplace_back();
-    row = refuse(error, topic.name ? topic.name->get() : std::string_view(), topic.topic_id);
+    out.topics.push_back(refuse(error, topic.name ? topic.name->get() : std::string_view(), topic.topic_id));
   }
-  out.controller_id = -1;
   out.error_code = number(error);
   return out;
 }
@@ -146,11 +142,6 @@ ResponseTopic hidden_topic(std::string_view name, const metadata::TopicImage* by
   ResponseTopic out = refuse(ErrorCode::kTopicAuthorizationFailed, name);
   out.is_internal = false;
   return out;
-}
-
-bool may_create(const Access& access, std::string_view name) {
-  return access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
-         access.allows_topic(AclOperation::kCreate, name);
 }
 
 void add_authorized_operations(const MetadataRequest& request, const Access& access, MetadataResponse& out) {
@@ -197,11 +188,10 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
   MetadataResponse out;
   out.cluster_id = Text(ctx.broker.cluster_id());
   add_brokers(ctx, *image, out);
-  const DescribeRules rules{ctx.listener(), ctx.version() == 0, ctx.version() >= 6};
   if (all) {
     for (const auto& [name, topic] : image->topics().by_name()) {
       if (access.allows_topic(AclOperation::kDescribe, name, Audit::kSilent))
-        out.topics.push_back(describe(*image, *topic, rules));
+        out.topics.push_back(describe(ctx, *topic));
     }
     add_authorized_operations(request, access, out);
     co_return out;
@@ -216,8 +206,8 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     if (!access.allows_topic(AclOperation::kDescribe, name)) {
       out.topics.push_back(hidden_topic(name, wanted.by_id ? topic : nullptr));
     } else if (topic != nullptr) {
-      out.topics.push_back(describe(*image, *topic, rules));
-    } else if (creates && !may_create(access, name)) {
+      out.topics.push_back(describe(ctx, *topic));
+    } else if (creates && !may_create_topic(access, name)) {
       out.topics.push_back(refuse(ErrorCode::kTopicAuthorizationFailed, name));
     } else if (!is_valid_topic_name(name)) {
       out.topics.push_back(refuse(ErrorCode::kInvalidTopicException, name));
@@ -229,7 +219,7 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
   if (creates && !absent.empty()) {
     for (auto& name : absent) topic_creator.create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
     co_await wait_for_controller(ctx);
-    describe_created(*ctx.here.image(), rules, out);
+    describe_created(ctx, out);
   }
   add_authorized_operations(request, access, out);
   co_return out;

@@ -29,39 +29,31 @@ Found not_found(ErrorCode error, bool with_message = false) {
   return out;
 }
 
-ErrorCode authorize_key(const Access& access, std::int8_t key_type, std::string_view key, std::int16_t version) {
-  if (key_type == kGroupKey && !access.allows_group(AclOperation::kDescribe, key)) {
-    return ErrorCode::kGroupAuthorizationFailed;
-  }
-  if (key_type == kTransactionKey && !access.allows(AclOperation::kDescribe, AclResource::kTransactionalId, key)) {
-    return ErrorCode::kTransactionalIdAuthorizationFailed;
-  }
-  if (key_type == kShareKey && version >= kFirstVersionWithShareGroups &&
-      !access.allows_cluster(AclOperation::kClusterAction)) {
-    return ErrorCode::kClusterAuthorizationFailed;
-  }
-  return ErrorCode::kNone;
-}
-
 Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t key_type, std::string_view key,
                        ShardGroups& groups, ShardTransactions& transactions, ShardShareCoordinator& share_coordinator,
                        AutoTopicCreator& topic_creator) {
-  const ErrorCode denied = authorize_key(access, key_type, key, ctx.version());
-  if (denied != ErrorCode::kNone) return not_found(denied, denied == ErrorCode::kClusterAuthorizationFailed);
   std::string_view name;
   std::int32_t index = 0;
   switch (key_type) {
     case kGroupKey:
+      if (!access.allows_group(AclOperation::kDescribe, key)) return not_found(ErrorCode::kGroupAuthorizationFailed);
       name = kConsumerOffsetsTopic;
       index = groups.router().partition_for(key);
       break;
     case kTransactionKey:
+      if (!access.allows(AclOperation::kDescribe, AclResource::kTransactionalId, key)) {
+        return not_found(ErrorCode::kTransactionalIdAuthorizationFailed);
+      }
       name = kTransactionStateTopic;
       index = transactions.router().partition_for(key);
       break;
     case kShareKey: {
+      if (ctx.version() < kFirstVersionWithShareGroups) return not_found(ErrorCode::kInvalidRequest);
+      if (!access.allows_cluster(AclOperation::kClusterAction)) {
+        return not_found(ErrorCode::kClusterAuthorizationFailed, /*with_message=*/true);
+      }
       const auto share_key = coordinator::SharePartitionKey::parse(key);
-      if (!share_key || ctx.version() < kFirstVersionWithShareGroups) return not_found(ErrorCode::kInvalidRequest);
+      if (!share_key) return not_found(ErrorCode::kInvalidRequest);
       name = kShareGroupStateTopic;
       index = share_coordinator.partition_for(*share_key);
       break;
@@ -77,8 +69,7 @@ Found find_coordinator(RequestContext& ctx, const Access& access, std::int8_t ke
     return found;
   }
   const auto* partition = topic->find(index);
-  const auto* leader = partition == nullptr ? nullptr : image->cluster().broker(partition->leader);
-  const auto* endpoint = leader == nullptr || leader->fenced ? nullptr : leader->endpoint(ctx.listener());
+  const auto* endpoint = partition == nullptr ? nullptr : ctx.endpoint_of(partition->leader);
   if (endpoint == nullptr) return found;
   found.error_code = 0;
   found.node_id = partition->leader;

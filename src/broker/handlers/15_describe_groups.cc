@@ -18,12 +18,7 @@ Answer<protocol::DescribeGroupsResponse> handle_describe_groups(RequestContext& 
   }
   auto described = co_await groups.router().call_by_partition(std::move(group_ids), &GroupCoordinator::describe_groups,
                                                               group_context(ctx));
-  for (auto& group : described) {
-    if (request.include_authorized_operations && group.error_code == 0) {
-      group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
-    }
-    response.groups.push_back(std::move(group));
-  }
+  for (auto& group : described) add_described_group(response.groups, std::move(group), true, request, access);
   co_return response;
 }
 

@@ -14,13 +14,12 @@ Answer<protocol::ApiVersionsResponse> handle_api_versions(RequestContext& ctx,
                                                           const std::vector<AnnouncedApi>& served) {
   ctx.request.connection().client_software_name = request.client_software_name.str();
   ctx.request.connection().client_software_version = request.client_software_version.str();
-  std::vector<AnnouncedApi> apis;
-  for (const AnnouncedApi& api : served) {
-    const bool is_telemetry = api.key == protocol::GetTelemetrySubscriptionsRequest::kApiKey ||
-                              api.key == protocol::PushTelemetryRequest::kApiKey;
-    if (is_telemetry && ctx.broker.telemetry() == nullptr) continue;
-    apis.push_back(api);
-  }
+  std::vector<AnnouncedApi> apis = served;
+  std::erase_if(apis, [&](const AnnouncedApi& api) {
+    const bool is_telemetry = api.api_key == protocol::GetTelemetrySubscriptionsRequest::kApiKey ||
+                              api.api_key == protocol::PushTelemetryRequest::kApiKey;
+    return is_telemetry && ctx.broker.telemetry() == nullptr;
+  });
   const auto image = ctx.here.image();
   co_return describe_api_versions(
       request, ctx.version(),

@@ -15,13 +15,7 @@ namespace {
 
 constexpr std::int16_t kFirstVersionWithFenced = 4;
 
-InitProducerIdResponse refuse(ErrorCode error) {
-  InitProducerIdResponse out;
-  out.error_code = number(error);
-  out.producer_id = -1;
-  out.producer_epoch = -1;
-  return out;
-}
+InitProducerIdResponse refuse(ErrorCode error) { return {.error_code = number(error), .producer_epoch = -1}; }
 
 }  // namespace
 
@@ -40,7 +34,6 @@ Answer<InitProducerIdResponse> handle_init_producer_id(RequestContext& ctx, cons
   if (!id) co_return refuse(id.error());
   InitProducerIdResponse out;
   out.producer_id = id->value();
-  out.producer_epoch = 0;
   co_return out;
 }
 

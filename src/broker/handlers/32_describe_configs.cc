@@ -46,7 +46,6 @@ Described describe_broker(const ConfigSource& source, std::string_view name) {
 }
 
 Described describe_loggers(const ConfigSource& source, std::string_view name) {
-  if (name.empty()) return std::unexpected(ApiError{ErrorCode::kInvalidRequest, "a broker must be named"});
   if (auto error = not_this_broker(source, name)) return std::unexpected(std::move(*error));
   std::vector<DescribedConfig> out;
   for (const auto& [module, level] : log::levels()) {
@@ -75,6 +74,7 @@ Described describe(const ConfigSource& source, const Access& access, const Resou
     case ConfigResourceType::kBroker:
       return describe_broker(source, name);
     case ConfigResourceType::kBrokerLogger:
+      if (name.empty()) return unnamed("broker");
       return describe_loggers(source, name);
     case ConfigResourceType::kClientMetrics:
       if (name.empty()) return unnamed("subscription");
@@ -88,15 +88,11 @@ Described describe(const ConfigSource& source, const Access& access, const Resou
   }
 }
 
-std::optional<Text> text(const std::optional<std::string>& value) {
-  return value ? std::optional<Text>(Text(*value)) : std::nullopt;
-}
-
 DescribeConfigsResponse::DescribeConfigsResourceResult to_row(const DescribedConfig& config,
                                                               const DescribeConfigsRequest& request) {
   DescribeConfigsResponse::DescribeConfigsResourceResult row;
   row.name = Text(config.name);
-  row.value = text(config.value);
+  row.value = config.value;
   row.read_only = config.read_only;
   row.config_source = static_cast<std::int8_t>(config.source);
   row.is_sensitive = config.sensitive;
@@ -107,7 +103,7 @@ DescribeConfigsResponse::DescribeConfigsResourceResult to_row(const DescribedCon
   for (const auto& synonym : config.synonyms) {
     auto& out = row.synonyms.emplace_back();
     out.name = Text(synonym.name);
-    out.value = text(synonym.value);
+    out.value = synonym.value;
     out.source = static_cast<std::int8_t>(synonym.source);
   }
   return row;

@@ -86,10 +86,7 @@ Answer<DescribeClientQuotasResponse> handle_describe_client_quotas(RequestContex
     if (last == nullptr || *last != key.entity) {
       auto& entry = out.entries->emplace_back();
       for (const auto& [type, name] : key.entity) {
-        auto& part = entry.entity.emplace_back();
-        part.entity_type = type;
-        part.entity_name.reset();
-        if (name) part.entity_name = *name;
+        entry.entity.push_back({.entity_type = type, .entity_name = name});
       }
       last = &key.entity;
     }

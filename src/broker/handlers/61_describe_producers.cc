@@ -16,28 +16,22 @@ using protocol::ErrorCode;
 
 struct Item {
   TopicIdPartition id;
+  DescribeProducersResponse::PartitionResponse* row = nullptr;
 };
 
-struct Outcome {
-  ErrorCode error = ErrorCode::kNone;
-  std::vector<storage::ProducerInfo> producers;
-};
-
-runtime::Task<Outcome> look_up(BrokerShard& shard, Item item) {
+runtime::Task<ErrorCode> look_up(BrokerShard& shard, Item item) {
   const auto partition = shard.replica_of(item.id);
-  if (!partition) co_return Outcome{partition.error(), {}};
-  co_return Outcome{ErrorCode::kNone, (*partition)->log().producer_states()};
-}
-
-DescribeProducersResponse::ProducerState row_of(const storage::ProducerInfo& producer) {
-  DescribeProducersResponse::ProducerState out;
-  out.producer_id = producer.id.value();
-  out.producer_epoch = producer.epoch;
-  out.last_sequence = producer.last_sequence;
-  out.last_timestamp = producer.last_timestamp;
-  out.coordinator_epoch = producer.coordinator_epoch;
-  out.current_txn_start_offset = producer.current_txn_first_offset.value();
-  return out;
+  if (!partition) co_return partition.error();
+  for (const storage::ProducerInfo& producer : (*partition)->log().producer_states()) {
+    auto& out = item.row->active_producers.emplace_back();
+    out.producer_id = producer.id.value();
+    out.producer_epoch = producer.epoch;
+    out.last_sequence = producer.last_sequence;
+    out.last_timestamp = producer.last_timestamp;
+    out.coordinator_epoch = producer.coordinator_epoch;
+    out.current_txn_start_offset = producer.current_txn_first_offset.value();
+  }
+  co_return ErrorCode::kNone;
 }
 
 }  // namespace
@@ -48,13 +42,14 @@ Answer<DescribeProducersResponse> handle_describe_producers(RequestContext& ctx,
   const auto image = ctx.here.image();
   DescribeProducersResponse response;
   std::vector<Item> items;
-  std::vector<std::pair<std::size_t, std::size_t>> rows;
+  response.topics.reserve(request.topics.size());  // items point into the response
   for (const auto& topic : request.topics) {
     const auto valid = validate_topic_name(topic.name.get());
     const bool is_allowed = valid && access.allows_topic(AclOperation::kRead, topic.name);
     const auto* known = image->topics().find(topic.name.get());
     auto& out = response.topics.emplace_back();
     out.name = Text(topic.name.get());
+    out.partitions.reserve(topic.partition_indexes.size());
     for (const std::int32_t partition : topic.partition_indexes) {
       auto& row = out.partitions.emplace_back();
       row.partition_index = partition;
@@ -66,17 +61,11 @@ Answer<DescribeProducersResponse> handle_describe_producers(RequestContext& ctx,
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
         if (known == nullptr) row.error_message = Text(protocol::message(ErrorCode::kUnknownTopicOrPartition));
       } else {
-        items.push_back({{known->id, partition}});
-        rows.emplace_back(response.topics.size() - 1, out.partitions.size() - 1);
+        items.push_back({{known->id, partition}, &row});
       }
     }
   }
-  const auto outcomes = co_await call_partitions(ctx.here, std::move(items), &look_up);
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    auto& row = response.topics[rows[i].first].partitions[rows[i].second];
-    row.error_code = number(outcomes[i].error);
-    for (const auto& producer : outcomes[i].producers) row.active_producers.push_back(row_of(producer));
-  }
+  co_await complete_rows(ctx.here, std::move(items), &look_up);
   co_return response;
 }
 

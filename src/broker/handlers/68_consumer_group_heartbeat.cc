@@ -7,9 +7,7 @@ namespace dohle::broker {
 Answer<protocol::ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
     RequestContext& ctx, const protocol::ConsumerGroupHeartbeatRequest& request, ShardGroups& groups) {
   if (!serves_consumer_protocol(ctx, groups)) {
-    protocol::ConsumerGroupHeartbeatResponse response;
-    response.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
-    co_return response;
+    co_return reject_request(request, protocol::ErrorCode::kUnsupportedVersion);
   }
   co_return co_await ask_coordinator(ctx, groups, &GroupCoordinator::consumer_heartbeat, request);
 }

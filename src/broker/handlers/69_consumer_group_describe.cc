@@ -20,14 +20,8 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
            may_describe_assignment(access, member.target_assignment);
   };
   for (auto& group : described) {
-    if (!std::ranges::all_of(group.members, is_visible)) {
-      add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
-      response.groups.back().error_message = "The group is assigned topics that the client may not describe.";
-      continue;
-    }
-    if (request.include_authorized_operations && group.error_code == 0)
-      group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
-    response.groups.push_back(std::move(group));
+    const bool are_all_visible = std::ranges::all_of(group.members, is_visible);
+    add_described_group(response.groups, std::move(group), are_all_visible, request, access);
   }
   co_return response;
 }

@@ -28,7 +28,7 @@ std::vector<std::string> names(RequestContext& ctx, ConfigResourceType type) {
     case ConfigResourceType::kBroker:
     case ConfigResourceType::kBrokerLogger:
       for (const auto& [id, broker] : image.cluster().brokers) {
-        if (!broker->fenced && broker->endpoint(ctx.listener()) != nullptr) out.push_back(std::to_string(id));
+        if (ctx.endpoint_of(id) != nullptr) out.push_back(std::to_string(id));
       }
       break;
     default:
@@ -51,8 +51,7 @@ Answer<ListConfigResourcesResponse> handle_list_config_resources(RequestContext&
   };
   for (const auto type : request.resource_types) {
     if (std::ranges::find(kTypes, static_cast<ConfigResourceType>(type)) == kTypes.end()) {
-      out.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
-      co_return out;
+      co_return reject_request(request, protocol::ErrorCode::kUnsupportedVersion);
     }
   }
   for (const auto type : kTypes) {

@@ -18,8 +18,8 @@ using protocol::DescribeTopicPartitionsResponse;
 using protocol::ErrorCode;
 
 // Adds partitions from `first` on, at most `room`; the number of the next partition, or -1 when all are in.
-std::int32_t add_topic(const metadata::MetadataImage& image, const metadata::TopicImage& topic, std::int32_t first,
-                       std::size_t room, std::string_view listener, DescribeTopicPartitionsResponse& out) {
+std::int32_t add_topic(const RequestContext& ctx, const metadata::TopicImage& topic, std::int32_t first,
+                       std::size_t room, DescribeTopicPartitionsResponse& out) {
   auto& row = out.topics.emplace_back();
   row.name = Text(topic.name);
   row.topic_id = topic.id.uuid;
@@ -27,24 +27,11 @@ std::int32_t add_topic(const metadata::MetadataImage& image, const metadata::Top
   for (const auto& [index, registration] : topic.partitions) {
     if (index < first) continue;
     if (row.partitions.size() == room) return index;
-    const auto described = describe_partition(image, *registration, {.listener = listener});
-    auto& partition = row.partitions.emplace_back();
-    partition.partition_index = index;
-    partition.leader_id = described.leader;
-    partition.leader_epoch = described.leader_epoch;
-    partition.replica_nodes = described.replicas;
-    partition.isr_nodes = described.isr;
-    partition.offline_replicas = described.offline;
+    auto& partition = add_partition_row(ctx, index, *registration, row.partitions);
     partition.eligible_leader_replicas = registration->elr;
     partition.last_known_elr = registration->last_known_elr;
   }
   return -1;
-}
-
-void set_cursor(DescribeTopicPartitionsResponse& out, std::string_view topic, std::int32_t partition) {
-  auto& cursor = out.next_cursor.emplace();
-  cursor.topic_name = Text(topic);
-  cursor.partition_index = partition;
 }
 
 // A cursor names one of the topics that were asked for, if any were, and a partition that can be.
@@ -55,14 +42,8 @@ bool cursor_is_valid(const DescribeTopicPartitionsRequest& request) {
   return named && request.cursor->partition_index >= 0;
 }
 
-DescribeTopicPartitionsResponse refuse(const DescribeTopicPartitionsRequest& request) {
-  DescribeTopicPartitionsResponse out;
-  for (const auto& topic : request.topics) {
-    auto& row = out.topics.emplace_back();
-    row.error_code = number(ErrorCode::kInvalidRequest);
-    row.name = topic.name;
-  }
-  return out;
+void add_topic_error(DescribeTopicPartitionsResponse& out, std::string_view name, ErrorCode error) {
+  out.topics.push_back({.error_code = number(error), .name = name});
 }
 
 struct Selection {
@@ -90,43 +71,38 @@ Selection select_topics(const metadata::MetadataImage& image, const Access& acce
 Answer<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(RequestContext& ctx,
                                                                          const DescribeTopicPartitionsRequest& request,
                                                                          const Access& access) {
-  if (!cursor_is_valid(request)) co_return refuse(request);
+  DescribeTopicPartitionsResponse out;
+  if (!cursor_is_valid(request)) {
+    for (const auto& topic : request.topics) add_topic_error(out, topic.name, ErrorCode::kInvalidRequest);
+    co_return out;
+  }
   const auto image = ctx.here.image();
-  const bool all = request.topics.empty();
   const std::string_view from = request.cursor ? request.cursor->topic_name.get() : std::string_view();
   const auto [names, denied] = select_topics(*image, access, request, from);
-  DescribeTopicPartitionsResponse out;
   const auto limit = std::min(ctx.broker.settings().max_request_partition_size_limit, request.response_partition_limit);
   std::size_t room = static_cast<std::size_t>(std::max(limit, 1));
   for (const auto& name : names) {
     if (room == 0) {
-      set_cursor(out, name, 0);
+      out.next_cursor = {.topic_name = name, .partition_index = 0};
       break;
     }
     const auto* topic = image->topics().find(name);
     if (topic == nullptr) {
-      if (all) continue;
-      auto& row = out.topics.emplace_back();
-      row.error_code =
-          number(is_valid_topic_name(name) ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidTopicException);
-      row.name = Text(name);
-      row.is_internal = is_internal_topic(name);
+      const bool is_valid = is_valid_topic_name(name);
+      add_topic_error(out, name, is_valid ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidTopicException);
+      out.topics.back().is_internal = is_internal_topic(name);
       continue;
     }
     const std::int32_t first = request.cursor && name == from ? request.cursor->partition_index : 0;
-    const std::int32_t next = add_topic(*image, *topic, first, room, ctx.listener(), out);
+    const std::int32_t next = add_topic(ctx, *topic, first, room, out);
     if (next != -1) {
-      set_cursor(out, name, next);
+      out.next_cursor = {.topic_name = name, .partition_index = next};
       break;
     }
     room -= out.topics.back().partitions.size();
   }
   for (auto& row : out.topics) row.topic_authorized_operations = access.operations(AclResource::kTopic, *row.name);
-  for (const auto& name : denied) {
-    auto& row = out.topics.emplace_back();
-    row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
-    row.name = Text(name);
-  }
+  for (const auto& name : denied) add_topic_error(out, name, ErrorCode::kTopicAuthorizationFailed);
   co_return out;
 }
 

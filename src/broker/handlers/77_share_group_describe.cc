@@ -24,17 +24,10 @@ Answer<protocol::ShareGroupDescribeResponse> handle_share_group_describe(
       std::move(group_ids), &GroupCoordinator::describe_share_groups, group_context(ctx));
   const auto is_visible = [&](const auto& member) { return may_describe_assignment(access, member.assignment); };
   for (auto& group : described) {
-    if (!std::ranges::all_of(group.members, is_visible)) {
-      add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
-      response.groups.back().error_message = "The group is assigned topics that the client may not describe.";
-      continue;
-    }
-    if (request.include_authorized_operations && group.error_code == 0) {
-      group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
-    }
     if (group.error_code != 0)
       response.groups.insert(response.groups.end(), times_named.at(group.group_id.str()) - 1, group);
-    response.groups.push_back(std::move(group));
+    const bool are_all_visible = std::ranges::all_of(group.members, is_visible);
+    add_described_group(response.groups, std::move(group), are_all_visible, request, access);
   }
   co_return response;
 }

@@ -135,21 +135,15 @@ runtime::Task<void> fetch_shared_records(RequestContext& ctx, const ShareFetchRe
   }
 }
 
-ShareFetchResponse share_fetch_error(ErrorCode error) {
-  ShareFetchResponse out;
-  out.error_code = number(error);
-  return out;
-}
-
 }  // namespace
 
 Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFetchRequest& request,
                                               const Access& access, AllShards<ShardShares> all_shares) {
   const ErrorCode error = check_share_member(ctx, access, request.group_id, request.member_id);
-  if (error != ErrorCode::kNone) co_return share_fetch_error(error);
+  if (error != ErrorCode::kNone) co_return reject_request(request, error);
   if (is_invalid_renewal(request) || names_too_many_partitions(request.topics) ||
       names_too_many_partitions(request.forgotten_topics_data)) {
-    co_return share_fetch_error(ErrorCode::kInvalidRequest);
+    co_return reject_request(request, ErrorCode::kInvalidRequest);
   }
   const ShareMember member{request.group_id->str(), request.member_id->str()};
   ShardShares& shares = all_shares.at(ctx.here.index());
@@ -163,7 +157,7 @@ Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFe
       // Clients retry at once.
       co_await runtime::sleep_for(std::chrono::milliseconds(request.max_wait_ms), &connection.closed());
     }
-    co_return share_fetch_error(partitions.error());
+    co_return reject_request(request, partitions.error());
   }
 
   ShareFetchResponse out;
@@ -175,7 +169,7 @@ Answer<ShareFetchResponse> handle_share_fetch(RequestContext& ctx, const ShareFe
                                request.share_acquire_mode != kRecordLimitMode;
   if (!is_unknown_mode) co_await fetch_shared_records(ctx, request, access, member, *partitions, rows, all_shares);
   co_await acknowledgements.finish();
-  if (is_unknown_mode) co_return share_fetch_error(ErrorCode::kUnknownServerError);
+  if (is_unknown_mode) co_return reject_request(request, ErrorCode::kUnknownServerError);
   if (request.share_session_epoch == kCloseShareSession) co_await shares.close_session(member);
 
   for (const auto& [id, ranges, result] : acknowledgements.rows()) {

@@ -36,9 +36,7 @@ std::string try_to_create(RequestContext& ctx, const Access& access, coordinator
                           ShardGroups& groups) {
   std::string denied;
   for (const auto& topic : result.missing_topics) {
-    if (access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
-        access.allows_topic(AclOperation::kCreate, topic.name))
-      continue;
+    if (may_create_topic(access, topic.name)) continue;
     if (denied.size() < kMaxListBytes) denied += fmt::format("{}{}", denied.empty() ? "" : ", ", topic.name.get());
   }
   if (!denied.empty()) return "Unauthorized to CREATE on topics " + denied;
@@ -64,26 +62,15 @@ void create_internal_topics(RequestContext& ctx, const Access& access, coordinat
 Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
     RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access,
     ShardGroups& groups) {
-  protocol::StreamsGroupHeartbeatResponse rejected;
-  if (!serves_streams_protocol(ctx, groups)) {
-    rejected.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
-    co_return rejected;
-  }
-  if (!access.allows_group(AclOperation::kRead, request.group_id)) {
-    rejected.error_code = number(protocol::ErrorCode::kGroupAuthorizationFailed);
-    co_return rejected;
-  }
+  using protocol::ErrorCode;
+  const auto error = check_group_request(serves_streams_protocol(ctx, groups), access, AclOperation::kRead, request.group_id);
+  if (error != ErrorCode::kNone) co_return reject_request(request, error);
   if (request.topology) {
     const auto topics = topics_of(request.topology->subtopologies);
     if (auto message = check_topology_topics(topics); !message.empty()) {
-      rejected.error_code = number(protocol::ErrorCode::kStreamsInvalidTopology);
-      rejected.error_message = Text(std::move(message));
-      co_return rejected;
+      co_return metadata::error_response(request, {ErrorCode::kStreamsInvalidTopology, std::move(message)});
     }
-    if (!may_describe_all(access, topics)) {
-      rejected.error_code = number(protocol::ErrorCode::kTopicAuthorizationFailed);
-      co_return rejected;
-    }
+    if (!may_describe_all(access, topics)) co_return reject_request(request, ErrorCode::kTopicAuthorizationFailed);
   }
   auto result = co_await ask_coordinator(ctx, groups, &GroupCoordinator::streams_heartbeat, request);
   if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, groups);

@@ -16,18 +16,13 @@ Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
   auto described = co_await groups.router().call_by_partition(
       std::move(group_ids), &GroupCoordinator::describe_streams_groups, group_context(ctx));
   for (auto& group : described) {
-    if (group.topology && group.topology->subtopologies &&
-        !may_describe_all(access, topics_of(*group.topology->subtopologies))) {
-      add_group_error(response.groups, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
-      response.groups.back().error_message = "The group uses topics that the client may not describe.";
-      continue;
+    if (group.error_code == 0 && request.include_topology_description) {
+      group.topology_description_status = kDescriptionNotStored;
     }
-    if (group.error_code == 0) {
-      if (request.include_authorized_operations)
-        group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
-      if (request.include_topology_description) group.topology_description_status = kDescriptionNotStored;
-    }
-    response.groups.push_back(std::move(group));
+    const bool is_visible = !group.topology || !group.topology->subtopologies ||
+        may_describe_all(access, topics_of(*group.topology->subtopologies));
+    add_described_group(response.groups, std::move(group), is_visible, request, access,
+                        "The group uses topics that the client may not describe.");
   }
   co_return response;
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include <fmt/format.h>
+#include <metadata/error_responses.h>
 #include <protocol/messages/describe_share_group_offsets_request.h>
 #include <protocol/messages/describe_share_group_offsets_response.h>
 
@@ -28,12 +29,6 @@ using TopicPartitionSets = coordinator::SharePartitionList::value_type;
 
 constexpr std::chrono::seconds kEndOffsetTimeout{10};
 
-template <typename Row>
-void set_share_offsets_error(Row& row, ErrorCode error) {
-  row.error_code = number(error);
-  row.error_message = Text::view(protocol::message(error));
-}
-
 // A topic that does not exist, or that the client may not describe.
 template <typename Topic>
 TopicShareOffsets without_share_offsets(const Topic& topic, ErrorCode error) {
@@ -43,7 +38,9 @@ TopicShareOffsets without_share_offsets(const Topic& topic, ErrorCode error) {
     auto& row = out.partitions.emplace_back();
     row.partition_index = partition;
     row.start_offset = -1;
-    if (error != ErrorCode::kNone) set_share_offsets_error(row, error);
+    if (error == ErrorCode::kNone) continue;
+    row.error_code = number(error);
+    row.error_message = Text::view(protocol::message(error));
   }
   return out;
 }
@@ -59,7 +56,7 @@ PartitionShareOffset share_offset_of(const Uuid& topic, const StateSummary& summ
   if (has_lag(summary)) {
     const auto& end = ends.at({TopicId{topic}, summary.partition});
     if (!end) {
-      set_share_offsets_error(row, end.error());
+      metadata::set_error(row, end.error());
       return row;
     }
     // Unsigned, because AlterShareGroupOffsets accepts any start offset.
@@ -117,7 +114,7 @@ runtime::Task<void> describe_all_share_offsets(RequestContext& ctx, const coordi
                                                ShareStateClient& share_state) {
   auto partitions = co_await ask_coordinator(ctx, groups, &GroupCoordinator::list_share_partitions, request);
   if (!partitions) {
-    set_share_offsets_error(group, partitions.error());
+    metadata::set_error(group, partitions.error());
     co_return;
   }
   std::erase_if(*partitions, [&](const auto& entry) {
@@ -141,7 +138,7 @@ runtime::Task<void> describe_named_share_offsets(RequestContext& ctx, const coor
     } else if (known == nullptr) {
       unknown.push_back(without_share_offsets(topic, ErrorCode::kNone));
     } else if (request.group_id.empty() || topic.partitions.empty() || std::ranges::min(topic.partitions) < 0) {
-      set_share_offsets_error(group, ErrorCode::kUnknownServerError);  // Kafka's error code
+      metadata::set_error(group, ErrorCode::kUnknownServerError);  // Kafka's error code
       co_return;
     } else {
       partitions[known->id.uuid].insert(topic.partitions.begin(), topic.partitions.end());
@@ -166,10 +163,9 @@ Answer<protocol::DescribeShareGroupOffsetsResponse> handle_describe_share_group_
     if (!asked.topics && fully_described.contains(asked.group_id.get())) continue;
     auto& group = response.groups.emplace_back();
     group.group_id = asked.group_id;
-    if (!serves_share_groups(ctx)) {
-      group.error_code = number(ErrorCode::kUnsupportedVersion);
-    } else if (!access.allows_group(AclOperation::kDescribe, asked.group_id)) {
-      group.error_code = number(ErrorCode::kGroupAuthorizationFailed);
+    const auto error = check_group_request(serves_share_groups(ctx), access, AclOperation::kDescribe, asked.group_id);
+    if (error != ErrorCode::kNone) {
+      group.error_code = number(error);
     } else if (named_partitions > kMaxPartitionsPerShareRequest) {
       group.error_code = number(ErrorCode::kInvalidRequest);
       group.error_message = Text(fmt::format("A request may name {} partitions.", kMaxPartitionsPerShareRequest));

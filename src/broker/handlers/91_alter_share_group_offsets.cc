@@ -16,10 +16,8 @@ Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offset
     ShardGroups& groups) {
   using protocol::ErrorCode;
   protocol::AlterShareGroupOffsetsResponse response;
-  if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kRead, request.group_id)) {
-    const auto error = serves_share_groups(ctx) ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kUnsupportedVersion;
-    co_return metadata::error_response(request, error);
-  }
+  const auto denial = check_group_request(serves_share_groups(ctx), access, AclOperation::kRead, request.group_id);
+  if (denial != ErrorCode::kNone) co_return metadata::error_response(request, denial);
   if (names_too_many_partitions(request.topics)) {
     response.error_code = number(ErrorCode::kInvalidRequest);
     response.error_message = Text(fmt::format("A request may name {} partitions.", kMaxPartitionsPerShareRequest));

@@ -14,10 +14,8 @@ Answer<protocol::DeleteShareGroupOffsetsResponse> handle_delete_share_group_offs
     ShardGroups& groups) {
   using protocol::ErrorCode;
   protocol::DeleteShareGroupOffsetsResponse response;
-  if (!serves_share_groups(ctx) || !access.allows_group(AclOperation::kDelete, request.group_id)) {
-    const auto error = serves_share_groups(ctx) ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kUnsupportedVersion;
-    co_return metadata::error_response(request, error);
-  }
+  const auto denial = check_group_request(serves_share_groups(ctx), access, AclOperation::kDelete, request.group_id);
+  if (denial != ErrorCode::kNone) co_return metadata::error_response(request, denial);
   protocol::DeleteShareGroupOffsetsRequest allowed;
   allowed.group_id = request.group_id;
   for (const auto& topic : request.topics) {

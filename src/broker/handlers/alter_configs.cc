@@ -1,13 +1,24 @@
-#include "handlers/alter_configs.h"
-
+// AlterConfigs (33) replaces all settings of a resource. IncrementalAlterConfigs (44) changes single ones (KIP-339),
+// including log levels (KIP-412). The broker rejects what is malformed or what its own settings do not allow, and
+// forwards the rest to the controller.
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include <base/ascii.h>
+#include <base/collections.h>
+#include <broker/config/alter.h>
 #include <broker/config/controller_settings.h>
 #include <fmt/format.h>
+#include <protocol/messages/alter_configs_request.h>
+#include <protocol/messages/alter_configs_response.h>
+#include <protocol/messages/incremental_alter_configs_request.h>
+#include <protocol/messages/incremental_alter_configs_response.h>
 
 #include "authentication/dynamic_settings.h"
 #include "authentication/node_security.h"
+#include "handlers/config_resources.h"
+#include "handlers/controller_forwarding.h"
 
 namespace dohle::broker {
 namespace {
@@ -164,41 +175,108 @@ std::optional<ApiError> change_level(const Alteration& alteration, bool validate
 }
 
 // Levels are this process's own: nothing is stored.
-Screened change_levels(RequestContext& ctx, std::string_view name, const std::vector<Alteration>& alterations,
+ApiError change_levels(RequestContext& ctx, std::string_view name, const std::vector<Alteration>& alterations,
                        bool validate_only) {
-  if (auto error = not_this_broker(config_source(ctx), name)) return {std::move(error)};
+  if (auto error = not_this_broker(config_source(ctx), name)) return std::move(*error);
   for (const auto& alteration : alterations) {
-    if (auto error = change_level(alteration, true)) return {std::move(error)};
+    if (auto error = change_level(alteration, true)) return std::move(*error);
   }
   for (const auto& alteration : alterations) {
     if (!validate_only) (void)change_level(alteration, false);
   }
-  return {.error = std::nullopt, .done = true};
+  return {};
 }
 
-}  // namespace
+// This broker validates or applies changes to these itself, so it authorizes them first. The controller authorizes all
+// that are forwarded.
+bool is_node_resource(std::int8_t type) {
+  const auto resource = static_cast<ConfigResourceType>(type);
+  return resource == ConfigResourceType::kBroker || resource == ConfigResourceType::kBrokerLogger;
+}
 
-runtime::Task<Screened> screen_resource(RequestContext& ctx, std::int8_t type, std::string_view name,
-                                        const std::vector<Alteration>& alterations, bool incremental,
-                                        bool validate_only) {
-  if (auto error = malformed(alterations)) co_return Screened{std::move(error)};
+std::vector<Alteration> alterations_of(const auto& resource) {
+  std::vector<Alteration> out;
+  for (const auto& change : resource.configs) {
+    auto& alteration = out.emplace_back();
+    alteration.name = change.name;
+    if constexpr (requires { change.config_operation; }) {
+      alteration.operation = static_cast<AlterOperation>(change.config_operation);
+    }
+    if (change.value) alteration.value = change.value->get();
+  }
+  return out;
+}
+
+// The result for a resource, or nothing if the controller decides. `incremental` keeps the settings that are not named.
+runtime::Task<std::optional<ApiError>> screen_resource(RequestContext& ctx, const Access& access, std::int8_t type,
+                                                       std::string_view name, std::vector<Alteration> alterations,
+                                                       bool incremental, bool validate_only) {
+  if (is_node_resource(type) && !access.allows_cluster(AclOperation::kAlterConfigs)) {
+    co_return ApiError(ErrorCode::kClusterAuthorizationFailed);
+  }
+  if (auto error = malformed(alterations)) co_return error;
   switch (static_cast<ConfigResourceType>(type)) {
     case ConfigResourceType::kBroker:
-      co_return Screened{co_await check_broker(ctx, name, alterations, incremental)};
+      co_return co_await check_broker(ctx, name, alterations, incremental);
     case ConfigResourceType::kTopic:
     case ConfigResourceType::kClientMetrics:
     case ConfigResourceType::kGroup:
       // Kafka has no error for this: it fails while it passes the resource on.
       if (!std::ranges::all_of(alterations, known, &Alteration::operation)) {
-        co_return Screened{ApiError::without_message(ErrorCode::kUnknownServerError)};
+        co_return ApiError::without_message(ErrorCode::kUnknownServerError);
       }
-      co_return Screened{};
+      co_return std::nullopt;
     case ConfigResourceType::kBrokerLogger:
       if (incremental) co_return change_levels(ctx, name, alterations, validate_only);
       [[fallthrough]];
     default:
-      co_return Screened{invalid(fmt::format("resource type {} is not known", type))};
+      co_return invalid(fmt::format("resource type {} is not known", type));
   }
+}
+
+template <typename Request>
+Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Request& request, const Access& access,
+                                                 bool incremental) {
+  using ResourceKey = std::pair<std::int8_t, std::string_view>;
+  const auto key_of = [](const auto& resource) { return ResourceKey(resource.resource_type, resource.resource_name); };
+  std::map<ResourceKey, int> times_named;
+  for (const auto& resource : request.resources) ++times_named[key_of(resource)];
+  typename Request::Response out;
+  Request forwarded{.validate_only = request.validate_only};
+  std::map<ResourceKey, std::size_t> forwarded_rows;
+  for (const auto& resource : request.resources) {
+    std::optional<ApiError> result = invalid("each resource may appear once");
+    if (times_named[key_of(resource)] == 1) {
+      result = co_await screen_resource(ctx, access, resource.resource_type, resource.resource_name,
+                                        alterations_of(resource), incremental, request.validate_only);
+    }
+    if (!result) {
+      forwarded.resources.push_back(resource);
+      forwarded_rows[key_of(resource)] = out.responses.size();
+      result = ApiError::without_message(ErrorCode::kUnknownServerError);  // if the controller omits it
+    }
+    out.responses.push_back({.resource_type = resource.resource_type, .resource_name = resource.resource_name});
+    metadata::set_error(out.responses.back(), *result);
+  }
+  if (forwarded.resources.empty()) co_return out;
+  const auto response = co_await forward_to_controller<Request, AnswerOnce::kCarriedOut>(ctx, forwarded);
+  for (const auto& row : response->responses) {
+    if (const auto* at = find_or_null(forwarded_rows, key_of(row))) out.responses[*at] = row;
+  }
+  co_return out;
+}
+
+}  // namespace
+
+Answer<protocol::AlterConfigsResponse> handle_alter_configs(RequestContext& ctx,
+                                                            const protocol::AlterConfigsRequest& request,
+                                                            const Access& access) {
+  return alter_configs(ctx, request, access, false);
+}
+
+Answer<protocol::IncrementalAlterConfigsResponse> handle_incremental_alter_configs(
+    RequestContext& ctx, const protocol::IncrementalAlterConfigsRequest& request, const Access& access) {
+  return alter_configs(ctx, request, access, true);
 }
 
 }  // namespace dohle::broker

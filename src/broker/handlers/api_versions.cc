@@ -40,13 +40,6 @@ ErrorCode check(const ApiVersionsRequest& request, std::int16_t version, const A
   return meant_for_us ? ErrorCode::kNone : ErrorCode::kRebootstrapRequired;
 }
 
-void add_api(ApiVersionsResponse& out, AnnouncedApi api) {
-  auto& row = out.api_keys.emplace_back();
-  row.api_key = api.key;
-  row.min_version = api.min_version;
-  row.max_version = api.max_version;
-}
-
 void add_supported(ApiVersionsResponse& out, std::string_view feature, std::int16_t version) {
   const auto range = metadata::supported_range(feature);
   if (!range || (version < 4 && range->min == 0)) return;  // older clients refuse a minimum of 0
@@ -72,7 +65,7 @@ ApiVersionsResponse describe_api_versions(const ApiVersionsRequest& request, std
     out.error_code = number(error);
     return out;
   }
-  for (const auto& api : apis) add_api(out, api);
+  out.api_keys = apis;
   add_supported(out, metadata::kMetadataVersionFeature, version);
   for (const auto& feature : metadata::features()) add_supported(out, feature.name, version);
   for (const auto& [name, level] : source.image.features().finalized) add_finalized(out, name, level);
@@ -82,10 +75,10 @@ ApiVersionsResponse describe_api_versions(const ApiVersionsRequest& request, std
   return out;
 }
 
-runtime::Fragments refuse_api_versions(const protocol::RequestHeader& header, AnnouncedApi api_versions) {
+runtime::Fragments refuse_api_versions(const protocol::RequestHeader& header) {
   ApiVersionsResponse response;
   response.error_code = number(ErrorCode::kUnsupportedVersion);
-  add_api(response, api_versions);
+  response.api_keys.push_back({header.api_key, ApiVersionsRequest::kMinVersion, ApiVersionsRequest::kMaxVersion});
   protocol::Writer writer;
   protocol::ResponseHeader{.correlation_id = header.correlation_id}.encode(writer, header.api_key, 0);
   response.encode(writer, 0);

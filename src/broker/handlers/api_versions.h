@@ -7,20 +7,13 @@
 
 #include <metadata/image.h>
 #include <protocol/header.h>
+#include <protocol/messages/api_versions_request.h>
+#include <protocol/messages/api_versions_response.h>
 #include <runtime/fragment.h>
-
-namespace dohle::protocol {
-struct ApiVersionsRequest;
-struct ApiVersionsResponse;
-}  // namespace dohle::protocol
 
 namespace dohle::broker {
 
-struct AnnouncedApi {
-  std::int16_t key = 0;
-  std::int16_t min_version = 0;
-  std::int16_t max_version = 0;
-};
+using AnnouncedApi = protocol::ApiVersionsResponse::ApiVersion;
 
 struct ApiVersionsSource {
   const std::string& cluster_id;
@@ -33,6 +26,6 @@ struct ApiVersionsSource {
                                                                   const std::vector<AnnouncedApi>& apis);
 
 // For a version that is not served: a client that is newer than this node learns in version 0 what it may ask.
-[[nodiscard]] runtime::Fragments refuse_api_versions(const protocol::RequestHeader& header, AnnouncedApi api_versions);
+[[nodiscard]] runtime::Fragments refuse_api_versions(const protocol::RequestHeader& header);
 
 }  // namespace dohle::broker

@@ -1,5 +1,6 @@
 #include "handlers/config_resources.h"
 
+#include <algorithm>
 #include <array>
 
 #include <base/ascii.h>
@@ -11,16 +12,9 @@
 namespace dohle::broker {
 namespace {
 
-struct LevelName {
-  log::Level level;
-  std::string_view name;
-};
-constexpr std::array<LevelName, 6> kLevels = {{{log::Level::kTrace, "TRACE"},
-                                               {log::Level::kDebug, "DEBUG"},
-                                               {log::Level::kInfo, "INFO"},
-                                               {log::Level::kWarn, "WARN"},
-                                               {log::Level::kError, "ERROR"},
-                                               {log::Level::kOff, "FATAL"}}};
+// In the order of log::Level.
+constexpr std::array<std::string_view, 6> kLevels = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
+static_assert(kLevels.size() == static_cast<std::size_t>(log::Level::kOff) + 1);
 
 }  // namespace
 
@@ -46,18 +40,12 @@ std::optional<ApiError> not_this_broker(const ConfigSource& source, std::string_
   return ApiError{ErrorCode::kInvalidRequest, fmt::format("this is broker {}, not {}", source.node_id, *id)};
 }
 
-std::string_view level_name(log::Level level) {
-  for (const auto& row : kLevels) {
-    if (row.level == level) return row.name;
-  }
-  return "INFO";
-}
+std::string_view level_name(log::Level level) { return kLevels.at(static_cast<std::size_t>(level)); }
 
 std::optional<log::Level> level_named(std::string_view name) {
-  for (const auto& row : kLevels) {
-    if (row.name == name) return row.level;
-  }
-  return std::nullopt;
+  const auto found = std::ranges::find(kLevels, name);
+  if (found == kLevels.end()) return std::nullopt;
+  return static_cast<log::Level>(found - kLevels.begin());
 }
 
 }  // namespace dohle::broker

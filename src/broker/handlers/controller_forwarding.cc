@@ -2,8 +2,6 @@
 
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
-#include <protocol/messages/alter_configs_request.h>
-#include <protocol/messages/alter_configs_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
 #include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <protocol/messages/create_partitions_request.h>
@@ -12,36 +10,10 @@
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/delete_topics_response.h>
-#include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 
 namespace dohle::broker {
 
 using protocol::ErrorCode;
-
-namespace {
-
-template <typename Request>
-Request::Response error_for_each_resource(const Request& request, ErrorCode error) {
-  typename Request::Response response;
-  for (const auto& resource : request.resources) {
-    response.responses.push_back({.error_code = number(error),
-                                  .resource_type = resource.resource_type,
-                                  .resource_name = resource.resource_name});
-  }
-  return response;
-}
-
-}  // namespace
-
-protocol::AlterConfigsResponse forwarding_error(const protocol::AlterConfigsRequest& request, ErrorCode error) {
-  return error_for_each_resource(request, error);
-}
-
-protocol::IncrementalAlterConfigsResponse forwarding_error(const protocol::IncrementalAlterConfigsRequest& request,
-                                                           ErrorCode error) {
-  return error_for_each_resource(request, error);
-}
 
 protocol::AlterClientQuotasResponse forwarding_error(const protocol::AlterClientQuotasRequest& request,
                                                      ErrorCode error) {

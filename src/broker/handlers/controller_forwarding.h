@@ -40,16 +40,27 @@ template <typename Request>
   return metadata::error_response(request, error);
 }
 
+// For AlterConfigs and IncrementalAlterConfigs.
+template <typename Request>
+  requires requires(Request request) { request.resources; }
+[[nodiscard]] Request::Response forwarding_error(const Request& request, protocol::ErrorCode error) {
+  typename Request::Response response;
+  for (const auto& resource : request.resources) {
+    response.responses.push_back({.error_code = number(error),
+                                  .resource_type = resource.resource_type,
+                                  .resource_name = resource.resource_name});
+  }
+  return response;
+}
+
 #define DOHLE_X(name)                                                                             \
   [[nodiscard]] protocol::name##Response forwarding_error(const protocol::name##Request& request, \
                                                           protocol::ErrorCode error);
 DOHLE_X(AlterClientQuotas)
-DOHLE_X(AlterConfigs)
 DOHLE_X(AlterUserScramCredentials)
 DOHLE_X(CreatePartitions)
 DOHLE_X(CreateTopics)
 DOHLE_X(DeleteTopics)
-DOHLE_X(IncrementalAlterConfigs)
 #undef DOHLE_X
 
 template <typename Request, AnswerOnce kOnce = AnswerOnce::kKnown>

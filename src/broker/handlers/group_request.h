@@ -30,6 +30,14 @@ using coordinator::GroupCoordinator;
           .may_describe_topic = access_of(ctx).detached(AclOperation::kDescribe, AclResource::kTopic)};
 }
 
+// The error of a request for a kind of group that may be disabled.
+[[nodiscard]] inline protocol::ErrorCode check_group_request(bool is_served, const Access& access,
+                                                             AclOperation operation, std::string_view group_id) {
+  using protocol::ErrorCode;
+  if (!is_served) return ErrorCode::kUnsupportedVersion;
+  return access.allows_group(operation, group_id) ? ErrorCode::kNone : ErrorCode::kGroupAuthorizationFailed;
+}
+
 // The result for one group of a request that names several.
 template <typename Row>
 void add_group_error(std::vector<Row>& rows, std::string_view group_id, protocol::ErrorCode error) {
@@ -44,10 +52,9 @@ template <typename Row>
                                                           const Access& access, std::vector<Row>& rows) {
   std::vector<std::string> group_ids;
   for (const Text& group : requested) {
-    if (!is_served) {
-      add_group_error(rows, group, protocol::ErrorCode::kUnsupportedVersion);
-    } else if (!access.allows_group(AclOperation::kDescribe, group)) {
-      add_group_error(rows, group, protocol::ErrorCode::kGroupAuthorizationFailed);
+    const auto error = check_group_request(is_served, access, AclOperation::kDescribe, group);
+    if (error != protocol::ErrorCode::kNone) {
+      add_group_error(rows, group, error);
     } else if (group.empty()) {
       add_group_error(rows, group, protocol::ErrorCode::kInvalidGroupId);
     } else {
@@ -55,6 +62,21 @@ template <typename Row>
     }
   }
   return group_ids;
+}
+
+// Adds a group from the coordinator to the response of `request`, or an error if its topics are not visible.
+template <typename Row>
+void add_described_group(std::vector<Row>& rows, Row group, bool is_visible, const auto& request, const Access& access,
+                         std::string_view denial = "The group is assigned topics that the client may not describe.") {
+  if (!is_visible) {
+    add_group_error(rows, group.group_id, protocol::ErrorCode::kTopicAuthorizationFailed);
+    rows.back().error_message = denial;
+    return;
+  }
+  if (request.include_authorized_operations && group.error_code == 0) {
+    group.authorized_operations = access.operations(AclResource::kGroup, group.group_id);
+  }
+  rows.push_back(std::move(group));
 }
 
 // Whether the client may describe all topics of an assignment in a group's description.

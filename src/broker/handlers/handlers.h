@@ -8,6 +8,7 @@
 // connection's shard, and AllShards<Service> has those of all shards.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@
 #include <runtime/task.h>
 #include <security/authorizer.h>
 
+#include "handlers/api_versions.h"
 #include "handlers/request_context.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
@@ -41,7 +43,6 @@ class ShardTiering;
 class ShardTransactions;
 class ShareStateClient;
 class SlowAppends;
-struct AnnouncedApi;
 
 template <typename Service>
 using AllShards = const runtime::PerShard<Service>&;
@@ -58,6 +59,22 @@ using security::Audit;
 [[nodiscard]] inline Access access_of(const RequestContext& ctx, std::string_view request_name = {}) {
   const auto& connection = ctx.request.connection();
   return {ctx.authorizer, connection.principal, connection.peer().host, request_name};
+}
+
+[[nodiscard]] inline bool may_create_topic(const Access& access, std::string_view name) {
+  return access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
+         access.allows_topic(AclOperation::kCreate, name);
+}
+
+[[nodiscard]] bool may_describe_all(const Access& access, const auto& topic_names) {
+  return std::ranges::all_of(
+      topic_names, [&](std::string_view topic) { return access.allows_topic(AclOperation::kDescribe, topic); });
+}
+
+// A response with only its top-level error code set.
+template <typename Request>
+[[nodiscard]] Request::Response reject_request(const Request& /*request*/, protocol::ErrorCode error) {
+  return {.error_code = number(error)};
 }
 
 }  // namespace dohle::broker
@@ -86,7 +103,6 @@ DOHLE_RESOURCE_HANDLER(handle_find_coordinator, FindCoordinator, ShardGroups&, S
                        ShardShareCoordinator&, AutoTopicCreator&)
 DOHLE_RESOURCE_HANDLER(handle_describe_groups, DescribeGroups, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_list_groups, ListGroups, ShardGroups&)
-DOHLE_HANDLER(handle_sasl_handshake, SaslHandshake)
 DOHLE_HANDLER(handle_api_versions, ApiVersions, const std::vector<AnnouncedApi>&)
 DOHLE_RESOURCE_HANDLER(handle_delete_records, DeleteRecords)
 DOHLE_HANDLER(handle_init_producer_id, InitProducerId, ShardTransactions&, ProducerIds&)
@@ -102,7 +118,6 @@ DOHLE_RESOURCE_HANDLER(handle_alter_configs, AlterConfigs)
 DOHLE_HANDLER(handle_alter_replica_log_dirs, AlterReplicaLogDirs, AllShards<replication::DirectoryMover>,
               AllShards<ShardTiering>)
 DOHLE_HANDLER(handle_describe_log_dirs, DescribeLogDirs, AllShards<ShardTiering>)
-DOHLE_HANDLER(handle_sasl_authenticate, SaslAuthenticate)
 DOHLE_RESOURCE_HANDLER(handle_describe_delegation_token, DescribeDelegationToken)
 DOHLE_RESOURCE_HANDLER(handle_delete_groups, DeleteGroups, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_incremental_alter_configs, IncrementalAlterConfigs)

@@ -38,6 +38,11 @@ struct RequestContext {
   [[nodiscard]] const runtime::Endpoint& peer() const { return request.connection().peer(); }
   // The address by which the client reached us.
   [[nodiscard]] const runtime::Endpoint& local() const { return request.connection().local(); }
+  // The broker's endpoint on the request's listener. Null if it has none, or is fenced or unknown.
+  [[nodiscard]] const metadata::EndpointImage* endpoint_of(std::int32_t broker_id) const {
+    const auto* node = here.image()->cluster().broker(broker_id);
+    return node == nullptr || node->fenced ? nullptr : node->endpoint(listener());
+  }
 };
 
 // For the metrics: a response carries this error code.

@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include <metadata/features.h>
-
+#include "handlers/share_request.h"
 #include "share/shard_shares.h"
 
 namespace dohle::broker {
@@ -11,7 +10,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::size_t kMaxShareMemberIdLength = 36;
 // Of one request. A range takes one byte on the wire and 24 in memory.
 constexpr std::size_t kMaxAcknowledgedRanges = 1'000'000;
 
@@ -32,7 +30,7 @@ runtime::ValueTask<AcknowledgeResult> acknowledge_on_partition(BrokerShard& /*sh
 
 ErrorCode check_share_member(const RequestContext& ctx, const Access& access, const std::optional<Text>& group,
                              const std::optional<Text>& member) {
-  if (ctx.here.image()->features().level(metadata::kShareFeature) < 1) return ErrorCode::kUnsupportedVersion;
+  if (!serves_share_groups(ctx)) return ErrorCode::kUnsupportedVersion;
   if (!group) return ErrorCode::kInvalidRequest;
   if (!access.allows_group(AclOperation::kRead, *group)) return ErrorCode::kGroupAuthorizationFailed;
   if (!member || member->empty() || member->size() > kMaxShareMemberIdLength) return ErrorCode::kInvalidRequest;

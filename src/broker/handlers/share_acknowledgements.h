@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "handlers/broker_address.h"
 #include "handlers/first_places.h"
 #include "handlers/handlers.h"
-#include "handlers/leader_hint.h"
 #include "shard/partition_calls.h"
 #include "share/in_flight_records.h"
 #include "share/share_sessions.h"

@@ -8,6 +8,8 @@
 
 namespace dohle::broker {
 
+inline constexpr std::size_t kMaxShareMemberIdLength = 36;  // that of a UUID
+
 // Share groups need share.version 1. Without it, requests fail with UNSUPPORTED_VERSION before they are authorized.
 [[nodiscard]] inline bool serves_share_groups(const RequestContext& ctx) {
   return ctx.here.image()->features().level(metadata::kShareFeature) >= 1;

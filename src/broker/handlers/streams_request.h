@@ -1,7 +1,6 @@
 // What the handlers of streams group requests (KIP-1071) share.
 #pragma once
 
-#include <algorithm>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -30,11 +29,6 @@ template <typename Subtopology>
     for (const auto& topic : subtopology.state_changelog_topics) add(topic.name);
   }
   return topics;
-}
-
-[[nodiscard]] inline bool may_describe_all(const Access& access, const std::vector<std::string_view>& topics) {
-  return std::ranges::all_of(
-      topics, [&](std::string_view topic) { return access.allows_topic(AclOperation::kDescribe, topic); });
 }
 
 }  // namespace dohle::broker

@@ -33,12 +33,4 @@ runtime::Task<std::int32_t> settle_throttle(RequestContext& ctx, std::int32_t by
   co_return static_cast<std::int32_t>(std::chrono::round<std::chrono::milliseconds>(ctx.throttle).count());
 }
 
-namespace detail {
-
-bool counts_time(const RequestContext& ctx) { return ctx.client_quotas.has(QuotaKind::kRequest); }
-
-runtime::MonotonicTime now_at(const RequestContext& ctx) { return ctx.here.shard().clock().now(); }
-
-}  // namespace detail
-
 }  // namespace dohle::broker

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <utility>
 
 #include <metadata/client_quotas.h>
@@ -22,32 +21,24 @@ namespace dohle::broker {
 
 namespace detail {
 
-// Whether the time that requests take counts for anybody.
-[[nodiscard]] bool counts_time(const RequestContext& ctx);
-[[nodiscard]] runtime::MonotonicTime now_at(const RequestContext& ctx);
-
 template <typename T>
-runtime::Task<void> keep(runtime::Task<T> work, std::optional<T>* into, runtime::Promise<> done) {
-  into->emplace(co_await std::move(work));
-  done.set();
+runtime::Task<void> keep(runtime::Task<T> work, runtime::Promise<T> result) {
+  result.set(co_await std::move(work));
 }
 
 template <typename T>
 runtime::Task<T> measure(RequestContext& ctx, runtime::Task<T> work) {
-  std::optional<T> out;
-  runtime::Promise<> done;
-  auto finished = done.future();
-  const auto begun = now_at(ctx);
-  runtime::spawn(keep(std::move(work), &out, std::move(done)));  // until it waits for the first time
-  ctx.worked = now_at(ctx) - begun;
-  co_await finished;
-  co_return std::move(*out);
+  runtime::Promise<T> result;
+  const auto begun = ctx.here.shard().clock().now();
+  runtime::spawn(keep(std::move(work), result));  // until it waits for the first time
+  ctx.worked = ctx.here.shard().clock().now() - begun;
+  co_return co_await result.future();
 }
 
 // Notes in ctx.worked how long the shard worked before it had to wait for others; only where that counts.
 template <typename T>
 runtime::Task<T> measured(RequestContext& ctx, runtime::Task<T> work) {
-  if (counts_time(ctx)) return measure(ctx, std::move(work));
+  if (ctx.client_quotas.has(metadata::QuotaKind::kRequest)) return measure(ctx, std::move(work));
   return work;
 }
 

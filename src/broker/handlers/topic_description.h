@@ -2,31 +2,26 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
-#include <vector>
 
-#include <metadata/image.h>
-#include <protocol/error_code.h>
+#include "handlers/request_context.h"
 
 namespace dohle::broker {
 
-struct PartitionDescription {
-  protocol::ErrorCode error = protocol::ErrorCode::kNone;
-  std::int32_t leader = -1;
-  std::int32_t leader_epoch = -1;
-  std::vector<std::int32_t> replicas;
-  std::vector<std::int32_t> isr;
-  std::vector<std::int32_t> offline;
-};
-
-struct DescribeRules {
-  std::string_view listener;             // endpoints of this listener are what the client can reach
-  bool only_reachable_replicas = false;  // Metadata v0: leave unreachable replicas out and say so
-  bool name_missing_listener = true;     // Metadata v6+: LISTENER_NOT_FOUND instead of LEADER_NOT_AVAILABLE
-};
-
-[[nodiscard]] PartitionDescription describe_partition(const metadata::MetadataImage& image,
-                                                      const metadata::PartitionRegistration& partition,
-                                                      const DescribeRules& rules);
+// Appends a partition of the current image to `rows`. Its leader is -1 if the client cannot reach it.
+auto& add_partition_row(const RequestContext& ctx, std::int32_t index, const metadata::PartitionRegistration& partition,
+                        auto& rows) {
+  auto& row = rows.emplace_back();
+  row.partition_index = index;
+  row.leader_id = ctx.endpoint_of(partition.leader) == nullptr ? -1 : partition.leader;
+  row.leader_epoch = partition.leader_epoch;
+  row.replica_nodes = partition.replicas;
+  row.isr_nodes = partition.isr;
+  for (const std::int32_t id : partition.replicas) {
+    const bool is_online = ctx.endpoint_of(id) != nullptr &&
+                           ctx.here.image()->cluster().broker(id)->has_online_directory(partition.directory(id));
+    if (!is_online) row.offline_replicas.push_back(id);
+  }
+  return row;
+}
 
 }  // namespace dohle::broker
