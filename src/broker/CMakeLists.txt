@@ -14,7 +14,7 @@ if(DOHLE_TESTS)
     set_source_files_properties(node/request_cost_test.cc PROPERTIES COMPILE_DEFINITIONS DOHLE_BROKER_IS_OPTIMIZED)
   endif()
 endif()
-dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispatcher.cc groups/streams_topic_creator.cc metrics/metric_table.cc
+dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispatcher.cc shard/auto_topic_creator.cc metrics/metric_table.cc
                         config/a*.cc config/describe.cc config/*_checks.cc config/*_settings.cc config/listeners.cc config/properties.cc config/quorum.cc
                         config/server_*.cc
                         handlers/*_alter_*.cc handlers/*_delete*.cc handlers/*_describe*.cc handlers/*_description_update.cc

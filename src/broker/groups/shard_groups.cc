@@ -14,7 +14,6 @@ ShardGroups::ShardGroups(BrokerShard& here, runtime::Shards& shards,
                          const coordinator::GroupConfig& config)
     : serves_consumer_protocol_(config.consumer.enabled),
       serves_streams_protocol_(config.streams.enabled),
-      streams_topic_creator_(here.broker().controller(), here.shard().clock(), here.broker().audit_log()),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
       metadata_(metadata, here.broker().config().from_file().values(), here.settings()),
@@ -34,7 +33,6 @@ runtime::Task<std::vector<coordinator::CommittedPosition>> ShardGroups::committe
 runtime::Task<void> ShardGroups::stop() {
   partitions_.stop();
   co_await coordinator_.stop();
-  co_await streams_topic_creator_.close();
   co_await end_offsets_.close();
   metadata_.close();
 }

@@ -12,7 +12,6 @@
 
 #include "groups/end_offsets.h"
 #include "groups/group_metadata.h"
-#include "groups/streams_topic_creator.h"
 #include "shard/broker_shard.h"
 #include "shard/led_partitions.h"
 #include "share/share_state_client.h"
@@ -29,11 +28,9 @@ class ShardGroups final : public replication::LeadershipListener {
   [[nodiscard]] coordinator::GroupCoordinator& coordinator() { return coordinator_; }
   [[nodiscard]] coordinator::Router<coordinator::GroupCoordinator>& router() { return router_; }
   [[nodiscard]] const coordinator::MetadataView& metadata_view() const { return metadata_; }
-  [[nodiscard]] const LedPartitions& partitions() const { return partitions_; }
   // Whether group.coordinator.rebalance.protocols has the consumer protocol.
   [[nodiscard]] bool serves_consumer_protocol() const { return serves_consumer_protocol_; }
   [[nodiscard]] bool serves_streams_protocol() const { return serves_streams_protocol_; }
-  [[nodiscard]] StreamsTopicCreator& streams_topic_creator() { return streams_topic_creator_; }
   [[nodiscard]] EndOffsets& end_offsets() { return end_offsets_; }
   // Of the groups that are led here. Others run in between.
   [[nodiscard]] runtime::Task<std::vector<coordinator::CommittedPosition>> committed_positions();
@@ -48,7 +45,6 @@ class ShardGroups final : public replication::LeadershipListener {
  private:
   const bool serves_consumer_protocol_;
   const bool serves_streams_protocol_;
-  StreamsTopicCreator streams_topic_creator_;
   EndOffsets end_offsets_;
   LedPartitions partitions_;
   GroupMetadata metadata_;

@@ -2,7 +2,6 @@
 // transaction, so its coordinator has to know of them first.
 #include <base/topic_name.h>
 #include <coordinator/group/offset_errors.h>
-#include <protocol/error_map.h>
 #include <protocol/messages/txn_offset_commit_request.h>
 #include <protocol/messages/txn_offset_commit_response.h>
 
@@ -22,43 +21,22 @@ using protocol::TxnOffsetCommitResponse;
 constexpr std::int16_t kFirstVersionWithTopicIds = 6;
 constexpr std::int16_t kFirstVersionWithLoading = 2;
 
-struct Asked {
-  TopicIdPartition id;
-  ProducerId producer_id;
-  std::int16_t epoch = -1;
-  bool raises_epoch = false;
-};
-
-struct Confirmed {
-  ErrorCode error = ErrorCode::kNone;
-  std::uint64_t guard = 0;
-};
-
-// The coordinator of the group numbers none of a producer's commits.
-runtime::ValueTask<Confirmed> begin_verification(BrokerShard& shard, Asked asked) {
-  const auto partition = shard.leader_of(asked.id);
-  if (!partition) return Confirmed{.error = partition.error()};
-  const auto guard = (*partition)->log().begin_verification(asked.producer_id, asked.epoch, -1, asked.raises_epoch);
-  if (!guard) return Confirmed{.error = protocol::error_code_of(guard.error(), protocol::ErrorFamily::kPartition)};
-  return Confirmed{.guard = *guard};
-}
-
-runtime::Task<Confirmed> confirm(RequestContext& ctx, const TxnOffsetCommitRequest& request, ShardGroups& groups,
-                                 ShardTransactions& transactions) {
+runtime::Task<Verification> confirm(RequestContext& ctx, const TxnOffsetCommitRequest& request, ShardGroups& groups,
+                                    ShardTransactions& transactions) {
   const Enlistment how = enlistment_of_offset_commit(ctx.version());
   const std::int32_t partition = groups.router().partition_for(request.group_id);
   const auto image = ctx.here.image();
   const auto* topic = image->topics().find(kConsumerOffsetsTopic);
-  if (topic == nullptr) co_return Confirmed{.error = ErrorCode::kNotLeaderOrFollower};
-  std::vector<Asked> asked{{.id = {topic->id, partition},
-                            .producer_id = ProducerId(request.producer_id),
-                            .epoch = request.producer_epoch,
-                            .raises_epoch = how == Enlistment::kAdd}};
+  if (topic == nullptr) co_return Verification{.error = ErrorCode::kNotLeaderOrFollower};
+  std::vector<VerificationRequest> asked{{.id = {topic->id, partition},
+                                          .producer_id = ProducerId(request.producer_id),
+                                          .epoch = request.producer_epoch,
+                                          .raises_epoch = how == Enlistment::kAdd}};
   const auto begun = co_await call_partitions(ctx.here, std::move(asked), &begin_verification);
   if (begun[0].error != ErrorCode::kNone || begun[0].guard == 0) co_return begun[0];
   const auto offsets = offsets_to_add(request, partition);
   const auto errors = co_await enlist(ctx.here, transactions, offsets, how);
-  co_return errors.empty() ? begun[0] : Confirmed{.error = errors.begin()->second};
+  co_return errors.empty() ? begun[0] : Verification{.error = errors.begin()->second};
 }
 
 // As the group coordinator reports what went wrong with its partition.
@@ -101,7 +79,7 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
     join_topics(response, by_id, coordinator::commit_error(known, ErrorCode::kInvalidGroupId));
     co_return response;
   }
-  const Confirmed confirmed = co_await confirm(ctx, known, groups, transactions);
+  const Verification confirmed = co_await confirm(ctx, known, groups, transactions);
   if (confirmed.error != ErrorCode::kNone) {
     join_topics(response, by_id, coordinator::commit_error(known, coordinator_error(confirmed.error)));
   } else {

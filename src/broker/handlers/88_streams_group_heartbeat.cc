@@ -9,6 +9,7 @@
 
 #include "handlers/controller_forwarding.h"
 #include "handlers/streams_request.h"
+#include "shard/auto_topic_creator.h"
 
 namespace dohle::broker {
 namespace {
@@ -33,7 +34,7 @@ std::string check_topology_topics(const std::vector<std::string_view>& topics) {
 
 // Returns what is to be added to the status about missing topics.
 std::string try_to_create(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
-                          ShardGroups& groups) {
+                          AutoTopicCreator& creator) {
   std::string denied;
   for (const auto& topic : result.missing_topics) {
     if (may_create_topic(access, topic.name)) continue;
@@ -42,14 +43,13 @@ std::string try_to_create(RequestContext& ctx, const Access& access, coordinator
   if (!denied.empty()) return "Unauthorized to CREATE on topics " + denied;
   const std::chrono::milliseconds heartbeat_interval(result.response.heartbeat_interval_ms);
   const std::string failures =
-      groups.streams_topic_creator().create(std::move(result.missing_topics), 2 * heartbeat_interval,
-                                            on_behalf_of_client(ctx, protocol::CreateTopicsRequest::kMaxVersion));
+      creator.create_for_streams(std::move(result.missing_topics), on_behalf_of_client(ctx, ctx.version()), ctx.here.shard().clock(), 2 * heartbeat_interval);
   return failures.empty() ? "" : "Creation failed: " + failures;
 }
 
 void create_internal_topics(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
-                            ShardGroups& groups) {
-  const std::string cause = try_to_create(ctx, access, result, groups);
+                            AutoTopicCreator& creator) {
+  const std::string cause = try_to_create(ctx, access, result, creator);
   if (cause.empty()) return;
   for (auto& status : *result.response.status) {
     if (status.status_code != std::to_underlying(coordinator::StreamsStatus::kMissingInternalTopics)) continue;
@@ -61,7 +61,7 @@ void create_internal_topics(RequestContext& ctx, const Access& access, coordinat
 
 Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
     RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access,
-    ShardGroups& groups) {
+    ShardGroups& groups, AutoTopicCreator& creator) {
   using protocol::ErrorCode;
   const auto error = check_group_request(serves_streams_protocol(ctx, groups), access, AclOperation::kRead, request.group_id);
   if (error != ErrorCode::kNone) co_return reject_request(request, error);
@@ -73,7 +73,7 @@ Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
     if (!may_describe_all(access, topics)) co_return reject_request(request, ErrorCode::kTopicAuthorizationFailed);
   }
   auto result = co_await ask_coordinator(ctx, groups, &GroupCoordinator::streams_heartbeat, request);
-  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, groups);
+  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, creator);
   co_return std::move(result.response);
 }
 

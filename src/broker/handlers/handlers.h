@@ -1,4 +1,4 @@
-// The handlers that have a file NN_name.cc. dispatch/handler_table.cc lists all APIs, including those that a template
+// The handlers that this folder defines. dispatch/handler_table.cc lists all APIs, including those that a template
 // passes on to the controller or to a coordinator.
 //
 // A handler runs on the shard of its connection. The request's texts and bytes view the request's frame, which lives as
@@ -138,7 +138,7 @@ DOHLE_RESOURCE_HANDLER(handle_share_group_heartbeat, ShareGroupHeartbeat, ShardG
 DOHLE_RESOURCE_HANDLER(handle_share_group_describe, ShareGroupDescribe, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_share_fetch, ShareFetch, AllShards<ShardShares>)
 DOHLE_RESOURCE_HANDLER(handle_share_acknowledge, ShareAcknowledge, AllShards<ShardShares>)
-DOHLE_RESOURCE_HANDLER(handle_streams_group_heartbeat, StreamsGroupHeartbeat, ShardGroups&)
+DOHLE_RESOURCE_HANDLER(handle_streams_group_heartbeat, StreamsGroupHeartbeat, ShardGroups&, AutoTopicCreator&)
 DOHLE_RESOURCE_HANDLER(handle_streams_group_describe, StreamsGroupDescribe, ShardGroups&)
 DOHLE_RESOURCE_HANDLER(handle_describe_share_group_offsets, DescribeShareGroupOffsets, ShardGroups&, ShareStateClient&)
 DOHLE_RESOURCE_HANDLER(handle_alter_share_group_offsets, AlterShareGroupOffsets, ShardGroups&)

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <protocol/error_map.h>
 #include <records/batch.h>
 
 #include "shard/partition_calls.h"
@@ -19,32 +18,9 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
-// The first batch of an item, if it belongs to a transaction.
-struct Asked {
-  TopicIdPartition id;
-  std::size_t item = 0;
-  ProducerId producer_id;
-  std::int16_t epoch = -1;
-  std::int32_t first_sequence = -1;
-  bool raises_epoch = false;
-};
-
-struct Begun {
-  ErrorCode error = ErrorCode::kNone;
-  std::uint64_t guard = 0;
-};
-
-runtime::ValueTask<Begun> begin_verification(BrokerShard& shard, Asked asked) {
-  const auto partition = shard.leader_of(asked.id);
-  if (!partition) return Begun{.error = partition.error()};
-  const auto guard =
-      (*partition)->log().begin_verification(asked.producer_id, asked.epoch, asked.first_sequence, asked.raises_epoch);
-  if (!guard) return Begun{.error = protocol::error_code_of(guard.error(), protocol::ErrorFamily::kPartition)};
-  return Begun{.guard = *guard};
-}
-
-std::vector<Asked> transactional(std::span<const AppendItem> items, Enlistment how) {
-  std::vector<Asked> out;
+// The first batch of each item that belongs to a transaction.
+std::vector<VerificationRequest> transactional(std::span<const AppendItem> items, Enlistment how) {
+  std::vector<VerificationRequest> out;
   for (std::size_t i = 0; i < items.size(); ++i) {
     const auto batch = records::BatchView::parse(items[i].records.bytes());
     if (!batch || !batch->is_transactional() || !batch->has_producer_id()) continue;
@@ -101,14 +77,14 @@ Task<EnlistmentErrors> enlist_patiently(BrokerShard& here, ShardTransactions& tr
 
 // `asked` is not empty, and has one producer. Sets `out` for the items that the coordinator does not confirm.
 Task<void> ask_coordinator(BrokerShard& here, ShardTransactions& transactions, std::string_view transactional_id,
-                           std::span<const Asked> asked, Enlistment how, std::span<AppendOutcome> out) {
+                           std::span<const VerificationRequest> asked, Enlistment how, std::span<AppendOutcome> out) {
   const auto image = here.image();
   coordinator::TransactionToAdd request;
   request.transactional_id = Text(transactional_id);
   request.producer_id = asked.front().producer_id.value();
   request.producer_epoch = asked.front().epoch;
   std::vector<std::pair<TopicPartition, std::size_t>> in_question;  // and their items
-  for (const Asked& each : asked) {
+  for (const VerificationRequest& each : asked) {
     const auto* topic = image->topics().find(each.id.topic);
     if (topic == nullptr) {
       out[each.item] = refusal(ErrorCode::kUnknownTopicOrPartition, how);
@@ -134,10 +110,10 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTra
                                                      std::span<AppendItem> items) {
   const Enlistment how = enlistment_of_produce(version);
   std::vector<AppendOutcome> out(items.size());
-  const std::vector<Asked> asked = transactional(items, how);
+  const std::vector<VerificationRequest> asked = transactional(items, how);
   const bool must_be_open = here.settings().verify_transactions;
   if (asked.empty() || (!must_be_open && how != Enlistment::kAdd)) co_return out;
-  for (const Asked& each : asked) {
+  for (const VerificationRequest& each : asked) {
     if (each.producer_id == asked.front().producer_id && each.epoch == asked.front().epoch) continue;
     for (auto& row : out) {
       row.error = ErrorCode::kInvalidProducerIdMapping;
@@ -146,8 +122,8 @@ Task<std::vector<AppendOutcome>> confirm_transaction(BrokerShard& here, ShardTra
     co_return out;
   }
   const auto begun = co_await call_partitions(here, asked, &begin_verification);
-  std::vector<Asked> opening;
-  std::vector<Asked> repeated;
+  std::vector<VerificationRequest> opening;
+  std::vector<VerificationRequest> repeated;
   for (std::size_t i = 0; i < asked.size(); ++i) {
     const std::size_t item = asked[i].item;
     items[item].transaction = {.must_be_open = must_be_open, .guard = begun[i].guard};

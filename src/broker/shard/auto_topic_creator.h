@@ -3,11 +3,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 
 #include <metadata/controller_channel.h>
 #include <protocol/messages/create_topics_request.h>
+#include <runtime/clock.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
@@ -32,16 +34,30 @@ class AutoTopicCreator {
 
   // The controller authorizes `requester`; its api_version is ignored.
   void create(std::string name, metadata::ControllerRequestContext requester);
+  // The same for the internal topics of a streams group. A topic that fails is skipped for `backoff`. Returns the
+  // failures of earlier attempts, as "topic (reason), ...", or an empty string. `clock` must outlive this object.
+  [[nodiscard]] std::string create_for_streams(std::vector<protocol::CreateTopicsRequest::CreatableTopic> topics,
+                                               metadata::ControllerRequestContext requester,
+                                               const runtime::Clock& clock, runtime::Duration backoff);
+  // Waits for running requests, and starts no more.
   [[nodiscard]] runtime::Task<void> close();
 
  private:
-  runtime::Task<void> run(std::string name, metadata::ControllerRequestContext requester);
+  struct Failure {
+    std::string reason;
+    runtime::MonotonicTime expires;
+  };
+  using OnFailure = std::function<void(const Text& topic, std::string_view reason)>;
+  runtime::Task<void> send(protocol::CreateTopicsRequest request, metadata::ControllerRequestContext requester,
+                           OnFailure on_failure = {});
 
   metadata::ControllerChannel& controller_;
   std::function<InternalTopicShape(std::string_view)> shape_;
   std::int32_t timeout_ms_;
   security::AuditLog* audit_log_;
   std::set<std::string> in_flight_;
+  std::map<std::string, Failure> streams_failures_;
+  bool is_closed_ = false;
   runtime::Gate gate_;
 };
 

@@ -5,7 +5,7 @@
 #include <expected>
 
 #include <base/ids.h>
-#include <metadata/controller_channel.h>
+#include <coordinator/transaction/marker_writer.h>
 #include <protocol/error_code.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
@@ -14,10 +14,10 @@ namespace dohle::broker {
 
 class Broker;
 
-class ProducerIds {
+class ProducerIds final : public coordinator::ProducerIdSource {
  public:
   explicit ProducerIds(Broker& broker) : broker_(broker) {}
-  [[nodiscard]] runtime::Task<std::expected<ProducerId, protocol::ErrorCode>> next();
+  [[nodiscard]] runtime::Task<std::expected<ProducerId, protocol::ErrorCode>> next() override;
 
  private:
   Broker& broker_;

@@ -5,6 +5,7 @@
 
 #include <base/log.h>
 #include <base/topic_name.h>
+#include <protocol/error_map.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
 
 #include "shard/broker.h"
@@ -55,6 +56,15 @@ Enlistment enlistment_of_produce(std::int16_t version) {
 Enlistment enlistment_of_offset_commit(std::int16_t version) {
   if (version >= 5) return Enlistment::kAdd;
   return version == 4 ? Enlistment::kVerifyAndTellAbort : Enlistment::kVerify;
+}
+
+runtime::ValueTask<Verification> begin_verification(BrokerShard& shard, VerificationRequest asked) {
+  const auto partition = shard.leader_of(asked.id);
+  if (!partition) return Verification{.error = partition.error()};
+  const auto guard =
+      (*partition)->log().begin_verification(asked.producer_id, asked.epoch, asked.first_sequence, asked.raises_epoch);
+  if (!guard) return Verification{.error = protocol::error_code_of(guard.error(), protocol::ErrorFamily::kPartition)};
+  return Verification{.guard = *guard};
 }
 
 Task<AddedTransaction> add_to_transaction(BrokerShard& here, ShardTransactions& transactions,

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 
 #include <coordinator/transaction/transaction_coordinator.h>
 #include <protocol/error_code.h>
@@ -23,6 +22,23 @@ enum class Enlistment : std::uint8_t {
 };
 [[nodiscard]] Enlistment enlistment_of_produce(std::int16_t version);
 [[nodiscard]] Enlistment enlistment_of_offset_commit(std::int16_t version);
+
+struct VerificationRequest {
+  TopicIdPartition id;
+  std::size_t item = 0;  // for the caller
+  ProducerId producer_id;
+  std::int16_t epoch = -1;
+  std::int32_t first_sequence = -1;  // offset commits have none
+  bool raises_epoch = false;
+};
+
+struct Verification {
+  protocol::ErrorCode error = protocol::ErrorCode::kNone;
+  std::uint64_t guard = 0;  // 0: the transaction is already open in the partition
+};
+
+// On the partition's shard, before the coordinator is asked.
+[[nodiscard]] runtime::ValueTask<Verification> begin_verification(BrokerShard& shard, VerificationRequest asked);
 
 using EnlistmentErrors = std::map<TopicPartition, protocol::ErrorCode>;  // of those that are not in the transaction
 

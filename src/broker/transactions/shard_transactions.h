@@ -3,7 +3,6 @@
 // coordinator.
 #pragma once
 
-#include <expected>
 #include <string>
 #include <vector>
 
@@ -19,7 +18,7 @@
 
 namespace dohle::broker {
 
-class ShardTransactions final : public replication::LeadershipListener, private coordinator::ProducerIdSource {
+class ShardTransactions final : public replication::LeadershipListener {
  public:
   // On the shard of `here`. All arguments but `config` must outlive this object.
   ShardTransactions(BrokerShard& here, runtime::Shards& shards,
@@ -42,11 +41,6 @@ class ShardTransactions final : public replication::LeadershipListener, private 
   void on_topics_deleted(const std::vector<TopicId>& /*ids*/, const std::vector<std::string>& /*names*/) override {}
 
  private:
-  [[nodiscard]] runtime::Task<std::expected<ProducerId, protocol::ErrorCode>> next() override {
-    return producer_ids_.next();
-  }
-
-  ProducerIds& producer_ids_;
   LedPartitions partitions_;
   replication::BrokerPeers peers_;
   MarkerCourier markers_;
