@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <broker/config/node_config.h>
@@ -141,11 +142,7 @@ class Results {
   void add(Key key, std::int16_t code) {
     if (const auto [at, is_new] = codes_.emplace(std::move(key), code); !is_new && code == 0) at->second = 0;
   }
-  [[nodiscard]] std::int16_t of(const Key& key) const {
-    if (overall_ != 0) return overall_;
-    const auto found = codes_.find(key);
-    return found == codes_.end() ? kNoResult : found->second;
-  }
+  [[nodiscard]] std::int16_t of(const Key& key) const { return overall_ != 0 ? overall_ : find_or(codes_, key, kNoResult); }
 
  private:
   std::int16_t overall_;
@@ -179,9 +176,40 @@ class PartitionEvents {
   std::map<std::pair<std::string, std::int16_t>, std::vector<Json>> lists_;
 };
 
-Json text_or_null(const std::optional<Text>& text) { return text ? Json(text->get()) : Json(); }
+std::string topic_name(const Events& events, const auto& topic) {
+  if constexpr (requires { topic.topic_name; }) {
+    return topic.topic_name.str();
+  } else if constexpr (requires { topic.topic_id; }) {
+    if (!topic.name.empty()) return topic.name.str();
+    const auto* known = events.request->image.topics().find(TopicId{topic.topic_id});
+    return known == nullptr ? topic.topic_id.to_string() : std::string(known->name);
+  } else {
+    return topic.name.str();
+  }
+}
 
-Json numbers(const std::vector<std::int32_t>& values) { return Json::array({values.begin(), values.end()}); }
+PartitionResults partition_results(const Events& events, const auto& topics, std::int16_t overall = 0) {
+  PartitionResults results(overall);
+  for (const auto& topic : topics) {
+    const std::string name = topic_name(events, topic);
+    for (const auto& row : topic.partitions) results.add({name, row.partition_index}, row.error_code);
+  }
+  return results;
+}
+
+// Records each partition of `request` with its result and one detail.
+void record_partitions(const Events& events, const auto& request, const PartitionResults& results, const char* detail, auto value_of, std::optional<std::string_view> group = {}) {
+  PartitionEvents out;
+  for (const auto& topic : request.topics) {
+    const std::string name = topic_name(events, topic);
+    for (const auto& row : topic.partitions) {
+      out.add(name, row.partition_index, results.of({name, row.partition_index}), {{detail, value_of(row)}});
+    }
+  }
+  out.record(events, group);
+}
+
+Json text_or_null(const std::optional<Text>& text) { return text ? Json(text->get()) : Json(); }
 
 std::string_view config_type_name(std::int8_t type) {
   switch (static_cast<ConfigResourceType>(type)) {
@@ -268,18 +296,8 @@ void describe(Events events, const protocol::DeleteRecordsRequest& request,
   // Kafka Streams purges what it has processed, as often as it commits.
   const auto is_repartition = [](const auto& topic) { return topic.name.get().ends_with("-repartition"); };
   if (std::ranges::all_of(request.topics, is_repartition)) events.category = AuditCategory::kOffset;
-  PartitionResults results;
-  for (const auto& topic : response.topics) {
-    for (const auto& row : topic.partitions) results.add({topic.name.str(), row.partition_index}, row.error_code);
-  }
-  PartitionEvents out;
-  for (const auto& topic : request.topics) {
-    for (const auto& row : topic.partitions) {
-      out.add(topic.name.get(), row.partition_index, results.of({topic.name.str(), row.partition_index}),
-              {{"offset", row.offset}});
-    }
-  }
-  out.record(events);
+  const auto offset = [](const auto& row) { return row.offset; };
+  record_partitions(events, request, partition_results(events, response.topics), "offset", offset);
 }
 
 template <typename Request>
@@ -332,12 +350,9 @@ void describe(const Events& events, const protocol::DeleteAclsRequest& request,
 
 // "client-id=a,user=<default>"
 std::string quota_entity(const auto& entity) {
-  std::vector<std::string> parts;
-  parts.reserve(entity.size());
-  for (const auto& part : entity) {
-    parts.push_back(
-        fmt::format("{}={}", part.entity_type.get(), part.entity_name ? part.entity_name->get() : "<default>"));
-  }
+  auto parts = to_vector(entity, [](const auto& part) {
+    return fmt::format("{}={}", part.entity_type.get(), part.entity_name ? part.entity_name->get() : "<default>");
+  });
   std::ranges::sort(parts);
   return fmt::format("{}", fmt::join(parts, ","));
 }
@@ -409,26 +424,13 @@ void describe(const Events& events, const protocol::ElectLeadersRequest& request
 
 void describe(const Events& events, const protocol::AlterPartitionReassignmentsRequest& request,
               const protocol::AlterPartitionReassignmentsResponse& response) {
-  PartitionResults results(response.error_code);
-  for (const auto& topic : response.responses) {
-    for (const auto& row : topic.partitions) results.add({topic.name.str(), row.partition_index}, row.error_code);
-  }
-  PartitionEvents out;
-  for (const auto& topic : request.topics) {
-    for (const auto& row : topic.partitions) {
-      out.add(topic.name.get(), row.partition_index, results.of({topic.name.str(), row.partition_index}),
-              {{"replicas", row.replicas ? numbers(*row.replicas) : Json()}});
-    }
-  }
-  out.record(events);
+  const auto replicas = [](const auto& row) { return row.replicas ? Json::array_of(*row.replicas) : Json(); };
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "replicas", replicas);
 }
 
 void describe(const Events& events, const protocol::AlterReplicaLogDirsRequest& request,
               const protocol::AlterReplicaLogDirsResponse& response) {
-  PartitionResults results;
-  for (const auto& topic : response.results) {
-    for (const auto& row : topic.partitions) results.add({topic.topic_name.str(), row.partition_index}, row.error_code);
-  }
+  const PartitionResults results = partition_results(events, response.results);
   for (const auto& directory : request.dirs) {
     PartitionEvents out;
     for (const auto& topic : directory.topics) {
@@ -457,40 +459,14 @@ void describe(const Events& events, const protocol::OffsetDeleteRequest& request
 void describe(Events events, const protocol::OffsetCommitRequest& request,
               const protocol::OffsetCommitResponse& response) {
   events.category = AuditCategory::kOffset;
-  const auto name_of = [&events](const auto& topic) {
-    if (!topic.name.get().empty()) return topic.name.str();
-    const auto* known = events.request->image.topics().find(TopicId{topic.topic_id});
-    return known == nullptr ? topic.topic_id.to_string() : std::string(known->name);
-  };
-  PartitionResults results;
-  for (const auto& topic : response.topics) {
-    const std::string name = name_of(topic);
-    for (const auto& row : topic.partitions) results.add({name, row.partition_index}, row.error_code);
-  }
-  PartitionEvents out;
-  for (const auto& topic : request.topics) {
-    const std::string name = name_of(topic);
-    for (const auto& row : topic.partitions) {
-      out.add(name, row.partition_index, results.of({name, row.partition_index}), {{"offset", row.committed_offset}});
-    }
-  }
-  out.record(events, request.group_id.get());
+  const auto offset = [](const auto& row) { return row.committed_offset; };
+  record_partitions(events, request, partition_results(events, response.topics), "offset", offset, request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::AlterShareGroupOffsetsRequest& request,
               const protocol::AlterShareGroupOffsetsResponse& response) {
-  PartitionResults results(response.error_code);
-  for (const auto& topic : response.responses) {
-    for (const auto& row : topic.partitions) results.add({topic.topic_name.str(), row.partition_index}, row.error_code);
-  }
-  PartitionEvents out;
-  for (const auto& topic : request.topics) {
-    for (const auto& row : topic.partitions) {
-      out.add(topic.topic_name.get(), row.partition_index, results.of({topic.topic_name.str(), row.partition_index}),
-              {{"offset", row.start_offset}});
-    }
-  }
-  out.record(events, request.group_id.get());
+  const auto offset = [](const auto& row) { return row.start_offset; };
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "offset", offset, request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::DeleteShareGroupOffsetsRequest& request,

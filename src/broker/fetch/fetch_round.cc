@@ -182,7 +182,10 @@ runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<Fet
   const auto timer = home.start_timer(timeout, [news]() mutable { news.try_set(false); });
   const auto end = gone.on_stop([news]() mutable { news.try_set(false); });
   if (plan.resting > 0 || plan.from_follower) {
-    SessionHome(here, sessions, plan.session_id).ring_at_news(plan, [told = waiting]() mutable { told.tell(); });
+    const SessionHome session(here, sessions, plan.session_id);
+    run_or_post(session.shard.executor(), [session, state = SeenSession(plan), waiting] {
+      session.sessions.ring_at_news(state, [told = waiting]() mutable { told.tell(); });
+    });
   }
   if (seen.download_wait) watch_downloads(here.broker(), items, seen, waiting);
   const auto shards = spread(here, items);

@@ -1,6 +1,9 @@
 #include "fetch/fetch_session.h"
 
+#include <algorithm>
 #include <utility>
+
+#include <base/collections.h>
 
 namespace dohle::broker {
 namespace {
@@ -114,7 +117,7 @@ std::vector<bool> FetchSessions::finish(const FetchPlan& plan, const std::vector
   auto next = session.awake.begin();  // the plan's next target, if nobody changed the session meanwhile
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {
     const bool in_step = next != session.awake.end() && next->first == plan.places[i];
-    Entry* const entry = in_step ? (next++)->second : find(session, plan.places[i]);
+    Entry* const entry = in_step ? (next++)->second : find_or_null(session.order, plan.places[i]);
     if (entry == nullptr) continue;
     if (plan.incremental) carried[i] = is_worth_telling(entry->told, states[i], entry->fresh);
     entry->told = states[i];
@@ -138,7 +141,7 @@ void FetchSessions::wake(std::int32_t session_id, FetchPlace place) {
   const auto at = sessions_.find(session_id);
   if (at == sessions_.end()) return;
   Session& session = at->second;
-  Entry* const entry = find(session, place);
+  Entry* const entry = find_or_null(session.order, place);
   if (entry == nullptr || !session.awake.emplace(place, entry).second) return;
   ++session.wakes;
   if (const auto bell = std::exchange(session.bell, nullptr)) bell();
@@ -172,10 +175,7 @@ void FetchSessions::end(Sessions::iterator session) {
 
 bool FetchSessions::make_room(std::size_t targets, bool from_follower, runtime::MonotonicTime now) {
   if (sessions_.size() < slots_) return true;
-  auto oldest = sessions_.end();
-  for (auto at = sessions_.begin(); at != sessions_.end(); ++at) {
-    if (oldest == sessions_.end() || at->second.last_used < oldest->second.last_used) oldest = at;
-  }
+  const auto oldest = std::ranges::min_element(sessions_, {}, [](const auto& entry) { return entry.second.last_used; });
   if (oldest == sessions_.end()) return false;
   const bool stale = now - oldest->second.last_used > kMinEvictionAge;
   const bool outranked = (from_follower && !oldest->second.from_follower) ||
@@ -193,11 +193,6 @@ std::int32_t FetchSessions::new_id() {
     const auto id = static_cast<std::int32_t>(raw * shards_ + shard_);
     if (id > 0 && !sessions_.contains(id)) return id;
   }
-}
-
-FetchSessions::Entry* FetchSessions::find(Session& session, FetchPlace place) {
-  const auto at = session.order.find(place);
-  return at == session.order.end() ? nullptr : &at->second;
 }
 
 FetchPlace FetchSessions::put(Session& session, FetchTarget target, std::int32_t now) {

@@ -172,7 +172,6 @@ class FetchSessions {
   bool make_room(std::size_t targets, bool from_follower, runtime::MonotonicTime now);
   std::int32_t new_id();
   void end(Sessions::iterator session);
-  [[nodiscard]] static Entry* find(Session& session, FetchPlace place);
   static FetchPlace put(Session& session, FetchTarget target, std::int32_t now);
   static void wake_all(Session& session);
   static void move_to_end(Session& session, Entry& entry);

@@ -28,19 +28,16 @@ bool is_ahead_of_stale_replica(BrokerShard& shard, replication::Partition& parti
 
 ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, const ReadItem& item,
                        std::uint64_t max_bytes, Result<replication::PartitionRead> read) {
-  ReadOutcome out;
   if (!read && is_ahead_of_stale_replica(shard, partition, item, read.error())) {
-    out.error = protocol::ErrorCode::kNotLeaderOrFollower;
-    return out;
+    return {.error = protocol::ErrorCode::kNotLeaderOrFollower};
   }
   if (!read) {
-    out.error = protocol::error_code_of(read.error(), protocol::ErrorFamily::kPartition);
-    return out;
+    return {.error = protocol::error_code_of(read.error(), protocol::ErrorFamily::kPartition)};
   }
   if (item.negative_limit && !read->diverging && item.read.from < partition.fetchable_end(item.read.isolation)) {
-    out.error = protocol::ErrorCode::kUnknownServerError;
-    return out;
+    return {.error = protocol::ErrorCode::kUnknownServerError};
   }
+  ReadOutcome out;
   out.records = std::move(read->records);
   out.bytes = read->bytes;
   out.available = read->has_more ? std::max(read->bytes, max_bytes) : read->bytes;

@@ -20,11 +20,7 @@ void on_their_shards(BrokerShard& here, std::vector<T> all, ShardOf shard_of, F 
   for (std::size_t shard = 0; shard < parts.size(); ++shard) {
     if (parts[shard].empty()) continue;
     BrokerShard& owner = broker.at(shard);
-    if (&owner == &here) {
-      work(owner, parts[shard]);
-    } else {
-      owner.shard().executor().post([&owner, work, part = std::move(parts[shard])] { work(owner, part); });
-    }
+    run_or_post(owner.shard().executor(), [&owner, work, part = std::move(parts[shard])] { work(owner, part); });
   }
 }
 

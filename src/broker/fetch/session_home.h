@@ -2,35 +2,24 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <optional>
-#include <vector>
 
 #include <runtime/per_shard.h>
-#include <runtime/task.h>
 
 #include "fetch/fetch_session.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {
 
-class SessionHome {
- public:
+struct SessionHome {
   // `session_id` as the request names it: it says which shard opened the session. New ones are opened here.
-  SessionHome(BrokerShard& here, const runtime::PerShard<FetchSessions>& sessions, std::int32_t session_id);
+  SessionHome(BrokerShard& here, const runtime::PerShard<FetchSessions>& all, std::int32_t session_id)
+      : shard(session_id > kNoFetchSession
+                  ? here.broker().at(FetchSessions::shard_of(session_id, here.broker().shard_count())).shard()
+                  : here.shard()),
+        sessions(all.at(shard.id())) {}
 
-  // See FetchSessions.
-  [[nodiscard]] runtime::Task<FetchPlan> begin(FetchSessionRequest request);
-  [[nodiscard]] runtime::Task<std::optional<FetchPlan>> renew(SeenSession seen);
-  // `bell` is called there.
-  void ring_at_news(SeenSession seen, std::function<void()> bell);
-  // `plan` outlives the task.
-  [[nodiscard]] runtime::Task<std::vector<bool>> finish(const FetchPlan& plan, std::vector<FetchedState> states,
-                                                        std::vector<RestingPartition> at_end);
-
- private:
-  BrokerShard* home_;
-  FetchSessions* sessions_;
+  runtime::Shard& shard;
+  FetchSessions& sessions;  // use only on `shard`
 };
 
 }  // namespace dohle::broker

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/collections.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
 #include <runtime/start_all.h>
@@ -51,9 +52,7 @@ Task<EndOffsets::Found> EndOffsets::look_up(std::vector<TopicIdPartition> partit
 }
 
 Task<EndOffsets::Found> EndOffsets::look_up_here(std::vector<TopicIdPartition> partitions) {
-  std::vector<EndOffsetQuery> queries;
-  queries.reserve(partitions.size());
-  for (const TopicIdPartition& id : partitions) queries.push_back({id});
+  auto queries = to_vector(partitions, [](const TopicIdPartition& id) { return EndOffsetQuery{id}; });
   const auto offsets = co_await call_partitions(here_, std::move(queries), &local_end_offset);
   Found found;
   for (std::size_t i = 0; i < partitions.size(); ++i) found[partitions[i]] = offsets[i];

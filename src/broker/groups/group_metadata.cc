@@ -8,8 +8,9 @@
 namespace dohle::broker {
 namespace {
 
-coordinator::GroupTopic to_group_topic(const metadata::TopicImage& topic) {
-  return {topic.id.uuid, topic.name, static_cast<std::int32_t>(topic.partitions.size())};
+std::optional<coordinator::GroupTopic> to_group_topic(const metadata::TopicImage* topic) {
+  if (topic == nullptr) return std::nullopt;
+  return coordinator::GroupTopic{topic->id.uuid, topic->name, static_cast<std::int32_t>(topic->partitions.size())};
 }
 
 }  // namespace
@@ -23,15 +24,11 @@ GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const config::Va
 void GroupMetadata::close() { metadata_.remove_listener(this); }
 
 std::optional<coordinator::GroupTopic> GroupMetadata::find_topic(std::string_view name) const {
-  const auto* topic = image().topics().find(name);
-  if (topic == nullptr) return std::nullopt;
-  return to_group_topic(*topic);
+  return to_group_topic(image().topics().find(name));
 }
 
 std::optional<coordinator::GroupTopic> GroupMetadata::find_topic(const Uuid& id) const {
-  const auto* topic = image().topics().find(TopicId{id});
-  if (topic == nullptr) return std::nullopt;
-  return to_group_topic(*topic);
+  return to_group_topic(image().topics().find(TopicId{id}));
 }
 
 void GroupMetadata::for_each_topic(const std::function<void(std::string_view name)>& visit) const {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <replication/replica_repair.h>
@@ -263,7 +264,7 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     // With some there already each look costs more than the one before: not one at each append.
     if (out.round.available > 0) co_await runtime::sleep_for(kBetweenLooks);
     if (out.plan.resting == 0 && !out.plan.from_follower) continue;
-    if (auto news = co_await session.renew(out.plan)) {
+    if (auto news = co_await runtime::submit_to(session.shard, [&] { return session.sessions.renew(out.plan); })) {
       // A follower that was called is to come back, with whatever there is.
       if (news->calls != out.plan.calls) deadline = clock.now();
       if (asker.follower) keep_unheard(out, *news);
@@ -403,11 +404,10 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
                                    AllShards<FetchSessions> sessions) {
   FetchResponse out;
   SessionHome session = session_home(ctx, request, sessions);
-  FetchPlan begun = co_await session.begin(session_request(ctx, request));
-  if (begun.error != ErrorCode::kNone) {
-    out.error_code = number(begun.error);
-    co_return out;
-  }
+  FetchSessionRequest update = session_request(ctx, request);
+  FetchPlan begun = co_await runtime::submit_to(
+      session.shard, [&] { return session.sessions.begin(std::move(update), session.shard.clock().now()); });
+  if (begun.error != ErrorCode::kNone) co_return reject_request(request, begun.error);
   out.session_id = begun.session_id;
 
   const Asker asker = asker_of(ctx, request, access);
@@ -417,9 +417,10 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   for (std::size_t i = 0; i < round.outcomes.size(); ++i) {
     found[resolved.items[i].target] = {round.outcomes[i].error, &round.outcomes[i]};
   }
-  std::vector<FetchedState> states(found.size());
-  std::ranges::transform(found, states.begin(), state_of);
-  const auto carried = co_await session.finish(plan, std::move(states), read_to_end(reading));
+  const auto states = to_vector(found, state_of);
+  auto at_end = read_to_end(reading);
+  const auto carried = co_await runtime::submit_to(
+      session.shard, [&] { return session.sessions.finish(reading.plan, states, std::move(at_end)); });
 
   count_bytes(ctx, resolved, round, asker.follower.has_value());
   ctx.is_exempt = asker.follower && asker.is_broker;

@@ -22,11 +22,7 @@ using protocol::ErrorCode;
 
 constexpr std::int16_t kAllReplicas = -1;
 
-AppendOutcome refuse(ErrorCode error) {
-  AppendOutcome out;
-  out.error = error;
-  return out;
-}
+AppendOutcome refuse(ErrorCode error) { return {.error = error}; }
 
 // Kafka tells where the log begins unless the error is one that clients bring about every day.
 bool tells_log_start(ErrorCode error) {

@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <tuple>
 
 #include <metadata/client_quotas.h>
 #include <runtime/clock.h>
@@ -38,7 +37,6 @@ class ClientMeters {
   [[nodiscard]] ClientMeterRef find_or_make(const MeterKey& key, runtime::MonotonicTime now);
   // Rates and throttle times since some seconds ago, under Kafka's names.
   void add_samples(runtime::MonotonicTime now, Samples& out);
-  [[nodiscard]] std::size_t size() const { return rows_.size(); }
 
  private:
   struct Reading {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <utility>
 
 #include <metadata/publisher.h>
 #include <replication/shard_replicas.h>
@@ -15,6 +16,12 @@
 namespace dohle::broker {
 
 using replication::PartitionRef;
+
+// Runs `work` now if `executor` is that of the calling shard, and otherwise posts it there.
+void run_or_post(runtime::Executor& executor, auto work) {
+  if (executor.is_current()) return work();
+  executor.post(std::move(work));
+}
 
 class BrokerShard final : public replication::ShardReplicas {
  public:

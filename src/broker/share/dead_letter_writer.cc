@@ -8,7 +8,6 @@
 
 #include <base/log.h>
 #include <base/mark.h>
-#include <fmt/format.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/produce_request.h>
@@ -123,24 +122,6 @@ bool is_transient_produce_error(ErrorCode error) {
 
 }  // namespace
 
-std::string DeadLetterWriter::configuration_problem(const std::string& topic) const {
-  const metadata::MetadataImage& image = *here_.image();
-  const DeadLetterSettings settings =
-      dead_letter_settings(here_.broker().config().from_file().values(), image, here_.broker().id().value());
-  if (topic.empty()) return "the group no longer has a dead letter topic";
-  if (topic.starts_with("__")) return "its name begins with __";
-  if (!topic.starts_with(settings.topic_prefix)) {
-    return fmt::format("its name does not begin with errors.deadletterqueue.topic.name.prefix, {}",
-                       settings.topic_prefix);
-  }
-  if (image.topics().find(topic) != nullptr) {
-    return accepts_dead_letters(image, topic) ? "" : "it does not have errors.deadletterqueue.group.enable=true";
-  }
-  return settings.auto_create_topics
-             ? ""
-             : "it does not exist, and errors.deadletterqueue.auto.create.topics.enable is false";
-}
-
 std::size_t DeadLetterWriter::max_batch_bytes(const std::string& topic) const {
   using metadata::ConfigResourceType;
   const auto& configs = here_.image()->configs();
@@ -170,9 +151,9 @@ void DeadLetterWriter::log_denial(const DeadLetterRoute& route) {
 }
 
 Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const DeadLetter> letters) {
-  if (const std::string problem = configuration_problem(route.topic); !problem.empty()) {
-    co_return discard(route, letters, problem);
-  }
+  const config::Values& server = here_.broker().config().from_file().values();
+  const auto problem = dead_letter_topic_problem(server, *here_.image(), here_.broker().id().value(), route.topic);
+  if (!problem.empty()) co_return discard(route, letters, problem);
   ErrorCode error = ErrorCode::kNone;
   if (here_.image()->topics().find(route.topic) == nullptr) {
     error = co_await create_topic(route.topic);

@@ -55,7 +55,6 @@ class DeadLetterWriter {
   [[nodiscard]] runtime::Task<void> close() { return peers_.close(); }
 
  private:
-  [[nodiscard]] std::string configuration_problem(const std::string& topic) const;
   [[nodiscard]] std::size_t max_batch_bytes(const std::string& topic) const;
   runtime::Task<protocol::ErrorCode> create_topic(std::string topic);
   runtime::Task<protocol::ErrorCode> produce(std::string topic, std::int32_t source_partition, Slice batch);

@@ -1,5 +1,6 @@
 #include "share/shard_share_coordinator.h"
 
+#include <base/collections.h>
 #include <base/topic_name.h>
 
 namespace dohle::broker {
@@ -35,10 +36,7 @@ void ShardShareCoordinator::on_stopped_leading(const std::string& topic, std::in
 
 void ShardShareCoordinator::on_topics_deleted(const std::vector<TopicId>& ids,
                                               const std::vector<std::string>& /*names*/) {
-  std::vector<Uuid> topic_ids;
-  topic_ids.reserve(ids.size());
-  for (const TopicId& id : ids) topic_ids.push_back(id.uuid);
-  coordinator_.topics_deleted(topic_ids);
+  coordinator_.topics_deleted(to_vector(ids, &TopicId::uuid));
 }
 
 }  // namespace dohle::broker

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/collections.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -21,7 +22,7 @@ ShardShares::ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>
     : here_(here),
       all_(all),
       state_(state),
-      sessions_(static_cast<std::size_t>(max_share_sessions(here.broker().config().from_file().values()))),
+      sessions_(static_cast<std::size_t>(here.broker().config().from_file().values().get_int("group.share.max.share.sessions"))),
       dead_letters_(here, authorizer, slow_appends, validations) {}
 
 ShardShares& ShardShares::session_owner() const { return all_.at(0); }
@@ -76,7 +77,7 @@ Task<void> ShardShares::on_disconnect(std::string connection) {
 
 Task<Unit> ShardShares::end_session(const ShareMember& member) {
   const auto hold = co_await open_or_close_.lock();
-  co_await close_and_release(member);
+  if (sessions_.close(member)) co_await release_on_all_shards(member);
   co_return Unit{};
 }
 
@@ -84,7 +85,7 @@ Task<Unit> ShardShares::end_sessions_of(const std::string& connection) {
   const auto hold = co_await open_or_close_.lock();
   for (const ShareMember& member : sessions_.opened_by(connection)) {
     ++counts_.evicted_sessions;
-    co_await close_and_release(member);
+    if (sessions_.close(member)) co_await release_on_all_shards(member);
   }
   co_return Unit{};
 }
@@ -93,10 +94,6 @@ Task<Unit> ShardShares::release_if_unused(const ShareMember& member) {
   const auto hold = co_await open_or_close_.lock();
   if (!sessions_.has_group(member.group)) co_await release_on_all_shards(member);
   co_return Unit{};
-}
-
-Task<void> ShardShares::close_and_release(const ShareMember& member) {
-  if (sessions_.close(member)) co_await release_on_all_shards(member);
 }
 
 Task<void> ShardShares::release_on_all_shards(const ShareMember& member) {
@@ -123,9 +120,7 @@ ShardShares::Partitions ShardShares::partitions_if(Predicate predicate) const {
 }
 
 void ShardShares::release(const ShareMember& member, bool is_last_of_group) {
-  const auto group = by_group_.find(member.group);
-  if (group == by_group_.end()) return;
-  const auto partitions = group->second;  // they may unload themselves
+  const auto partitions = find_or(by_group_, member.group);  // a copy: they may unload themselves
   for (const auto& [id, partition] : partitions) {
     partition->release(member.member);
     if (is_last_of_group) partition->retire();
@@ -133,10 +128,9 @@ void ShardShares::release(const ShareMember& member, bool is_last_of_group) {
 }
 
 SharePartition* ShardShares::find(const std::string& group, const TopicIdPartition& id) const {
-  const auto partitions = by_group_.find(group);
-  if (partitions == by_group_.end()) return nullptr;
-  const auto found = partitions->second.find(id);
-  return found == partitions->second.end() ? nullptr : found->second.get();
+  const auto* partitions = find_or_null(by_group_, group);
+  const auto* found = partitions == nullptr ? nullptr : find_or_null(*partitions, id);
+  return found == nullptr ? nullptr : found->get();
 }
 
 std::expected<SharePartition*, ErrorCode> ShardShares::find_or_load(const std::string& group,
@@ -161,8 +155,7 @@ void ShardShares::forget(const SharePartition& partition) {
 void ShardShares::on_leading(const PartitionRef& partition) {
   Partitions affected;
   for (const auto& [group, partitions] : by_group_) {
-    if (const auto found = partitions.find(partition->id()); found != partitions.end())
-      affected.push_back(found->second);
+    if (const auto* found = find_or_null(partitions, partition->id())) affected.push_back(*found);
   }
   for (const auto& each : affected) each->on_new_epoch();
 }
@@ -185,7 +178,8 @@ std::int32_t ShardShares::lock_duration_ms(const std::string& group) {
   auto& last = last_lock_duration_;
   if (!last || last->metadata_version != image.last_offset() || last->group != group) {
     const ShareSettings settings = share_settings(here_.broker().config().from_file().values(), image, group);
-    last = LockDuration{group, image.last_offset(), settings.record_lock_duration_ms};
+    const auto duration_ms = settings.limits.lock_duration / std::chrono::milliseconds(1);
+    last = LockDuration{group, image.last_offset(), static_cast<std::int32_t>(duration_ms)};
   }
   return last->ms;
 }

@@ -92,7 +92,6 @@ class ShardShares final : public replication::LeadershipListener {
   runtime::Task<runtime::Unit> end_session(const ShareMember& member);
   runtime::Task<runtime::Unit> end_sessions_of(const std::string& connection);
   runtime::Task<runtime::Unit> release_if_unused(const ShareMember& member);
-  runtime::Task<void> close_and_release(const ShareMember& member);
   runtime::Task<void> release_on_all_shards(const ShareMember& member);
 
   void release(const ShareMember& member, bool is_last_of_group);

@@ -84,11 +84,7 @@ void SharePartition::refresh_settings() {
   const metadata::MetadataImage& image = *here_.image();
   if (std::exchange(settings_version_, image.last_offset()) == image.last_offset()) return;
   settings_ = share_settings(here_.broker().config().from_file().values(), image, group_);
-  records_.set_limits({.delivery_count = settings_.delivery_count_limit,
-                       .record_locks = settings_.max_record_locks,
-                       .lock_duration = std::chrono::milliseconds(settings_.record_lock_duration_ms),
-                       .may_renew = settings_.renew_enabled,
-                       .has_dead_letter_topic = !settings_.dead_letter_topic.empty()});
+  records_.set_limits(settings_.limits);
 }
 
 replication::Isolation SharePartition::isolation() const {

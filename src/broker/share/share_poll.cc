@@ -140,8 +140,7 @@ class SharePoll {
 
   std::shared_ptr<ShareWaiter> make_waiter(std::size_t visit) {
     auto wake = [home = &here_.shard().executor(), signal = signal_, visit] {
-      if (home->is_current()) return signal->set(visit);
-      home->post([signal, visit] { signal->set(visit); });
+      run_or_post(*home, [signal, visit] { signal->set(visit); });
     };
     return std::make_shared<ShareWaiter>(std::move(wake), limits_.min_bytes > 1);
   }
@@ -166,11 +165,7 @@ class SharePoll {
   void leave_shards() {
     for (ShardVisit& visit : visits_) {
       if (!visit.has_waited) continue;
-      if (visit.owner == &here_) {
-        visit.waiter->leave();
-      } else {
-        visit.owner->shard().executor().post([waiter = std::move(visit.waiter)] { waiter->leave(); });
-      }
+      run_or_post(visit.owner->shard().executor(), [waiter = std::move(visit.waiter)] { waiter->leave(); });
     }
   }
 

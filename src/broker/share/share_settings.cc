@@ -2,6 +2,7 @@
 
 #include <base/duration.h>
 #include <broker/config/alter.h>
+#include <fmt/format.h>
 #include <metadata/features.h>
 
 namespace dohle::broker {
@@ -35,41 +36,42 @@ ShareSettings share_settings(const config::Values& server, const metadata::Metad
     return stored_value<std::string>(Table::kGroup, group, name).value_or("");
   };
   ShareSettings out;
-  out.record_lock_duration_ms = bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms");
-  out.delivery_count_limit = bounded("share.delivery.count.limit", "group.share.delivery.count.limit");
-  out.max_record_locks = bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks");
+  out.limits.lock_duration = std::chrono::milliseconds(bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms"));
+  out.limits.delivery_count = bounded("share.delivery.count.limit", "group.share.delivery.count.limit");
+  out.limits.record_locks = bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks");
   out.offset_reset = parse_offset_reset(text("share.auto.offset.reset"));
   out.read_committed = text("share.isolation.level") == "read_committed";
-  out.renew_enabled = stored_value<bool>(Table::kGroup, group, "share.renew.acknowledge.enable").value_or(true);
+  out.limits.may_renew = stored_value<bool>(Table::kGroup, group, "share.renew.acknowledge.enable").value_or(true);
   if (image.features().level(metadata::kShareFeature) >= kShareVersionWithDeadLetters) {
     out.dead_letter_topic = text("errors.deadletterqueue.topic.name");
   }
+  out.limits.has_dead_letter_topic = !out.dead_letter_topic.empty();
   out.dead_letter_copies_record =
       stored_value<bool>(Table::kGroup, group, "errors.deadletterqueue.copy.record.enable").value_or(false);
   return out;
 }
 
-DeadLetterSettings dead_letter_settings(const config::Values& server, const metadata::MetadataImage& image,
-                                        std::int32_t broker_id) {
+std::string dead_letter_topic_problem(const config::Values& server, const metadata::MetadataImage& image,
+                                      std::int32_t broker_id, std::string_view topic) {
   constexpr std::string_view kAutoCreate = "errors.deadletterqueue.auto.create.topics.enable";
   constexpr std::string_view kPrefix = "errors.deadletterqueue.topic.name.prefix";
-  DeadLetterSettings out{.auto_create_topics = server.get_bool(kAutoCreate),
-                         .topic_prefix = server.find_string(kPrefix).value_or("")};
+  constexpr std::string_view kEnable = "errors.deadletterqueue.group.enable";
+  bool auto_creates = server.get_bool(kAutoCreate);
+  std::string prefix = server.find_string(kPrefix).value_or("");
   for (const std::string& resource : {std::string(), std::to_string(broker_id)}) {
     const ConfigMap& dynamic = image.configs().of(ConfigResourceType::kBroker, resource);
-    out.auto_create_topics = stored_value<bool>(Table::kServer, dynamic, kAutoCreate).value_or(out.auto_create_topics);
-    out.topic_prefix = stored_value<std::string>(Table::kServer, dynamic, kPrefix).value_or(out.topic_prefix);
+    auto_creates = stored_value<bool>(Table::kServer, dynamic, kAutoCreate).value_or(auto_creates);
+    prefix = stored_value<std::string>(Table::kServer, dynamic, kPrefix).value_or(prefix);
   }
-  return out;
-}
-
-bool accepts_dead_letters(const metadata::MetadataImage& image, std::string_view topic) {
+  if (topic.empty()) return "the group no longer has a dead letter topic";
+  if (topic.starts_with("__")) return "its name begins with __";
+  if (!topic.starts_with(prefix)) return fmt::format("its name does not begin with {}, {}", kPrefix, prefix);
+  if (image.topics().find(topic) == nullptr) {
+    return auto_creates ? "" : fmt::format("it does not exist, and {} is false", kAutoCreate);
+  }
   const ConfigMap& stored = image.configs().of(ConfigResourceType::kTopic, topic);
-  return stored_value<bool>(Table::kTopic, stored, "errors.deadletterqueue.group.enable").value_or(false);
-}
-
-std::int32_t max_share_sessions(const config::Values& server) {
-  return server.get_int("group.share.max.share.sessions");
+  const bool is_enabled = stored_value<bool>(Table::kTopic, stored, kEnable).value_or(false);
+  return is_enabled ? "" : fmt::format("it does not have {}=true", kEnable);
 }
 
 }  // namespace dohle::broker

@@ -8,6 +8,8 @@
 #include <broker/config/value.h>
 #include <metadata/image.h>
 
+#include "share/in_flight_records.h"
+
 namespace dohle::broker {
 
 // share.auto.offset.reset
@@ -18,33 +20,19 @@ struct ShareOffsetReset {
 };
 
 struct ShareSettings {
-  std::int32_t record_lock_duration_ms = 30'000;  // share.record.lock.duration.ms
-  std::int32_t delivery_count_limit = 5;          // share.delivery.count.limit
-  std::int32_t max_record_locks = 2'000;          // share.partition.max.record.locks
+  DeliveryLimits limits;
   ShareOffsetReset offset_reset;
   bool read_committed = false;  // share.isolation.level
-  bool renew_enabled = true;    // share.renew.acknowledge.enable
   // errors.deadletterqueue.topic.name (KIP-1191). Empty if the group has none, or if share.version is below 2.
   std::string dead_letter_topic;
   bool dead_letter_copies_record = false;  // errors.deadletterqueue.copy.record.enable
-};
-
-// The broker's settings for dead letter topics.
-struct DeadLetterSettings {
-  bool auto_create_topics = false;  // errors.deadletterqueue.auto.create.topics.enable
-  std::string topic_prefix;         // errors.deadletterqueue.topic.name.prefix
 };
 
 // These functions parse text: keep their results for as long as the image is current. `server` is the node's static
 // configuration, Broker::config().from_file().values().
 [[nodiscard]] ShareSettings share_settings(const config::Values& server, const metadata::MetadataImage& image,
                                            std::string_view group_id);
-// With the dynamic configuration of the cluster and of this broker.
-[[nodiscard]] DeadLetterSettings dead_letter_settings(const config::Values& server,
-                                                      const metadata::MetadataImage& image, std::int32_t broker_id);
-// Whether the topic has errors.deadletterqueue.group.enable.
-[[nodiscard]] bool accepts_dead_letters(const metadata::MetadataImage& image, std::string_view topic);
-// group.share.max.share.sessions, for all shards together.
-[[nodiscard]] std::int32_t max_share_sessions(const config::Values& server);
+// Why the current settings do not allow dead letters in `topic`; empty if they do.
+[[nodiscard]] std::string dead_letter_topic_problem(const config::Values& server, const metadata::MetadataImage& image, std::int32_t broker_id, std::string_view topic);
 
 }  // namespace dohle::broker

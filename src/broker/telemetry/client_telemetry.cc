@@ -57,13 +57,11 @@ ClientTelemetry::Known& ClientTelemetry::touch(const TelemetryClient& client, Mo
     forget(clients_.find(by_end_.begin()->second));
   }
   Known& known = clients_[client.instance];
+  by_end_.erase({known.forgotten_at, client.instance});
   if (known.version != version_) {
     // As a client that is new: it may ask at once.
-    const std::size_t series = known.series;
-    by_end_.erase({known.forgotten_at, client.instance});
-    known = {.subscription = subscriptions_.of(client), .version = version_, .series = series};
+    known = {.subscription = subscriptions_.of(client), .version = version_, .series = known.series};
   }
-  by_end_.erase({known.forgotten_at, client.instance});
   known.forgotten_at =
       now + std::max<runtime::Duration>(kShortestMemory, 3 * milliseconds(known.subscription.interval_ms));
   by_end_.emplace(known.forgotten_at, client.instance);

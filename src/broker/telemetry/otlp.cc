@@ -68,6 +68,14 @@ bool each_field(Bytes message, Take take) {
   return true;
 }
 
+// Calls `take` with the bytes of each field that the field numbers of `path` lead to.
+bool each_at(Bytes message, std::initializer_list<std::uint32_t> path, const auto& take, std::size_t depth = 0) {
+  if (depth == path.size()) return take(message);
+  return each_field(message, [&](const Field& field) {
+    return field.number != path.begin()[depth] || each_at(field.bytes, path, take, depth + 1);
+  });
+}
+
 // Letters, digits and _, not beginning with a digit.
 std::string to_name(std::string_view text) {
   std::string out;
@@ -118,17 +126,8 @@ class MetricsReader {
   // Fields may come in any order, so what belongs to all is looked for first.
   bool resource_metrics(Bytes message) {
     Labels labels;
-    const auto resource = [&labels](const Field& field) {
-      return field.number != 1 || each_field(field.bytes, [&labels](const Field& attribute) {
-               return attribute.number != 1 || read_attribute(attribute.bytes, labels);
-             });
-    };
-    const auto metrics = [this, &labels](const Field& field) {
-      return field.number != 2 || each_field(field.bytes, [this, &labels](const Field& one) {
-               return one.number != 2 || metric(one.bytes, labels);
-             });
-    };
-    return each_field(message, resource) && each_field(message, metrics);
+    return each_at(message, {1, 1}, [&](Bytes attribute) { return read_attribute(attribute, labels); }) &&
+           each_at(message, {2, 2}, [&](Bytes one) { return metric(one, labels); });
   }
 
  private:
@@ -155,9 +154,8 @@ class MetricsReader {
       if (is_sum && field.number == 3) like.is_counter = field.value != 0;
       return true;
     };
-    return each_field(message, find_kind) && each_field(message, [&](const Field& field) {
-             return field.number != 1 || points_.size() >= most_ || point(field.bytes, like, labels);
-           });
+    return each_field(message, find_kind) &&
+           each_at(message, {1}, [&](Bytes one) { return points_.size() >= most_ || point(one, like, labels); });
   }
 
   bool point(Bytes message, TelemetryPoint out, Labels labels) {
@@ -185,8 +183,7 @@ class MetricsReader {
 
 Result<std::vector<TelemetryPoint>> read_metrics(Bytes message, std::size_t most) {
   MetricsReader reader(most);
-  const bool fits = each_field(
-      message, [&reader](const Field& field) { return field.number != 1 || reader.resource_metrics(field.bytes); });
+  const bool fits = each_at(message, {1}, [&reader](Bytes resource) { return reader.resource_metrics(resource); });
   if (!fits) return fail(Errc::kMalformed, "The payload is not an OpenTelemetry metrics message.");
   return reader.take();
 }
