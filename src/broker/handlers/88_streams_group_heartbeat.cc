@@ -9,6 +9,7 @@
 
 #include "handlers/controller_forwarding.h"
 #include "handlers/streams_request.h"
+#include "shard/auto_topic_creator.h"
 
 namespace dohle::broker {
 namespace {
@@ -33,25 +34,22 @@ std::string check_topology_topics(const std::vector<std::string_view>& topics) {
 
 // Returns what is to be added to the status about missing topics.
 std::string try_to_create(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
-                          ShardGroups& groups) {
+                          AutoTopicCreator& creator) {
   std::string denied;
   for (const auto& topic : result.missing_topics) {
-    if (access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
-        access.allows_topic(AclOperation::kCreate, topic.name))
-      continue;
+    if (may_create_topic(access, topic.name)) continue;
     if (denied.size() < kMaxListBytes) denied += fmt::format("{}{}", denied.empty() ? "" : ", ", topic.name.get());
   }
   if (!denied.empty()) return "Unauthorized to CREATE on topics " + denied;
   const std::chrono::milliseconds heartbeat_interval(result.response.heartbeat_interval_ms);
   const std::string failures =
-      groups.streams_topic_creator().create(std::move(result.missing_topics), 2 * heartbeat_interval,
-                                            on_behalf_of_client(ctx, protocol::CreateTopicsRequest::kMaxVersion));
+      creator.create_for_streams(std::move(result.missing_topics), on_behalf_of_client(ctx, ctx.version()), ctx.here.shard().clock(), 2 * heartbeat_interval);
   return failures.empty() ? "" : "Creation failed: " + failures;
 }
 
 void create_internal_topics(RequestContext& ctx, const Access& access, coordinator::StreamsHeartbeatResult& result,
-                            ShardGroups& groups) {
-  const std::string cause = try_to_create(ctx, access, result, groups);
+                            AutoTopicCreator& creator) {
+  const std::string cause = try_to_create(ctx, access, result, creator);
   if (cause.empty()) return;
   for (auto& status : *result.response.status) {
     if (status.status_code != std::to_underlying(coordinator::StreamsStatus::kMissingInternalTopics)) continue;
@@ -63,30 +61,19 @@ void create_internal_topics(RequestContext& ctx, const Access& access, coordinat
 
 Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
     RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access,
-    ShardGroups& groups) {
-  protocol::StreamsGroupHeartbeatResponse rejected;
-  if (!serves_streams_protocol(ctx, groups)) {
-    rejected.error_code = number(protocol::ErrorCode::kUnsupportedVersion);
-    co_return rejected;
-  }
-  if (!access.allows_group(AclOperation::kRead, request.group_id)) {
-    rejected.error_code = number(protocol::ErrorCode::kGroupAuthorizationFailed);
-    co_return rejected;
-  }
+    ShardGroups& groups, AutoTopicCreator& creator) {
+  using protocol::ErrorCode;
+  const auto error = check_group_request(serves_streams_protocol(ctx, groups), access, AclOperation::kRead, request.group_id);
+  if (error != ErrorCode::kNone) co_return reject_request(request, error);
   if (request.topology) {
     const auto topics = topics_of(request.topology->subtopologies);
     if (auto message = check_topology_topics(topics); !message.empty()) {
-      rejected.error_code = number(protocol::ErrorCode::kStreamsInvalidTopology);
-      rejected.error_message = Text(std::move(message));
-      co_return rejected;
+      co_return metadata::error_response(request, {ErrorCode::kStreamsInvalidTopology, std::move(message)});
     }
-    if (!may_describe_all(access, topics)) {
-      rejected.error_code = number(protocol::ErrorCode::kTopicAuthorizationFailed);
-      co_return rejected;
-    }
+    if (!may_describe_all(access, topics)) co_return reject_request(request, ErrorCode::kTopicAuthorizationFailed);
   }
   auto result = co_await ask_coordinator(ctx, groups, &GroupCoordinator::streams_heartbeat, request);
-  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, groups);
+  if (!result.missing_topics.empty()) create_internal_topics(ctx, access, result, creator);
   co_return std::move(result.response);
 }
 
