@@ -142,7 +142,9 @@ class Results {
   void add(Key key, std::int16_t code) {
     if (const auto [at, is_new] = codes_.emplace(std::move(key), code); !is_new && code == 0) at->second = 0;
   }
-  [[nodiscard]] std::int16_t of(const Key& key) const { return overall_ != 0 ? overall_ : find_or(codes_, key, kNoResult); }
+  [[nodiscard]] std::int16_t of(const Key& key) const {
+    return overall_ != 0 ? overall_ : find_or(codes_, key, kNoResult);
+  }
 
  private:
   std::int16_t overall_;
@@ -176,7 +178,7 @@ class PartitionEvents {
   std::map<std::pair<std::string, std::int16_t>, std::vector<Json>> lists_;
 };
 
-std::string topic_name(const Events& events, const auto& topic) {
+std::string name_of_topic(const Events& events, const auto& topic) {
   if constexpr (requires { topic.topic_name; }) {
     return topic.topic_name.str();
   } else if constexpr (requires { topic.topic_id; }) {
@@ -191,17 +193,18 @@ std::string topic_name(const Events& events, const auto& topic) {
 PartitionResults partition_results(const Events& events, const auto& topics, std::int16_t overall = 0) {
   PartitionResults results(overall);
   for (const auto& topic : topics) {
-    const std::string name = topic_name(events, topic);
+    const std::string name = name_of_topic(events, topic);
     for (const auto& row : topic.partitions) results.add({name, row.partition_index}, row.error_code);
   }
   return results;
 }
 
 // Records each partition of `request` with its result and one detail.
-void record_partitions(const Events& events, const auto& request, const PartitionResults& results, const char* detail, auto value_of, std::optional<std::string_view> group = {}) {
+void record_partitions(const Events& events, const auto& request, const PartitionResults& results, const char* detail,
+                       auto value_of, std::optional<std::string_view> group = {}) {
   PartitionEvents out;
   for (const auto& topic : request.topics) {
-    const std::string name = topic_name(events, topic);
+    const std::string name = name_of_topic(events, topic);
     for (const auto& row : topic.partitions) {
       out.add(name, row.partition_index, results.of({name, row.partition_index}), {{detail, value_of(row)}});
     }
@@ -425,7 +428,8 @@ void describe(const Events& events, const protocol::ElectLeadersRequest& request
 void describe(const Events& events, const protocol::AlterPartitionReassignmentsRequest& request,
               const protocol::AlterPartitionReassignmentsResponse& response) {
   const auto replicas = [](const auto& row) { return row.replicas ? Json::array_of(*row.replicas) : Json(); };
-  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "replicas", replicas);
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "replicas",
+                    replicas);
 }
 
 void describe(const Events& events, const protocol::AlterReplicaLogDirsRequest& request,
@@ -460,13 +464,15 @@ void describe(Events events, const protocol::OffsetCommitRequest& request,
               const protocol::OffsetCommitResponse& response) {
   events.category = AuditCategory::kOffset;
   const auto offset = [](const auto& row) { return row.committed_offset; };
-  record_partitions(events, request, partition_results(events, response.topics), "offset", offset, request.group_id.get());
+  record_partitions(events, request, partition_results(events, response.topics), "offset", offset,
+                    request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::AlterShareGroupOffsetsRequest& request,
               const protocol::AlterShareGroupOffsetsResponse& response) {
   const auto offset = [](const auto& row) { return row.start_offset; };
-  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "offset", offset, request.group_id.get());
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "offset",
+                    offset, request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::DeleteShareGroupOffsetsRequest& request,

@@ -11,7 +11,6 @@
 #include "dispatch/handler_table.h"
 #include "handlers/api_versions.h"
 #include "handlers/request_context.h"
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {

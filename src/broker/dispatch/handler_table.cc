@@ -168,7 +168,6 @@
 #include "handlers/handlers.h"
 #include "handlers/share_request.h"
 #include "handlers/token_request.h"
-#include "shard/broker.h"
 
 namespace dohle::broker {
 namespace {
@@ -202,7 +201,7 @@ constexpr std::array kTable{
     // Old clients decide from the announced minimum whether they can produce at all (KAFKA-18659); versions below 3
     // are
     // refused all the same.
-    row<ProduceRequest, handle_produce, PerResource<>>().announced_from(0),
+    row<ProduceRequest, handle_produce, PerResource<>>(/*announced_min_version=*/0),
     row<FetchRequest, handle_fetch, PerResource<>>(),
     row<ListOffsetsRequest, handle_list_offsets, PerResource<>>(),
     row<MetadataRequest, handle_metadata, PerResource<>>(),

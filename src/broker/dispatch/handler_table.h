@@ -32,12 +32,6 @@ struct HandlerRow {
   // From a request whose key and version fit to its answer. `handler`: the row's place in the table.
   runtime::Task<void> (*serve)(BrokerShard&, ServiceTable&, std::unique_ptr<transport::Request>,
                                std::size_t handler) = nullptr;
-
-  [[nodiscard]] constexpr HandlerRow announced_from(std::int16_t version) const {
-    HandlerRow out = *this;
-    out.announced_min_version = version;
-    return out;
-  }
 };
 
 // Sorted by API key.
@@ -122,8 +116,8 @@ runtime::Task<void> serve(BrokerShard& here, ServiceTable& services, std::unique
 
 // `Rule` is one of dispatch/authorization.h.
 template <typename Request, auto kHandle, typename Rule>
-constexpr HandlerRow row() {
-  return {Request::kApiKey, Request::kMinVersion, Request::kMaxVersion, Request::kMinVersion,
+constexpr HandlerRow row(std::int16_t announced_min_version = Request::kMinVersion) {
+  return {Request::kApiKey, Request::kMinVersion, Request::kMaxVersion, announced_min_version,
           &detail::serve<Request, kHandle, Rule>};
 }
 

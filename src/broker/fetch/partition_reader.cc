@@ -10,7 +10,6 @@
 #include <storage/tiered_log.h>
 
 #include "fetch/near_replica.h"
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {

@@ -6,7 +6,6 @@
 #include <runtime/shard.h>
 
 #include "shard/broker.h"
-#include "shard/broker_shard.h"
 
 namespace dohle::broker {
 namespace {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <broker/config/alter.h>
-#include <broker/config/value.h>
 
 namespace dohle::broker {
 namespace {

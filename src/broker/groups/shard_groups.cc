@@ -2,9 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
-
-#include "shard/broker.h"
 
 namespace dohle::broker {
 

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <absl/container/inlined_vector.h>
 #include <fmt/format.h>

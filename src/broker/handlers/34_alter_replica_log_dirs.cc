@@ -33,13 +33,6 @@ runtime::Task<ErrorCode> move_there(BrokerShard& /*shard*/, Item item, replicati
   return mover.move(item.id, item.directory);
 }
 
-using Wishes = std::vector<std::pair<TopicPartition, Uuid>>;
-
-runtime::Task<runtime::Unit> add_wishes(replication::DirectoryMover* mover, Wishes wishes) {
-  for (auto& [name, directory] : wishes) mover->add_wish(std::move(name), directory);
-  co_return runtime::Unit{};
-}
-
 // A directory of log.dirs is known by its absolute path, and as the setting spells it, also with a trailing slash.
 std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view path) {
   while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
@@ -85,7 +78,7 @@ Answer<AlterReplicaLogDirsResponse> alter_replica_log_dirs(BrokerShard& here, co
   AlterReplicaLogDirsResponse out;
   FirstPlaces<std::string_view> topics;
   std::vector<Item> items;
-  Wishes wishes;
+  std::vector<std::pair<TopicPartition, Uuid>> wishes;
   std::vector<std::pair<std::size_t, std::size_t>> rows;
   for (const auto& asked : request.dirs) {
     const auto directory = find_directory(here.broker(), asked.path.get());
@@ -113,7 +106,10 @@ Answer<AlterReplicaLogDirsResponse> alter_replica_log_dirs(BrokerShard& here, co
   // The shard of a partition depends on its topic's id, which is not known yet.
   for (std::size_t i = 0; i < here.broker().shard_count() && !wishes.empty(); ++i) {
     replication::DirectoryMover* const mover = movers.instances()[i];
-    co_await runtime::submit_to(here.broker().at(i).shard(), [mover, &wishes] { return add_wishes(mover, wishes); });
+    co_await runtime::submit_to(here.broker().at(i).shard(), [mover, &wishes] {
+      for (const auto& [name, directory] : wishes) mover->add_wish(name, directory);
+      return runtime::Unit{};
+    });
   }
   const auto errors = co_await call_partitions(here, std::move(items), &move_there, movers);
   for (std::size_t i = 0; i < errors.size(); ++i) {

@@ -1,7 +1,6 @@
 // DescribeClientQuotas (48): the quotas of the entities that a filter lets through (KIP-546).
 #include <algorithm>
 #include <array>
-#include <string>
 #include <string_view>
 
 #include <fmt/format.h>

@@ -19,9 +19,8 @@ Answer<protocol::AlterShareGroupOffsetsResponse> handle_alter_share_group_offset
   const auto denial = check_group_request(serves_share_groups(ctx), access, AclOperation::kRead, request.group_id);
   if (denial != ErrorCode::kNone) co_return metadata::error_response(request, denial);
   if (names_too_many_partitions(request.topics)) {
-    response.error_code = number(ErrorCode::kInvalidRequest);
-    response.error_message = Text(fmt::format("A request may name {} partitions.", kMaxPartitionsPerShareRequest));
-    co_return response;
+    const std::string message = fmt::format("A request may name {} partitions.", kMaxPartitionsPerShareRequest);
+    co_return metadata::error_response(request, {ErrorCode::kInvalidRequest, message});
   }
   protocol::AlterShareGroupOffsetsRequest allowed;
   allowed.group_id = request.group_id;

@@ -5,8 +5,6 @@
 
 #include <metadata/features.h>
 #include <protocol/error_code.h>
-#include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/writer.h>
 
 namespace dohle::broker {
@@ -61,10 +59,8 @@ void add_finalized(ApiVersionsResponse& out, std::string_view feature, std::int1
 ApiVersionsResponse describe_api_versions(const ApiVersionsRequest& request, std::int16_t version,
                                           const ApiVersionsSource& source, const std::vector<AnnouncedApi>& apis) {
   ApiVersionsResponse out;
-  if (const ErrorCode error = check(request, version, source); error != ErrorCode::kNone) {
-    out.error_code = number(error);
-    return out;
-  }
+  out.error_code = number(check(request, version, source));
+  if (out.error_code != 0) return out;
   out.api_keys = apis;
   add_supported(out, metadata::kMetadataVersionFeature, version);
   for (const auto& feature : metadata::features()) add_supported(out, feature.name, version);

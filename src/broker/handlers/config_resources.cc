@@ -6,7 +6,6 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {

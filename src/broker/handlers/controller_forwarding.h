@@ -37,20 +37,17 @@ enum class AnswerOnce : std::uint8_t {
 // The response if no controller could be reached.
 template <typename Request>
 [[nodiscard]] Request::Response forwarding_error(const Request& request, protocol::ErrorCode error) {
-  return metadata::error_response(request, error);
-}
-
-// For AlterConfigs and IncrementalAlterConfigs.
-template <typename Request>
-  requires requires(Request request) { request.resources; }
-[[nodiscard]] Request::Response forwarding_error(const Request& request, protocol::ErrorCode error) {
-  typename Request::Response response;
-  for (const auto& resource : request.resources) {
-    response.responses.push_back({.error_code = number(error),
-                                  .resource_type = resource.resource_type,
-                                  .resource_name = resource.resource_name});
+  if constexpr (Request::kName.contains("AlterConfigs")) {
+    typename Request::Response response;
+    for (const auto& resource : request.resources) {
+      response.responses.push_back({.error_code = number(error),
+                                    .resource_type = resource.resource_type,
+                                    .resource_name = resource.resource_name});
+    }
+    return response;
+  } else {
+    return metadata::error_response(request, error);
   }
-  return response;
 }
 
 #define DOHLE_X(name)                                                                             \

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include <metadata/client_quotas.h>
@@ -22,17 +23,21 @@ namespace dohle::broker {
 namespace detail {
 
 template <typename T>
-runtime::Task<void> keep(runtime::Task<T> work, runtime::Promise<T> result) {
-  result.set(co_await std::move(work));
+runtime::Task<void> keep(runtime::Task<T> work, std::optional<T>* into, runtime::Promise<> done) {
+  into->emplace(co_await std::move(work));
+  done.set();
 }
 
 template <typename T>
 runtime::Task<T> measure(RequestContext& ctx, runtime::Task<T> work) {
-  runtime::Promise<T> result;
+  std::optional<T> out;
+  runtime::Promise<> done;
+  auto finished = done.future();
   const auto begun = ctx.here.shard().clock().now();
-  runtime::spawn(keep(std::move(work), result));  // until it waits for the first time
+  runtime::spawn(keep(std::move(work), &out, std::move(done)));  // until it waits for the first time
   ctx.worked = ctx.here.shard().clock().now() - begun;
-  co_return co_await result.future();
+  co_await finished;
+  co_return std::move(*out);
 }
 
 // Notes in ctx.worked how long the shard worked before it had to wait for others; only where that counts.

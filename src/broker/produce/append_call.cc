@@ -11,7 +11,6 @@
 
 #include "produce/mirrored_batches.h"
 #include "produce/schema_validation.h"
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 #include "shard/mirror_topics.h"
 

@@ -1,7 +1,6 @@
 #include "produce/mirrored_batches.h"
 
 #include <algorithm>
-#include <string>
 #include <string_view>
 
 #include <fmt/format.h>

@@ -1,8 +1,6 @@
 #include "produce/transactional_appends.h"
 
 #include <chrono>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include <fmt/format.h>

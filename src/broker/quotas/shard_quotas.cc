@@ -4,8 +4,6 @@
 #include <chrono>
 #include <limits>
 
-#include <runtime/shard.h>
-
 namespace dohle::broker {
 namespace {
 

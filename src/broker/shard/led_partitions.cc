@@ -7,9 +7,6 @@
 #include <replication/read_verifier.h>
 #include <runtime/contiguous.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-
 namespace dohle::broker {
 namespace {
 

@@ -17,9 +17,6 @@
 #include <runtime/contiguous.h>
 
 #include "fetch/partition_reader.h"
-#include "produce/append_call.h"
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
 #include "shard/partition_calls.h"
 #include "share/share_settings.h"
 

@@ -6,13 +6,12 @@
 #include <utility>
 
 #include <base/backoff.h>
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/error_map.h>
 
 #include "fetch/partition_reader.h"
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
 #include "share/log_batches.h"
 #include "share/shard_shares.h"
 #include "share/share_state_client.h"
@@ -134,12 +133,10 @@ Task<ErrorCode> SharePartition::read_state() {
     // The next load would choose a later offset, and skip the records in between.
     if (settings_.offset_reset.kind != ShareOffsetReset::Kind::kEarliest) required_write_ = 1;
   }
-  std::vector<StoredRange> stored;
-  stored.reserve(state.state_batches.size());
-  for (const auto& batch : state.state_batches) {
-    stored.push_back({batch.first_offset, batch.last_offset, static_cast<DeliveryState>(batch.delivery_state),
-                      batch.delivery_count});
-  }
+  const auto stored = to_vector(state.state_batches, [](const auto& batch) {
+    return StoredRange{batch.first_offset, batch.last_offset, static_cast<DeliveryState>(batch.delivery_state),
+                       batch.delivery_count};
+  });
   // AlterShareGroupOffsets accepts any offset. One below the log start offset means the first record.
   const auto restored = records_.restore(std::max<std::int64_t>(start, 0), stored);
   if (restored) co_return ErrorCode::kNone;

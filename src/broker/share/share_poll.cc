@@ -9,7 +9,6 @@
 #include <runtime/shard.h>
 
 #include "fetch/transit.h"
-#include "shard/broker.h"
 #include "share/shard_shares.h"
 
 namespace dohle::broker {

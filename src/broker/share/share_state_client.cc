@@ -13,7 +13,6 @@
 #include <runtime/start_all.h>
 
 #include "shard/auto_topic_creator.h"
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 #include "share/remote_state_calls.h"
 #include "share/request_limits.h"

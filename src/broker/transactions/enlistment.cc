@@ -1,14 +1,12 @@
 #include "transactions/enlistment.h"
 
 #include <chrono>
-#include <utility>
 
 #include <base/log.h>
 #include <base/topic_name.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
 
-#include "shard/broker.h"
 #include "shard/broker_shard.h"
 
 namespace dohle::broker {

@@ -10,10 +10,6 @@
 #include <protocol/messages/write_txn_markers_request.h>
 #include <runtime/start_all.h>
 
-#include "shard/broker.h"
-#include "shard/broker_shard.h"
-#include "transactions/markers.h"
-
 namespace dohle::broker {
 
 using protocol::ErrorCode;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>

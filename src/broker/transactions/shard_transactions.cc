@@ -1,7 +1,5 @@
 #include "transactions/shard_transactions.h"
 
-#include <utility>
-
 #include <base/topic_name.h>
 #include <metadata/features.h>
 #include <metadata/restore.h>
