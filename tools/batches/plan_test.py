@@ -40,6 +40,10 @@ class Plan(unittest.TestCase):
         [batch] = self.units(private('int f(long);'), 'int g() { return f(1); }')
         self.assertEqual(pathlib.Path(batch).read_text(), '#include "s1.cc"\n#include "s0.cc"\n')
 
+    def test_constraint_is_not_taken_for_a_name(self):
+        source = private('template <typename T> requires(sizeof(T) > 1) int f(T);')
+        self.assertEqual(len(self.units(source, source)), 2)
+
     def test_sources_that_disturb_each_other_stay_apart(self):
         self.assertEqual(len(self.units(private('int f(long);', 'int a = g(1);'), private('int g(long);', 'int b = f(1);'))), 2)
 

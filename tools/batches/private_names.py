@@ -70,6 +70,9 @@ def _declare(names: Names, statement: list[str], always: bool) -> None:
         return
     end = next((at for at, token in enumerate(head) if token in ('(', '=', ':', '[')), len(head))
     name = head[end - 1]
+    if name == 'requires':  # the declared name follows a constraint that is not parsed
+        names.leaks = True
+        return
     is_call = head[end:end + 1] == ['(']
     is_macro = is_call and end == 1
     if _NAME.fullmatch(name) and name not in _TYPE_KEYWORDS and not is_macro and head[max(end - 2, 0)] != '::':
