@@ -10,7 +10,7 @@ from fixtures.connect import Connector, Worker
 from fixtures.java_plugins import java_worker_settings
 from fixtures.topics import Topics
 
-from .pipelines import ChangeCapture, FileSource, JdbcTimestamp, S3Sink, let_seconds_pass
+from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink, let_seconds_pass
 
 
 def started(request, worker, make_pipeline, kind='', settings=None):
@@ -48,6 +48,19 @@ def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
     eventually(connector.offset, lambda offset: offset['source_identity'] != identity)
     pipeline.server.run("truncate items; insert into items values (1, 'd', '2020-06-01')")
     connector.wait_for('public.items was replaced', state='FAILED')
+
+
+@pytest.mark.parametrize(('change', 'continues'), [
+    ("update items set id = 4, v = 'c' where id = 2", True),
+    ("delete from items; insert into items (id, v) values (1, 'unread'), (4, 'c')", False),
+    ('delete from items where id = 2', False)], ids=['updated', 'refilled', 'rewound'])
+def test_rebuilt_table_without_the_last_row(request, worker, change, continues):
+    pipeline = started(request, worker, JdbcSource, 'postgres')
+    pipeline.server.run(f'begin; alter table items add column rebuilt float default random(); {change}; commit')
+    if continues:
+        eventually(pipeline.copy, {'a', 'b', 'c'}.__eq__)
+    else:
+        pipeline.connector.wait_for('it lacks the row at', health='WAITING')
 
 
 def test_when_needed_takes_a_snapshot_after_a_reset(request, worker):

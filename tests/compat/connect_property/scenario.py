@@ -205,6 +205,9 @@ class Scenario:
             # A restart may repeat records, which a unique column would reject.
             if not self.unique and self.way != 'cdc' and self.random.random() < 0.2:
                 self.reader.request('POST', 'restart?includeTasks=true')
+                # A task that has not polled yet cannot tell an ALTER TABLE with updates from a restored backup.
+                self.change()
+                self.compare()
             self.alter()
             self.change()
             self.compare()

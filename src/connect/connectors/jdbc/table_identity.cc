@@ -127,7 +127,27 @@ std::string TableIdentity::text() const { return fmt::format("{} {} {:x}", curso
 void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   is_known_ = true;
   cursor_ = cursor;
-  row_ = row_checksums(rows, rows.size() - 1);
+  for (std::size_t row = rows.size() - std::min(rows.size(), kRecentRows); row < rows.size(); ++row) {
+    if (recent_.size() == kRecentRows) recent_.pop_front();
+    recent_.push_back(row_checksums(rows, row));
+  }
+  row_ = recent_.back();
+}
+
+Result<bool> TableIdentity::can_continue(Database& database, const SourceQuery& query, std::int64_t position,
+                                         const RowChecksums& survivor) const {
+  if (std::ranges::all_of(recent_, [&](const auto& row) { return has_changed_value(row, survivor); })) return false;
+  const std::string is_above = fmt::format("{} > {}", database.dialect().quoted(query.incrementing), position);
+  DOHLE_ASSIGN(const SqlRows above, database.run(database.dialect().any_row(query.from, is_above)));
+  return above.size() > 0;
+}
+
+Result<> TableIdentity::read_recent_rows(Database& database, const SourceQuery& query) {
+  if (cursor_ == kNoRow || storage_queries(database.dialect(), {}).empty()) return {};
+  const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} <= {2} ORDER BY {1} DESC LIMIT {3}", query.from,
+                                      database.dialect().quoted(query.incrementing), cursor_, kRecentRows);
+  return for_each_row(database, {sql},
+                      [this](const SqlRows& rows, std::size_t row) { recent_.push_front(row_checksums(rows, row)); });
 }
 
 Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
@@ -155,6 +175,9 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
     }
   }));
   if (!is_expired_ && found.cursor_ == cursor_ && found.row_ == row_) return {};
+  // Before the storage is read, so that it vouches for these rows too.
+  if (found.row_ == row_) found.recent_ = recent_;
+  if (found.recent_.empty()) DOHLE_TRY(found.read_recent_rows(database, query));
   DOHLE_ASSIGN(found.storage_, read_storage_checksum(database, source));
   const auto changed = [&](std::string_view evidence) {
     return source_changed(fmt::format("{} was replaced or rewound: {} the stored position {}={}", source.name, evidence,
@@ -162,8 +185,15 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
   };
   if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
   if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
-    if (found.cursor_ < cursor_) return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
-    if (has_changed_value(row_, found.row_)) return fail(changed("it has another row at"));
+    if (found.cursor_ < cursor_) {
+      DOHLE_ASSIGN(const bool is_safe, can_continue(database, query, position, found.row_));
+      if (!is_safe) {
+        recent_.clear();  // later rows must not hide that the table has ended before the position
+        return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
+      }
+    } else if (has_changed_value(row_, found.row_)) {
+      return fail(changed("it has another row at"));
+    }
   }
   *this = found;
   is_known_ = true;
